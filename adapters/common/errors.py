@@ -136,6 +136,10 @@ class BadSettings(AdapterError):
     is_retriable = False
 
 
+class NeedsLogin(BadSettings):
+    """A secret is to be had from a person only, and nobody may be asked; says which."""
+
+
 class WrongCluster(AdapterError):
     """The cluster's id is not the expected one."""
 

@@ -63,5 +63,13 @@ class Route(ABC):
     def wish(self) -> None:  # noqa: B027 - most have no login
         """Somebody wants it to be tried now."""
 
+    @property
+    def needs_person(self) -> bool:
+        """Whether its login failed for want of what somebody has to type, which `log_in` asks for."""
+        return False
+
+    def ask_nobody(self) -> None:  # noqa: B027 - most never ask
+        """Until `log_in`, no window asks for a password either."""
+
     def log_in(self) -> None:  # noqa: B027 - most have nothing to do
         """What may ask for passwords on the terminal; before anything is drawn there. Raises nothing."""

@@ -33,6 +33,7 @@ _FAILURE_HOLDS_S: Final = 0.5
 _LONGEST_S: Final = 15.0
 _REFUSED: Final = re.compile("Permission denied|Too many authentication failures")
 """Some hosts shut an address out after a few of these."""
+_UNKNOWN_HOST: Final = "Host key verification failed"
 _numbers: Final = itertools.count(1)
 """Of masters: those of several clusters share a folder."""
 
@@ -64,6 +65,14 @@ class SshRoute(Route):
         self._failure = ""
         self._failures = 0
         self._next_at = 0.0
+        self._may_use_askpass = True
+
+    @property
+    def needs_person(self) -> bool:
+        return self._failures > 0 and (_UNKNOWN_HOST in self._failure or bool(_REFUSED.search(self._failure)))
+
+    def ask_nobody(self) -> None:
+        self._may_use_askpass = False
 
     @property
     def login_wait_s(self) -> float:
@@ -74,6 +83,7 @@ class SshRoute(Route):
         self._next_at = 0.0
 
     def log_in(self) -> None:
+        self._may_use_askpass = True
         self.wish()  # who chooses a cluster can be asked again, also after a slip
         with contextlib.suppress(HopFailed):
             self._logged_in(may_ask=True)
@@ -104,7 +114,7 @@ class SshRoute(Route):
     def _new_master(self, may_ask: bool) -> SshConnection:
         place = ProgramGuard.here().folder / str(next(_numbers))
         try:
-            master = SshConnection(place, self._where, may_ask=may_ask)
+            master = SshConnection(place, self._where, may_ask=may_ask, may_use_askpass=self._may_use_askpass)
         except OSError as error:
             raise HopFailed(f"ssh cannot be started: {error.strerror}") from None
         if not master.is_ready(None if may_ask else _LOGIN_S):

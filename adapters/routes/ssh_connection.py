@@ -50,7 +50,9 @@ _MOST_KEPT: Final = 4_096
 class SshConnection:
     """Its sockets are in a folder that only this user may enter."""
 
-    def __init__(self, place: Path, where: tuple[str, ...], *, may_ask: bool) -> None:
+    def __init__(
+        self, place: Path, where: tuple[str, ...], *, may_ask: bool, may_use_askpass: bool = True
+    ) -> None:
         """`may_ask`: on the terminal, which is still as it was; what the server says is shown there too."""
         self._place = place
         self._where = where
@@ -63,7 +65,7 @@ class SshConnection:
         self._numbers = itertools.count(1)
         self._doors: dict[Address, str] = {}
         self._open: set[Address] = set()
-        askpass = bool(os.environ.get("SSH_ASKPASS"))
+        askpass = may_use_askpass and bool(os.environ.get("SSH_ASKPASS"))
         options = (*_OPTIONS, *(() if may_ask or askpass else ("BatchMode=yes",)))
         self._process = subprocess.Popen(
             ["ssh", "-M", "-S", str(place), "-N", "-T", *(f"-o{option}" for option in options), *where],

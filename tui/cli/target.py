@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 import click
@@ -9,9 +10,10 @@ from click.core import ParameterSource
 
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.connections.target import Target
+from ktui.tui.profiles.opening import profile_target
+from ktui.tui.profiles.opening import route_of as route_of
 
 if TYPE_CHECKING:
-    from ktui.adapters.routes.route import Route
     from ktui.tui.profiles.profile import Profile
 
 _ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper")
@@ -77,46 +79,31 @@ def _bare(given: dict[str, Any]) -> Target:
     )
 
 
-def route_of(text: str | None) -> Route | None:
-    """Of what follows `--via`. BadSettings."""
-    if not text:
-        return None
-    from ktui.adapters.routes.parse import parse_via
-
-    return parse_via(text)
-
-
 def _of_profile(profile: Profile, given: dict[str, Any]) -> Target:
     typed = _bare(given)
-    elsewhere = any(given[name] for name in _ADDRESSES)
-    addresses = typed if elsewhere else profile
-    return Target(
+    addresses = typed if any(given[name] for name in _ADDRESSES) else profile
+    # Nobody is asked for a secret that a file of the command line takes the place of.
+    own = profile_target(
+        replace(
+            profile,
+            client=None if typed.command_config else profile.client,
+            controller_client=None if typed.controller_command_config else profile.controller_client,
+        )
+    )
+    return replace(
+        own,
         bootstrap_servers=addresses.bootstrap_servers,
         bootstrap_controllers=addresses.bootstrap_controllers,
         zookeeper=addresses.zookeeper,
-        command_config=typed.command_config or profile.command_config,
-        controller_command_config=typed.controller_command_config or profile.controller_command_config,
-        zk_config=typed.zk_config or profile.zk_config,
-        via=typed.via or route_of(profile.via),
+        command_config=typed.command_config or own.command_config,
+        controller_command_config=typed.controller_command_config or own.controller_command_config,
+        zk_config=typed.zk_config or own.zk_config,
+        via=typed.via or own.via,
         via_words=typed.via_words,
-        places={} if typed.via else profile.places,
-        security=None if typed.command_config else profile.security(),
-        controller_security=None if typed.controller_command_config else profile.controller_security(),
-        rack=None if typed.command_config else profile.rack,
-        expect_cluster_id=typed.expect_cluster_id or profile.expect_cluster_id,
-        name=profile.name,
-        environment=profile.environment,
-        color=profile.color,
-        live_log=profile.live_log if given["live_log"] is None else typed.live_log,
-        is_read_only=typed.is_read_only or (profile.is_read_only and not typed.allows_writes),
-        allows_writes=typed.allows_writes or profile.allows_writes,
-        protected_topics=profile.protected_topics,
+        places={} if typed.via else own.places,
+        expect_cluster_id=typed.expect_cluster_id or own.expect_cluster_id,
+        live_log=own.live_log if given["live_log"] is None else typed.live_log,
+        is_read_only=typed.is_read_only or (own.is_read_only and not typed.allows_writes),
+        allows_writes=typed.allows_writes or own.allows_writes,
         timeout_s=typed.timeout_s,
-        traffic_bytes_per_s=profile.traffic_bytes_per_s,
-        metrics_urls=profile.metrics_urls,
-        schema_registry=profile.schema_registry,
-        schema_files=profile.schema_files,
-        connect=profile.connect,
-        mask_rules=profile.mask_rules,
-        limits=profile.limits,
     )

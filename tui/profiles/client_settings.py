@@ -28,7 +28,7 @@ _MOST_DOTS: Final = 8
 _REVOKED: Final = "ssl.crl.location"
 
 
-def client_security(table: Table, *, takes_inline_secrets: bool) -> Security:
+def client_security(table: Table, *, takes_inline_secrets: bool, may_ask: bool = True) -> Security:
     """What the table says of encryption and login. BadSettings names file, line and setting, never a secret."""
     entries: dict[str, PropertyEntry] = {}
     table = with_dotted_names(table)
@@ -36,7 +36,7 @@ def client_security(table: Table, *, takes_inline_secrets: bool) -> Security:
         _refuse_inline(table, name, takes_inline_secrets)
         if name == _REVOKED:
             raise table.bad(name, "revocation is not checked by this program; leave the line out")
-        value = _value_of(table, name)
+        value = _value_of(table, name, may_ask)
         java = RENAMED.get(name) or FILES.get(name) or name
         entries[java] = PropertyEntry(value, line_of(table.text, (*table.path, name)) or 0)
         if name == "ssl.ca.location":
@@ -75,10 +75,10 @@ def _refuse_inline(table: Table, name: str, takes_inline_secrets: bool) -> None:
         )
 
 
-def _value_of(table: Table, name: str) -> str:
+def _value_of(table: Table, name: str, may_ask: bool) -> str:
     value = table.values[name]
     if isinstance(value, dict):
-        return secret_of(table, name).reveal()
+        return secret_of(table, name, may_ask=may_ask).reveal()
     if not isinstance(value, str | bool | int):
         raise table.bad(name, "must be a text, a number, true or false")
     text = str(value).lower() if isinstance(value, bool) else str(value)

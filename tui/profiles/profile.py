@@ -30,7 +30,7 @@ SETTINGS: Final = (
     *_ADDRESSES, *_FILES, "client", "controller_client", "environment", "color", "read_only",
     "allow_writes", "live_log", "expect_cluster_id", "protected_topics", "traffic_bytes_per_s", "metrics",
     "schema_registry", "schemas", "key_schemas", "kafka_connect", "masks", "key_masks", "via", "addresses",
-    "problems",
+    "problems", "all_clusters",
 )  # fmt: skip
 _LEAST_TRAFFIC: Final = 10_000
 
@@ -68,7 +68,11 @@ class Profile:
     limits: OwnLimits = NO_LIMITS
     client: Table | None = field(default=None, repr=False)
     controller_client: Table | None = field(default=None, repr=False)
+    is_in_all_clusters: bool = True
+    """Whether it is asked together with the others."""
     takes_inline_secrets: bool = False
+    may_ask: bool = True
+    """Whether somebody may be asked for its secrets."""
     reread: Callable[[], Profile] | None = field(default=None, repr=False, compare=False)
     """What the file says of it by now. BadSettings."""
 
@@ -89,21 +93,23 @@ class Profile:
         table: Table | None = getattr(self, name)
         if table is None:
             return None
-        security = client_security(table, takes_inline_secrets=self.takes_inline_secrets)
+        security = client_security(
+            table, takes_inline_secrets=self.takes_inline_secrets, may_ask=self.may_ask
+        )
         sources = secret_sources(table)
         # Nobody can be asked for a secret while the console is on the terminal.
         if self.reread is None or "prompt" in sources:
             return security
         return replace(
             security,
-            reread=partial(_read_again, self.reread, name),
+            reread=partial(_read_again, self.reread, name, self.may_ask),
             reread_starts_program="command" in sources,
         )
 
 
-def _read_again(profile: Callable[[], Profile], name: str) -> Security:
+def _read_again(profile: Callable[[], Profile], name: str, may_ask: bool) -> Security:
     """BadSettings."""
-    security = profile()._security(name)
+    security = replace(profile(), may_ask=may_ask)._security(name)
     if security is None:
         raise BadSettings(f"the profile has no {name} any more")
     return security
@@ -139,6 +145,7 @@ def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profil
         connect=_connect(table),
         mask_rules=mask_rules(table),
         limits=own_limits(table),
+        is_in_all_clusters=table.flag_of("all_clusters") is not False,
         client=table.table_of("client"),
         controller_client=table.table_of("controller_client"),
         takes_inline_secrets=takes_inline_secrets,

@@ -9,10 +9,11 @@ import stat
 import subprocess
 import sys
 from collections.abc import Callable
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import BadSettings, NeedsLogin
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text, text_of
 from ktui.tui.profiles.values import Table
@@ -23,8 +24,11 @@ _COMMAND_S: Final = 30.0
 _LARGEST: Final = 1 << 16
 
 
-def secret_of(table: Table, name: str) -> Secret:
-    """The secret that `{env = …}`, `{file = …}`, `{command = …}` or `{prompt = …}` names. BadSettings without one."""
+def secret_of(table: Table, name: str, *, may_ask: bool = True) -> Secret:
+    """The secret that `{env = …}`, `{file = …}`, `{command = …}` or `{prompt = …}` names. BadSettings without one.
+
+    NeedsLogin where it takes a person, who may not be asked.
+    """
     source = table.table_of(name)
     if source is None:
         raise table.bad(name, "missing")
@@ -32,7 +36,7 @@ def secret_of(table: Table, name: str) -> Secret:
     if len(source.values) != 1:
         raise table.bad(name, f"needs exactly one of {', '.join(SOURCES)}")
     ((kind, value),) = source.values.items()
-    text = _READERS[kind](table, name, value)
+    text = (_READERS if may_ask else _UNATTENDED)[kind](table, name, value)
     if not text:
         raise table.bad(name, f"{kind} gave nothing")
     return Secret(text)
@@ -62,23 +66,31 @@ def _from_file(table: Table, name: str, value: Any) -> str:
         raise table.bad(name, str(error)) from None
 
 
-def _from_command(table: Table, name: str, value: Any) -> str:
+def _from_command(table: Table, name: str, value: Any, *, may_ask: bool = True) -> str:
     try:
         words = shlex.split(value) if isinstance(value, str) else value
     except ValueError:
         raise table.bad(name, "a quote in the command is not closed") from None
     if not words or not isinstance(words, list) or not all(isinstance(word, str) for word in words):
         raise table.bad(name, "command must be a text or a list of texts")
+    # Without a terminal a password manager that is locked fails, where it would have asked.
+    failed = table.bad if may_ask else partial(_needs_login, table)
     try:
         done = subprocess.run(
-            words, stdin=subprocess.DEVNULL, capture_output=True, timeout=_COMMAND_S, check=False
+            words,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            timeout=_COMMAND_S,
+            check=False,
+            start_new_session=not may_ask,
+            env=None if may_ask else {key: text for key, text in os.environ.items() if key != "GPG_TTY"},
         )
     except (OSError, ValueError) as error:
         raise table.bad(name, f"{words[0]}: {getattr(error, 'strerror', None) or error}") from None
     except subprocess.TimeoutExpired:
-        raise table.bad(name, f"{words[0]} did not end within {_COMMAND_S:g} s") from None
+        raise failed(name, f"{words[0]} did not end within {_COMMAND_S:g} s") from None
     if done.returncode != 0:
-        raise table.bad(name, f"{words[0]} ended with {done.returncode}")
+        raise failed(name, f"{words[0]} ended with {done.returncode}")
     try:
         return text_of(done.stdout, f"what {words[0]} wrote").strip("\n")
     except BadSettings as error:
@@ -95,9 +107,22 @@ def _from_prompt(table: Table, name: str, value: Any) -> str:
         raise BadSettings("no secret was given") from None
 
 
+def _not_asked(table: Table, name: str, value: Any) -> str:
+    raise _needs_login(table, name, "has to be typed")
+
+
+def _needs_login(table: Table, name: str, reason: str) -> BadSettings:
+    return NeedsLogin(f"{name}: {reason}")
+
+
 _READERS: Final[dict[str, Callable[[Table, str, Any], str]]] = {
     "env": _from_environment,
     "file": _from_file,
     "command": _from_command,
     "prompt": _from_prompt,
+}
+_UNATTENDED: Final[dict[str, Callable[[Table, str, Any], str]]] = {
+    **_READERS,
+    "command": partial(_from_command, may_ask=False),
+    "prompt": _not_asked,
 }

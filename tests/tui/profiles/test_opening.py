@@ -1,0 +1,58 @@
+"""A profile that is opened while nobody may be asked."""
+
+from __future__ import annotations
+
+import json
+import os
+import sys
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.common.errors import BadSettings, NeedsLogin
+from ktui.adapters.connections.target import Target
+from ktui.tui.profiles.config import read_config
+from ktui.tui.profiles.opening import unattended_target
+from tests.tui.profiles.test_changed_secrets import PROFILE, password_of
+
+
+def opened(folder: Path, password: str) -> Target:
+    file = folder / "config.toml"
+    file.write_text(PROFILE + password)
+    file.chmod(0o600)
+    return unattended_target(read_config(file).profile("p"))
+
+
+def test_a_password_that_is_typed_is_not_asked_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(sys.stdin, "isatty", lambda: True)
+    monkeypatch.setattr("getpass.getpass", pytest.fail)
+    with pytest.raises(NeedsLogin, match=r"sasl\.password: has to be typed"):
+        opened(tmp_path, "{ prompt = true }")
+
+
+def test_a_command_has_no_terminal_to_ask_on(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("GPG_TTY", "/dev/pts/0")
+    words = [sys.executable, "-c", "import os; print(os.getsid(0), os.environ.get('GPG_TTY'))"]
+    security = opened(tmp_path, f"{{ command = {json.dumps(words)} }}").security
+    assert security is not None
+    assert security.reread is not None
+    for each in (security, security.reread()):
+        session, terminal = str(password_of(each)).split()
+        assert (int(session) != os.getsid(0), terminal) == (True, "None")
+
+
+def test_a_command_that_fails_wants_a_person_and_one_that_is_missing_does_not(tmp_path: Path) -> None:
+    with pytest.raises(NeedsLogin, match="false ended with 1"):
+        opened(tmp_path, '{ command = ["false"] }')
+    with pytest.raises(BadSettings, match="no-such-program") as caught:
+        opened(tmp_path, '{ command = ["no-such-program"] }')
+    assert not isinstance(caught.value, NeedsLogin)
+
+
+def test_a_profile_that_comes_to_ask_later_does_not(tmp_path: Path) -> None:
+    security = opened(tmp_path, '"old"').security
+    (tmp_path / "config.toml").write_text(PROFILE + "{ prompt = true }")
+    assert security is not None
+    assert security.reread is not None
+    with pytest.raises(NeedsLogin):
+        security.reread()

@@ -1,0 +1,64 @@
+"""From a profile alone to a target: no option and no variable of the command line counts here."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from ktui.adapters.connections.target import Target
+
+if TYPE_CHECKING:
+    from ktui.adapters.routes.route import Route
+    from ktui.tui.profiles.profile import Profile
+
+
+def profile_target(profile: Profile) -> Target:
+    """Reads its secrets: it may run a command, or ask on the terminal. BadSettings."""
+    return Target(
+        bootstrap_servers=profile.bootstrap_servers,
+        bootstrap_controllers=profile.bootstrap_controllers,
+        zookeeper=profile.zookeeper,
+        command_config=profile.command_config,
+        controller_command_config=profile.controller_command_config,
+        zk_config=profile.zk_config,
+        via=route_of(profile.via),
+        places=profile.places,
+        security=profile.security(),
+        controller_security=profile.controller_security(),
+        rack=profile.rack,
+        expect_cluster_id=profile.expect_cluster_id,
+        name=profile.name,
+        environment=profile.environment,
+        color=profile.color,
+        live_log=profile.live_log,
+        is_read_only=profile.is_read_only,
+        allows_writes=profile.allows_writes,
+        protected_topics=profile.protected_topics,
+        traffic_bytes_per_s=profile.traffic_bytes_per_s,
+        metrics_urls=profile.metrics_urls,
+        schema_registry=profile.schema_registry,
+        schema_files=profile.schema_files,
+        connect=profile.connect,
+        mask_rules=profile.mask_rules,
+        limits=profile.limits,
+    )
+
+
+def unattended_target(profile: Profile) -> Target:
+    """The same without a question to anybody, now or later. NeedsLogin where it takes a person; BadSettings.
+
+    A command that tells a secret may take 30 s: who opens many profiles gives each a thread.
+    """
+    target = profile_target(replace(profile, may_ask=False))
+    if target.via is not None:
+        target.via.ask_nobody()
+    return target
+
+
+def route_of(text: str | None) -> Route | None:
+    """Of what follows `--via`. BadSettings."""
+    if not text:
+        return None
+    from ktui.adapters.routes.parse import parse_via
+
+    return parse_via(text)
