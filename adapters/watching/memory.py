@@ -1,0 +1,84 @@
+"""The folder in which a watcher keeps what it knows of one cluster. A file is whole or as it was, however it ends."""
+
+from __future__ import annotations
+
+import fcntl
+import json
+import logging
+import os
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any, Final, TypeVar
+from urllib.parse import quote
+
+from ktui.adapters.changes.audit import default_state_folder
+from ktui.adapters.common.errors import BadSettings
+
+log = logging.getLogger(__name__)
+
+T = TypeVar("T")
+
+_LONGEST_NAME: Final = 200
+
+
+class Memory:
+    """Anybody may read it; who writes calls `claim` first."""
+
+    def __init__(self, cluster: str, state_folder: Path | None = None) -> None:
+        self._cluster = cluster
+        name = quote(cluster, safe="", errors="replace").replace(".", "%2E")[:_LONGEST_NAME]
+        self.folder = (state_folder or default_state_folder()) / "watch" / name
+        self._failures: dict[str, str] = {}
+
+    @property
+    def failure(self) -> str | None:
+        """Why something is not kept now."""
+        return next(iter(self._failures.values()), None)
+
+    def claim(self) -> int:
+        """For this process, until it ends or closes the descriptor. BadSettings: two would tell everything twice."""
+        try:
+            self.folder.mkdir(parents=True, mode=0o700, exist_ok=True)
+            lock = os.open(self.folder / "lock", os.O_RDWR | os.O_CREAT, 0o600)
+        except OSError as error:
+            why = f"{self.folder}: {_reason(error)}"
+            raise BadSettings(
+                f"alerts cannot be remembered in {why}; XDG_STATE_HOME names another place"
+            ) from None
+        try:
+            fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except OSError:
+            os.close(lock)
+            other = "end it, or give this one another XDG_STATE_HOME"
+            raise BadSettings(f"another ktui watch watches {self._cluster} already; {other}") from None
+        return lock
+
+    def read(self, name: str, parse: Callable[[Any], T]) -> T | None:
+        """None: there is no such file, or it is not what `parse` expects."""
+        path = self.folder / f"{name}.json"
+        try:
+            return parse(json.loads(path.read_bytes()))
+        except FileNotFoundError:
+            return None
+        except (OSError, ValueError, LookupError, TypeError, AttributeError, RecursionError) as error:
+            log.warning("%s cannot be read: %r", path, error)
+            return None
+
+    def write(self, name: str, document: object) -> bool:
+        """Whether it is kept; a full disk is no reason to stop watching."""
+        path, new = self.folder / f"{name}.json", self.folder / f"{name}.new"
+        try:
+            with new.open("w", encoding="ascii") as file:
+                file.write(json.dumps(document))
+                file.flush()
+                os.fsync(file.fileno())
+            new.replace(path)
+        except OSError as error:
+            self._failures[name] = f"{path} cannot be written: {_reason(error)}"
+            return False
+        self._failures.pop(name, None)
+        return True
+
+
+def _reason(error: OSError) -> str:
+    return (error.strerror or str(error)).lower()

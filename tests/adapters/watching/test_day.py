@@ -1,0 +1,66 @@
+"""What a watcher keeps of the last day, and the folder that it lies in."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.watching.day import DAY_S, FILE, GAP_S, Day, State, Stretch, read_day
+from ktui.adapters.watching.memory import Memory
+
+
+def test_stretches_touch_while_somebody_watches_and_leave_a_gap_where_nobody_did() -> None:
+    day = Day().continued(0, State.WELL).continued(30, State.WELL)
+    day = day.continued(40, State.RED, "no-controller", "there is no controller")
+    day = day.continued(1_000, State.RED, "no-controller")
+    assert day.stretches == (
+        Stretch(0, 40, State.WELL),
+        Stretch(40, 40, State.RED, "no-controller", "there is no controller"),
+        Stretch(1_000, 1_000, State.RED, "no-controller"),
+    )
+    assert day.current(1_000 + GAP_S) == day.stretches[-1]
+    assert day.current(1_001 + GAP_S) is None
+
+
+def test_what_ended_a_day_ago_is_forgotten_and_what_lasts_keeps_its_beginning() -> None:
+    day = Day().continued(0, State.BLIND)
+    for now in range(60, 2 * int(DAY_S), 60):
+        day = day.continued(now, State.WELL)
+    assert [(one.since, one.state) for one in day.stretches] == [(60, State.WELL)]
+
+
+@pytest.mark.parametrize("name", ["prod", "..", "a/b", "größe"])
+def test_it_is_read_as_it_was_written_in_a_folder_of_its_own(name: str, tmp_path: Path) -> None:
+    memory, day = Memory(name, tmp_path), Day().continued(5, State.AMBER, "broker-missing:3", "broker 3")
+    os.close(memory.claim())
+    assert memory.write(FILE, day.document())
+    assert read_day(name, tmp_path) == day
+    assert memory.folder.resolve().parent == tmp_path.resolve() / "watch"
+
+
+@pytest.mark.parametrize("text", ["", "[]", '{"stretches": [{"since": "x"}]}', '{"stretches": 3}'])
+def test_a_file_that_is_no_day_is_an_empty_one(text: str, tmp_path: Path) -> None:
+    memory = Memory("prod", tmp_path)
+    os.close(memory.claim())
+    (memory.folder / "day.json").write_text(text)
+    assert read_day("prod", tmp_path) == Day()
+
+
+def test_a_second_watcher_of_the_same_cluster_is_refused(tmp_path: Path) -> None:
+    lock = Memory("prod", tmp_path).claim()
+    with pytest.raises(BadSettings, match="another ktui watch watches prod"):
+        Memory("prod", tmp_path).claim()
+    os.close(lock)
+    os.close(Memory("prod", tmp_path).claim())
+
+
+def test_what_cannot_be_written_is_said_until_it_can(tmp_path: Path) -> None:
+    memory = Memory("prod", tmp_path)
+    assert not memory.write(FILE, {})
+    assert "day.json cannot be written" in str(memory.failure)
+    os.close(memory.claim())
+    assert memory.write(FILE, {})
+    assert memory.failure is None
