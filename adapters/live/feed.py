@@ -34,6 +34,8 @@ class Feed:
         pictures = PictureMaker(self._hand_on, screen=self.screen, is_beside=True)
         self.cluster: Cluster = make_cluster(target, pictures)
         self._on_picture: OnPicture = lambda picture: None
+        self.witness: OnPicture = lambda picture: None
+        """Is told of every picture on the feed's thread, whoever shows them."""
         self._loop: asyncio.AbstractEventLoop | None = None
         self._task: asyncio.Task[None] | None = None
         self._is_ready = threading.Event()
@@ -142,6 +144,7 @@ class Feed:
         return asyncio.run_coroutine_threadsafe(on_the_loop(), loop)
 
     def _hand_on(self, picture: ClusterPicture) -> None:
+        self.witness(picture)
         self._on_picture(picture)
 
     def _call(self, function: Callable[..., object], *arguments: object) -> None:

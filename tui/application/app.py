@@ -150,7 +150,8 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
     def on_unmount(self) -> None:
         if self._watchman is not None:
             self._watchman.stop()
-        self.state.feed.stop(0)
+        if not self.wants_another_cluster:  # the list of all clusters goes on with it
+            self.state.feed.stop(0)
 
     # The picture
 
