@@ -33,17 +33,25 @@ def run(program: str, text: str = "") -> str:
     return done.stdout
 
 
-def test_every_released_name_is_found_or_names_its_successor() -> None:
+def test_every_released_name_is_found() -> None:
     found = json.loads(run(LOOK_UP, RELEASED.read_text(encoding="utf-8")))
 
-    assert len(found) > 1_800
-    missing = {old: answer for old, answer in found.items() if answer[0] == "AttributeError"}
-    assert not missing
-    gone = {
-        old: text for old, (kind, text) in found.items() if kind in {"ImportError", "ModuleNotFoundError"}
-    }
-    assert all(text.startswith(f"ktui.{old} is gone: ktui.") for old, text in gone.items()), gone
-    assert len(gone) < 60
+    assert len(found) > 4_000
+    assert not {old: answer for old, answer in found.items() if answer[0] != "found"}
+
+
+def test_a_name_whose_work_another_does_gives_that_one_with_a_warning() -> None:
+    program = """
+import warnings
+from ktui.adapters.cluster.health import classify
+with warnings.catch_warnings(record=True) as heard:
+    warnings.simplefilter("always")
+    from ktui.adapters.health import troubled
+print(troubled is classify, heard[0].category.__name__, heard[0].filename, heard[0].message)
+"""
+    assert run(program).startswith(
+        "True DeprecationWarning <string> ktui.adapters.health.troubled now stands for ktui.adapters.cluster.health."
+    )
 
 
 def test_every_released_module_is_imported_and_every_successor_exists() -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import tomllib
+import warnings
 from functools import cache
 from importlib import import_module, resources
 from importlib.abc import Loader
@@ -21,9 +22,11 @@ def tables() -> dict[str, Names]:
 def renamed(module: str, name: str) -> object:
     """What a released version called by this name, also for a module that is still there without it."""
     old = f"{module.removeprefix('ktui.')}.{name}"
-    if successor := tables()["gone"].get(old):
-        raise ImportError(f"ktui.{old} is gone: ktui.{successor} does its work")
     now = tables()["names"].get(old, name)
+    if successor := tables()["gone"].get(old):
+        now = successor
+        text = f"ktui.{old} now stands for ktui.{successor}, which does its work but is called in another way"
+        warnings.warn(text, DeprecationWarning, stacklevel=3)
     place = now.rpartition(".")[0] or tables()["modules"].get(module.removeprefix("ktui."))
     if place is None or name.startswith("__"):
         raise AttributeError(f"module {module!r} has no attribute {name!r}")
