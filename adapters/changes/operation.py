@@ -83,11 +83,11 @@ class ApplyContext:
     async def sees(self, proof: Proof[T]) -> bool:
         """Read until it is as it was asked for; False when the time is up. A question that fails has shown nothing."""
 
-        async def is_so() -> bool:
+        async def has_taken_effect() -> bool:
             now = await best_effort(proof.read(), within_s=self.timeout_s)
             return now is not UNKNOWN and now == proof.asked
 
-        return await self.patience.until(is_so, bool)
+        return await self.patience.until(has_taken_effect, bool)
 
     async def ended(
         self, lost: str | None, proof: Proof[T], *, done: str, unknown: str, unseen: str = TAKEN

@@ -21,7 +21,7 @@ _NOTHING: Final[KnownProblems] = {}
 _NOT_SEEN: Final = (PartitionClass.OK, None)
 
 
-class _Trail:
+class _TroubledTopic:
     """A troubled topic since a moment, and what was known of it before; worked out when asked for.
 
     A storm changes many topics again and again, of which few are looked at before they are well again.
@@ -29,13 +29,13 @@ class _Trail:
 
     __slots__ = ("_before", "_is_first", "_known", "_since", "steps", "topic")
 
-    def __init__(self, topic: Topic, since: float | None, before: _Trail | KnownProblems) -> None:
+    def __init__(self, topic: Topic, since: float | None, before: _TroubledTopic | KnownProblems) -> None:
         self.topic: Final = topic
         self._since = since
         self._before = before
         self._is_first = since is None and not before
         self._known: KnownProblems | None = None
-        self.steps: int = 1 + before.steps if isinstance(before, _Trail) else 1
+        self.steps: int = 1 + before.steps if isinstance(before, _TroubledTopic) else 1
         """Tables that are kept until it is worked out."""
 
     def is_only_judged_by(self, topic: Topic) -> bool:
@@ -48,7 +48,7 @@ class _Trail:
         before, known = self._before, self._known  # in this order: another thread may just have worked it out
         if known is None:
             known = {}
-            if isinstance(before, _Trail):
+            if isinstance(before, _TroubledTopic):
                 before = before.judged(self.topic.settings)
             for index, which in self.topic.troubles():
                 was = before.get(index)
@@ -72,7 +72,7 @@ def _is_only_another_rule(old: Topic, new: Topic) -> bool:
 class ProblemsSince(Mapping[tuple[str, int], float]):
     """By (topic, partition): when its class was first seen; absent when it was so at the first look."""
 
-    def __init__(self, by_topic: Mapping[str, _Trail]) -> None:
+    def __init__(self, by_topic: Mapping[str, _TroubledTopic]) -> None:
         self._by_topic = by_topic
 
     def __getitem__(self, key: tuple[str, int]) -> float:
@@ -82,8 +82,8 @@ class ProblemsSince(Mapping[tuple[str, int], float]):
         return since
 
     def __iter__(self) -> Iterator[tuple[str, int]]:
-        for name, trail in self._by_topic.items():
-            yield from ((name, index) for index, (_, since) in trail.known.items() if since is not None)
+        for name, troubled in self._by_topic.items():
+            yield from ((name, index) for index, (_, since) in troubled.known.items() if since is not None)
 
     def __len__(self) -> int:
         return sum(1 for _ in self)
@@ -95,7 +95,7 @@ class ProblemTimes:
 
     screen: ScreenPriority = field(default_factory=ScreenPriority)
     current: ProblemsSince = field(default_factory=lambda: ProblemsSince({}))
-    _trails: dict[str, _Trail] = field(default_factory=dict)
+    _by_topic: dict[str, _TroubledTopic] = field(default_factory=dict)
     _recalled: dict[str, KnownProblems] = field(default_factory=dict)
     """What another one knew of topics that this one has not seen yet."""
     _topics: TopicMap = field(default_factory=TopicMap)
@@ -105,37 +105,37 @@ class ProblemTimes:
         if topics.chunks is self._topics.chunks:
             return
         _ = topics.health  # Many topics are judged quicker together than one by one below.
-        trails, is_other = dict(self._trails), False
+        by_topic, is_other = dict(self._by_topic), False
         since = None if is_first_look else now
         for old, new in self.screen.before_each(changed_topics(self._topics, topics)):
             if new is None:
                 assert old is not None
-                is_other |= trails.pop(old.name, None) is not None
+                is_other |= by_topic.pop(old.name, None) is not None
             elif new.health is ALL_WELL:
-                is_other |= trails.pop(new.name, None) is not None
+                is_other |= by_topic.pop(new.name, None) is not None
             else:
                 is_other = True
-                held = trails.get(new.name)
+                held = by_topic.get(new.name)
                 if held is not None and held.is_only_judged_by(new):
-                    trails[new.name] = _Trail(new, None, _NOTHING)
+                    by_topic[new.name] = _TroubledTopic(new, None, _NOTHING)
                     continue
                 if held is not None and held.steps >= MOST_STEPS:
                     _ = held.known
                 before = self._recalled.get(new.name, _NOTHING) if held is None else held
                 is_learned = old is not None and _is_only_another_rule(old, new)
-                trails[new.name] = _Trail(new, None if is_learned else since, before)
+                by_topic[new.name] = _TroubledTopic(new, None if is_learned else since, before)
         self._topics = topics
         if self._recalled and topics.chunks:
             self._recalled = {}
         if is_other:
-            self._trails = trails
-            self.current = ProblemsSince(trails)
+            self._by_topic = by_topic
+            self.current = ProblemsSince(by_topic)
 
     def troubles(self) -> dict[str, tuple[Trouble, ...]]:
         """All that is held, by topic."""
         return {
-            name: tuple(Trouble(index, which, since) for index, (which, since) in trail.known.items())
-            for name, trail in self._trails.items()
+            name: tuple(Trouble(index, which, since) for index, (which, since) in troubled.known.items())
+            for name, troubled in self._by_topic.items()
         }
 
     def recall(self, troubles: Mapping[str, tuple[Trouble, ...]]) -> None:

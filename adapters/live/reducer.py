@@ -87,11 +87,11 @@ class Reducer:
         self._last_controller: Controller | None = None
         """The last that was known: between two elections there is none."""
         self._kinds = KindsTold()
-        self._roll = BrokerRegistry()
+        self._brokers = BrokerRegistry()
         self._sizes = SizeStore(screen)
         self._served = ServedTopics(screen)
         self._problems = ProblemTimes(screen)
-        self._chronicle = TimelineFeed(self._held, self.timeline)
+        self._timeline_feed = TimelineFeed(self._held, self.timeline)
 
     def apply(self, events: Sequence[ClusterEvent]) -> ClusterSnapshot:
         """Reduce a batch in one pass."""
@@ -112,7 +112,7 @@ class Reducer:
             tuple(self._told(held)),
             held.revision,
             held.taken_at,
-            self._roll.seen,
+            self._brokers.seen,
             self._last_controller,
             self._problems.troubles(),
         )
@@ -122,7 +122,7 @@ class Reducer:
         """A reducer that goes on where another one was, with a timeline that begins there."""
         reducer = Reducer(timeline=timeline)
         reducer._last_controller = memory.controller
-        reducer._roll.recall(memory.brokers)
+        reducer._brokers.recall(memory.brokers)
         reducer._problems.recall(memory.troubles)
         snapshot = reducer.apply(memory.events)
         reducer.timeline.forget(memory.taken_at)
@@ -143,7 +143,7 @@ class Reducer:
                 yield self._held.views[source].told(stamp(source))
         for source, brokers in self._held.registered.items():
             yield BrokersChanged(stamp(source), brokers)
-        yield VersionsInferred(stamp(), dict(self._roll.versions))
+        yield VersionsInferred(stamp(), dict(self._brokers.versions))
         for witness, named in self._controllers.items():
             by = SourceName.ZOOKEEPER if witness == "zookeeper" else SourceName.POLL
             yield ControllerChanged(stamp(by), named.controller, named.reason, named.is_absent)
@@ -166,7 +166,7 @@ class Reducer:
                 if self._kinds.is_another_cluster(event):
                     self._begin_anew(event.stamp)
                 fresh = self._kinds.take(snapshot, event)
-                self._chronicle.identity(event.stamp, snapshot, fresh)
+                self._timeline_feed.identity(event.stamp, snapshot, fresh)
                 return fresh
             case TopicsReplaced() | PartitionsChanged():
                 self._take_topics(event)
@@ -177,7 +177,7 @@ class Reducer:
             case BrokersChanged():
                 self._take_brokers(event, mode)
             case VersionsInferred(versions=versions):
-                self._roll.versions.update(versions)
+                self._brokers.versions.update(versions)
                 self._follow_releases(event.stamp)
             case ControllerChanged():
                 self._take_controller(event, mode)
@@ -189,9 +189,9 @@ class Reducer:
                 self._sizes.take(event)
             case SourceState():
                 self._held.take_fault(event)
-                self._chronicle.source(event, mode)
+                self._timeline_feed.source(event, mode)
             case ConfigsChanged() | AclsChanged() | FeaturesChanged() | Gap():
-                self._chronicle.other(event)
+                self._timeline_feed.other(event)
             case _:
                 assert_never(event)
         return snapshot
@@ -199,21 +199,21 @@ class Reducer:
     def _begin_anew(self, stamp: Stamp) -> None:
         """Another cluster: its epochs begin at 1 again, and nobody misses the brokers of the old one."""
         self._controllers.clear()
-        self._roll.keep_only(())
+        self._brokers.keep_only(())
         self.timeline.cluster_replaced(stamp)
 
     def _take_brokers(self, event: BrokersChanged, mode: Mode) -> None:
         self._held.registered[event.stamp.source] = tuple(sorted(event.brokers, key=lambda b: b.id))
         if event.is_whole:
-            self._roll.keep_only([broker.id for broker in event.brokers])
-        self._chronicle.brokers(event.stamp, mode, is_fresh=True)
+            self._brokers.keep_only([broker.id for broker in event.brokers])
+        self._timeline_feed.brokers(event.stamp, mode, is_fresh=True)
         self._follow_releases(event.stamp)
 
     def _follow_releases(self, stamp: Stamp) -> None:
         """Only brokers that are up can lead; what they make of min.insync.replicas depends on their release."""
         told = (broker for brokers in self._held.registered.values() for broker in brokers)
         up = {broker.id for broker in told if broker.state is BrokerState.UP}
-        is_strict = any_strict(self._roll.versions.get(broker) for broker in up)
+        is_strict = any_strict(self._brokers.versions.get(broker) for broker in up)
         if is_strict is not self._is_strict:
             self._is_strict = is_strict
             self._put_settings(stamp, {name: self._as_ruled(held) for name, held in self._settings.items()})
@@ -228,7 +228,7 @@ class Reducer:
 
     def forget_broker(self, broker: int) -> None:
         """It was unregistered here; brokers before Kafka 4.0 do not tell of that."""
-        self._roll.forget(broker)
+        self._brokers.forget(broker)
 
     def _take_topics(self, event: TopicsReplaced | PartitionsChanged) -> None:
         """While the metadata log tells of everything, brokers are not asked: what they said last is not kept."""
@@ -241,7 +241,7 @@ class Reducer:
         by_rights = event.by_rights if isinstance(event, TopicsReplaced) else ()
         told = [pair for pair in pairs if not _is_by_rights(pair, by_rights)] if by_rights else pairs
         steps = {source: (before, told)}
-        self._chronicle.topics(event.stamp, steps, is_fresh=is_whole, unclean=unclean)
+        self._timeline_feed.topics(event.stamp, steps, is_fresh=is_whole, unclean=unclean)
         self._forget_settings(pair.before.name for pair in pairs if pair.before and pair.after is None)
         is_live_log = source is SourceName.METADATA_LOG and not self._held.is_stale(source, "topics")
         if is_whole and is_live_log:
@@ -262,12 +262,12 @@ class Reducer:
         self._moving = moving
         fresh = {name: moving.get(name, ()) for name in changed}
         steps = {source: (view.topics, view.set_moving(fresh)) for source, view in self._held.views.items()}
-        self._chronicle.topics(event.stamp, steps)
-        self._chronicle.moves_listed(event.stamp)
+        self._timeline_feed.topics(event.stamp, steps)
+        self._timeline_feed.moves_listed(event.stamp)
 
     def _take_settings(self, event: SettingsChanged) -> None:
         told = {name: self._as_ruled(value) for name, value in event.settings.items()}
-        self._chronicle.settings(event.stamp, self._settings, told)
+        self._timeline_feed.settings(event.stamp, self._settings, told)
         self._put_settings(event.stamp, told)
 
     def _put_settings(self, stamp: Stamp, told: Mapping[str, TopicSettings]) -> None:
@@ -276,7 +276,7 @@ class Reducer:
         steps = {
             source: (view.topics, view.set_settings(changed)) for source, view in self._held.views.items()
         }
-        self._chronicle.topics(stamp, steps)
+        self._timeline_feed.topics(stamp, steps)
 
     def _take_controller(self, event: ControllerChanged, mode: Mode) -> None:
         witness = event.controller.source if event.controller else _witness(event.stamp.source, mode)
@@ -303,7 +303,7 @@ class Reducer:
             registered = as_seen_by_us(registered, self._held.registered.get(SourceName.POLL))
         if brokers_owner is SourceName.POLL and registered is not None and self._held.is_unanswered:
             registered = tuple(replace(broker, state=BrokerState.MISSING) for broker in registered)
-        brokers = self._roll.call(registered, told.shares if is_loaded else {}, seen_at)
+        brokers = self._brokers.call(registered, told.shares if is_loaded else {}, seen_at)
         gone = {broker.id for broker in brokers if broker.state is BrokerState.MISSING}
         topics = self._served.follow(told, gone)
         self._problems.follow(topics, seen_at, is_first_look=not before.is_loaded)

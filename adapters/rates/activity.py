@@ -60,28 +60,28 @@ class ActivityChanges:
         self._began: dict[str, ActivityChange] = {}
         self._stopped: dict[str, ActivityChange] = {}
 
-    def note(self, name: str, motion: Activity, number: float, at: float, clock: float) -> None:
+    def note(self, name: str, activity: Activity, number: float, at: float, clock: float) -> None:
         """Take a sample: the number shown after it. Zero means that nothing came since the sample before."""
         if number > 0:
-            self._moved(name, motion, number, at, clock)
+            self._moved(name, activity, number, at, clock)
             return
-        motion.idle_since = clock if motion.idle_since is None else motion.idle_since
-        motion.still += 1
-        if motion.still == motion.patience:
-            if motion.moving >= STEADY:
+        activity.idle_since = clock if activity.idle_since is None else activity.idle_since
+        activity.still += 1
+        if activity.still == activity.patience:
+            if activity.moving >= STEADY:
                 self._began.pop(name, None)
-                before = max(motion.last_number, motion.number_before)
-                _put(self._stopped, ActivityChange(name, motion.moved_at, before))
-            motion.moving = 0
+                before = max(activity.last_number, activity.number_before)
+                _put(self._stopped, ActivityChange(name, activity.moved_at, before))
+            activity.moving = 0
 
-    def _moved(self, name: str, motion: Activity, number: float, at: float, clock: float) -> None:
-        idle_since, motion.idle_since = motion.idle_since, None
-        patience_s = max(IDLE_S, motion.patience)
-        pause = min(motion.still + 1, LONGEST_PAUSE)
-        motion.interval += (pause - motion.interval) * NEWEST_PART
-        motion.still, motion.moved_at = 0, at
-        motion.moving = min(motion.moving + 1, STEADY)
-        motion.last_number, motion.number_before = number, motion.last_number
+    def _moved(self, name: str, activity: Activity, number: float, at: float, clock: float) -> None:
+        idle_since, activity.idle_since = activity.idle_since, None
+        patience_s = max(IDLE_S, activity.patience)
+        pause = min(activity.still + 1, LONGEST_PAUSE)
+        activity.interval += (pause - activity.interval) * NEWEST_PART
+        activity.still, activity.moved_at = 0, at
+        activity.moving = min(activity.moving + 1, STEADY)
+        activity.last_number, activity.number_before = number, activity.last_number
         self._stopped.pop(name, None)
         if idle_since is not None and clock - idle_since >= patience_s:
             _put(self._began, ActivityChange(name, at, 0.0))

@@ -108,7 +108,7 @@ class RateStore:
         seconds = tick.clock - before if before is not None else tick.seconds
         number = track.shown.add(rate, seconds)
         track.missed, track.has_value, track.covers_from = 0, True, tick.clock
-        self._changes.note(name, track.motion, number if rate else 0.0, tick.at, tick.clock)
+        self._changes.note(name, track.activity, number if rate else 0.0, tick.at, tick.clock)
         if name not in self.topics:
             if not rate:
                 self._quiet.put(name, tick.clock - seconds)
@@ -127,7 +127,7 @@ class RateStore:
 
     def _miss(self, track: Track) -> None:
         track.missed += 1
-        track.motion.idle_since = None
+        track.activity.idle_since = None
         if track.missed >= SHOWN_MISSES or not track.has_value:
             track.shown.forget()
             self._quiet.drop(track.name)
@@ -143,8 +143,8 @@ class RateStore:
         if not rate > 0:
             return
         idle_since = self._quiet.get(track.name)
-        track.motion.idle_since = after if idle_since is None and track.name in self.topics else idle_since
-        self._changes.note(track.name, track.motion, rate, at, clock)
+        track.activity.idle_since = after if idle_since is None and track.name in self.topics else idle_since
+        self._changes.note(track.name, track.activity, rate, at, clock)
         self._begin(track.name, after)
         self.topics.fill(track.name, after, clock, rate)
         track.has_value, track.covers_from = True, clock

@@ -28,8 +28,22 @@ class Track:
     """
 
     __slots__ = (
-        "_epochs", "_leaders", "_offsets", "cost_bytes", "covers_from", "groups", "has_value", "id", "missed", "motion",
-        "moved_at", "name", "rates", "shown", "stamps", "table",
+        "_epochs",
+        "_leaders",
+        "_offsets",
+        "activity",
+        "cost_bytes",
+        "covers_from",
+        "groups",
+        "has_value",
+        "id",
+        "missed",
+        "moved_at",
+        "name",
+        "rates",
+        "shown",
+        "stamps",
+        "table",
     )  # fmt: skip
 
     def __init__(self, topic: Topic) -> None:
@@ -49,7 +63,7 @@ class Track:
         self.moved_at = NEVER
         """The last sample in which any offset rose."""
         self.shown = Shown()
-        self.motion = Activity()
+        self.activity = Activity()
         self.has_value = False
         """Whether its rate has ever been known."""
         self.covers_from: float | None = None
@@ -129,7 +143,7 @@ class Track:
         """Nobody looked at it for so many samples, until this tick, because nothing moved."""
         if self.covers_from is not None:
             self.covers_from = clock
-        self.motion.still += samples
+        self.activity.still += samples
 
     def take_epochs(self, indexes: Sequence[int], epochs: Sequence[int]) -> None:
         """Leader epochs; one that is lower than before belongs to another topic of this name."""

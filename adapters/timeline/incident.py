@@ -15,21 +15,21 @@ _CASE_BYTES = 700
 
 @dataclass(slots=True, eq=False)
 class Held:
-    """A part of a case."""
+    """A part of an incident."""
 
     part: Part
     ties: PossibleCauses = NO_TIES
     due: float | None = None
-    """Until when it is held back, on the clock of the casebook; None: it has been told."""
+    """Until when it is held back, on the clock of the timeline; None: it has been told."""
     is_return: bool = False
     """Whether the return of its broker caused it, rather than the absence."""
     is_own: bool = False
-    """Whether nothing before it in the case has caused it."""
+    """Whether nothing before it in the incident has caused it."""
 
 
 @dataclass(slots=True, eq=False)
 class Incident:
-    """One cause and what followed; `group` says what kind of case it is."""
+    """One cause and what followed; `group` says what kind of incident it is."""
 
     id: int
     group: str
@@ -67,7 +67,7 @@ class Incident:
         self.frozen = None
 
     def remove(self, held: Held) -> None:
-        """It belongs to another case after all."""
+        """It belongs to another incident after all."""
         self.held.remove(held)
         self.counts.subtract(held.part.counts)
         self.counts += Counter()

@@ -11,7 +11,7 @@ class IncidentStore:
 
     def __init__(self, limit_bytes: int) -> None:
         self._limit_bytes = limit_bytes
-        self._cases: dict[int, Incident] = {}
+        self._incidents: dict[int, Incident] = {}
         self._stories: dict[int, Story | None] = {}
         self._sizes: dict[int, tuple[int, int]] = {}
         self._stale: set[int] = set()
@@ -27,51 +27,51 @@ class IncidentStore:
             self._since = at
             self._view = TimelineView(since=at)
 
-    def holds(self, case: Incident) -> bool:
-        return case.id in self._cases
+    def holds(self, incident: Incident) -> bool:
+        return incident.id in self._incidents
 
-    def changed(self, case: Incident) -> None:
-        """The case is new, or another than before."""
-        byte_count, size = self._sizes.get(case.id, (0, 0))
-        self._bytes += case.byte_count - byte_count
-        self._kept += case.size - size
-        self._sizes[case.id] = (case.byte_count, case.size)
-        self._cases[case.id] = case
-        self._stories.setdefault(case.id, None)
-        self._stale.add(case.id)
+    def changed(self, incident: Incident) -> None:
+        """The incident is new, or another than before."""
+        byte_count, size = self._sizes.get(incident.id, (0, 0))
+        self._bytes += incident.byte_count - byte_count
+        self._kept += incident.size - size
+        self._sizes[incident.id] = (incident.byte_count, incident.size)
+        self._incidents[incident.id] = incident
+        self._stories.setdefault(incident.id, None)
+        self._stale.add(incident.id)
 
-    def remove(self, case: Incident) -> None:
-        """Everything in it belongs to another case."""
-        if self._cases.pop(case.id, None) is not None:
-            byte_count, size = self._sizes.pop(case.id)
+    def remove(self, incident: Incident) -> None:
+        """Everything in it belongs to another incident."""
+        if self._incidents.pop(incident.id, None) is not None:
+            byte_count, size = self._sizes.pop(incident.id)
             self._bytes -= byte_count
             self._kept -= size
-            del self._stories[case.id]
-            self._stale.discard(case.id)
+            del self._stories[incident.id]
+            self._stale.discard(incident.id)
             self._stale.add(0)
 
     def trim(self) -> None:
         """Back within the limit: whole stories go, of those that are still going on the details."""
         if self._bytes <= self._limit_bytes:
             return
-        for case in list(self._cases.values()):
+        for incident in list(self._incidents.values()):
             if self._bytes <= self._limit_bytes:
                 break
-            is_last = len(self._cases) == 1
-            if case.is_open or is_last or any(held.due is not None for held in case.held):
-                self._dropped += case.strip()
-                if case.held:
-                    self.changed(case)
+            is_last = len(self._incidents) == 1
+            if incident.is_open or is_last or any(held.due is not None for held in incident.held):
+                self._dropped += incident.strip()
+                if incident.held:
+                    self.changed(incident)
                     continue
             else:
-                self._dropped += case.size
-            self._since = max(self._since or 0.0, case.last_at)
-            self.remove(case)
+                self._dropped += incident.size
+            self._since = max(self._since or 0.0, incident.last_at)
+            self.remove(incident)
 
     def view(self) -> TimelineView:
         if self._stale:
-            for key in self._stale & self._cases.keys():
-                self._stories[key] = self._cases[key].story()
+            for key in self._stale & self._incidents.keys():
+                self._stories[key] = self._incidents[key].story()
             self._stale.clear()
             stories = tuple(story for story in self._stories.values() if story is not None)
             self._view = TimelineView(stories, self._kept, self._dropped, self._since)

@@ -39,7 +39,7 @@ class Incidents:
     """Used by one thread. `clock` measures how long something is held back."""
 
     def __init__(self, clock: Callable[[], float], limit_bytes: int) -> None:
-        self.shelf = IncidentStore(limit_bytes)
+        self.store = IncidentStore(limit_bytes)
         self.listeners: list[EntryListener] = []
         self._clock = clock
         self._seq = 0
@@ -52,12 +52,12 @@ class Incidents:
 
     # -- what is told -----------------------------------------------------------------------------------
 
-    def _tell(self, case: Incident, held: Held) -> None:
+    def _tell(self, incident: Incident, held: Held) -> None:
         held.due = None
-        held.part = told(held.part, self._seq + 1, case.cause_for(held))
+        held.part = told(held.part, self._seq + 1, incident.cause_for(held))
         self._seq += held.part.size
-        case.frozen = None
-        self.shelf.changed(case)
+        incident.frozen = None
+        self.store.changed(incident)
         for listener in self.listeners:
             listener(held.part)
 
@@ -67,8 +67,8 @@ class Incidents:
         for pair in self._waiting:
             (ready if is_ready(*pair) else left).append(pair)
         self._waiting = left
-        for case, held in ready:
-            self._tell(case, held)
+        for incident, held in ready:
+            self._tell(incident, held)
 
     @property
     def due(self) -> float | None:
@@ -83,66 +83,66 @@ class Incidents:
         """Tell what has waited long enough."""
         if self._waiting:
             now = self._clock()
-            self._tell_waiting(lambda case, held: self._due_of((case, held)) <= now)
-        self.shelf.trim()
+            self._tell_waiting(lambda incident, held: self._due_of((incident, held)) <= now)
+        self.store.trim()
 
     # -- single entries ---------------------------------------------------------------------------------
 
     def add(self, entry: Entry, group: str, *, joins_s: float = 0.0) -> Incident:
-        """An entry without a cause; it joins the last case of its group that is not older than `joins_s`."""
-        case = self._loose.get(group)
+        """An entry without a cause; it joins the last incident of its group that is not older than `joins_s`."""
+        incident = self._loose.get(group)
         at = entry.stamp.seen_at
         if (
-            case is None
+            incident is None
             or joins_s <= 0
-            or not _is_within(joins_s, case.last_seen_at, at)
-            or not self.shelf.holds(case)
+            or not _is_within(joins_s, incident.last_seen_at, at)
+            or not self.store.holds(incident)
         ):
-            case = self._loose[group] = self._new(group)
+            incident = self._loose[group] = self._new(group)
         held = Held(entry)
-        self._put(case, held)
-        self._tell(case, held)
-        return case
+        self._put(incident, held)
+        self._tell(incident, held)
+        return incident
 
     def open(self, entry: Entry, group: str) -> None:
-        """The head of a case that goes on until `close`."""
-        case = self.add(entry, group)
-        case.head, case.is_open = case.held[0], True
-        case.frozen = None
+        """The head of an incident that goes on until `close`."""
+        incident = self.add(entry, group)
+        incident.head, incident.is_open = incident.held[0], True
+        incident.frozen = None
 
     def close(self, entry: Entry, group: str) -> None:
-        """The end of a case that was opened; a case of its own when it was not."""
-        case = self._loose.pop(group, None)
-        if case is None or not case.is_open or not self.shelf.holds(case):
+        """The end of an incident that was opened; an incident of its own when it was not."""
+        incident = self._loose.pop(group, None)
+        if incident is None or not incident.is_open or not self.store.holds(incident):
             self.add(entry, group)
             return
         held = Held(entry, is_own=True)
-        self._put(case, held)
-        case.is_open, case.healed_at = False, entry.at
-        self._tell(case, held)
+        self._put(incident, held)
+        incident.is_open, incident.healed_at = False, entry.at
+        self._tell(incident, held)
 
     def is_open(self, group: str) -> bool:
-        case = self._loose.get(group)
-        return case is not None and case.is_open
+        incident = self._loose.get(group)
+        return incident is not None and incident.is_open
 
     def go_on(self, entry: Entry, group: str) -> None:
-        """One more of the same in a case that is open."""
-        case, held = self._loose[group], Held(entry, is_own=True)
-        self._put(case, held)
-        self._tell(case, held)
+        """One more of the same in an incident that is open."""
+        incident, held = self._loose[group], Held(entry, is_own=True)
+        self._put(incident, held)
+        self._tell(incident, held)
 
     def add_to(self, entry: Entry, ties: PossibleCauses, group: str, opened: str) -> None:
-        """An entry that the open case `opened` or a broker may have caused; else one of its own."""
+        """An entry that the open incident `opened` or a broker may have caused; else one of its own."""
         held = Held(entry, ties, self._clock() + HOLD_S[entry.stamp.source])
-        case = self._loose.get(opened) if self.is_open(opened) else None
-        case = case or self._answerable(ties, entry.stamp.seen_at)
-        waits = case is None and ties != NO_TIES
-        case = case or self._loose_case(group, entry.stamp.seen_at, -1.0)
-        self._put(case, held)
+        incident = self._loose.get(opened) if self.is_open(opened) else None
+        incident = incident or self._answerable(ties, entry.stamp.seen_at)
+        waits = incident is None and ties != NO_TIES
+        incident = incident or self._loose_incident(group, entry.stamp.seen_at, -1.0)
+        self._put(incident, held)
         if waits:
-            self._waiting.append((case, held))
+            self._waiting.append((incident, held))
         else:
-            self._tell(case, held)
+            self._tell(incident, held)
 
     # -- brokers ----------------------------------------------------------------------------------------
 
@@ -150,72 +150,72 @@ class Incidents:
         """A broker went or came; `state` is how it is now."""
         broker, at = entry.broker, entry.stamp.seen_at
         assert broker is not None
-        case = self._brokers.get(broker)
-        if case is None or not case.is_away or not self.shelf.holds(case):
-            if case is not None:
-                case.is_open, case.frozen = False, None
-                self.shelf.changed(case)
-            case = self._brokers[broker] = self._new(BROKER)
-            case.is_open = True
-        case.is_away = state is not BrokerState.UP
+        incident = self._brokers.get(broker)
+        if incident is None or not incident.is_away or not self.store.holds(incident):
+            if incident is not None:
+                incident.is_open, incident.frozen = False, None
+                self.store.changed(incident)
+            incident = self._brokers[broker] = self._new(BROKER)
+            incident.is_open = True
+        incident.is_away = state is not BrokerState.UP
         held = Held(entry)
-        self._put(case, held)
-        if case.head is None:
-            case.head = held
+        self._put(incident, held)
+        if incident.head is None:
+            incident.head = held
         elif entry.kind in BACK:
-            case.back = held
-        self._tell(case, held)
-        self._adopt(case, broker, at, away=entry.kind in AWAY, back=entry.kind in BACK)
-        self._tell_waiting(lambda owner, _: owner is case)
+            incident.back = held
+        self._tell(incident, held)
+        self._adopt(incident, broker, at, away=entry.kind in AWAY, back=entry.kind in BACK)
+        self._tell_waiting(lambda owner, _: owner is incident)
 
-    def _adopt(self, case: Incident, broker: int, at: float, *, away: bool, back: bool) -> None:
+    def _adopt(self, incident: Incident, broker: int, at: float, *, away: bool, back: bool) -> None:
         """What has just been seen without a cause had this one, and so had what still waits for one."""
         self._patience.end(broker)
         adopted: set[int] = set()
         recent = [self._loose[group] for group in (PARTITIONS, CONTROLLER) if group in self._loose]
         waiting = (owner for owner, _ in self._waiting if owner.group in (PARTITIONS, CONTROLLER))
         for loose in dict.fromkeys([*recent, *waiting]):
-            if loose.is_open or not self.shelf.holds(loose):
+            if loose.is_open or not self.store.holds(loose):
                 continue
             for held in list(loose.held):
                 is_its = (away and broker in held.ties.away) or (back and broker in held.ties.back)
-                is_its = is_its or (away and not held.ties.away and _took(case, held.part))
+                is_its = is_its or (away and not held.ties.away and _took(incident, held.part))
                 is_recent = held.due is not None or _is_within(ADOPT_S, held.part.stamp.seen_at, at)
                 if is_its and is_recent:
                     held.is_return = not away
                     loose.remove(held)
-                    self._put(case, held)
+                    self._put(incident, held)
                     adopted.add(id(held))
             if loose.held:
-                self.shelf.changed(loose)
+                self.store.changed(loose)
             else:
-                self.shelf.remove(loose)
+                self.store.remove(loose)
                 if self._loose.get(loose.group) is loose:
                     del self._loose[loose.group]
         if adopted:
-            self._waiting = [(case if id(h) in adopted else c, h) for c, h in self._waiting]
+            self._waiting = [(incident if id(h) in adopted else c, h) for c, h in self._waiting]
 
     def heal(self, shares: Mapping[int, BrokerShare]) -> None:
-        """End the cases whose broker is back and in sync everywhere."""
-        for broker, case in self._brokers.items():
-            if case.is_open and not case.is_away:
+        """End the incidents whose broker is back and in sync everywhere."""
+        for broker, incident in self._brokers.items():
+            if incident.is_open and not incident.is_away:
                 share = shares.get(broker)
                 if share is None or share.in_sync >= share.replicas:
-                    case.is_open, case.healed_at, case.frozen = False, case.last_at, None
-                    self.shelf.changed(case)
+                    incident.is_open, incident.healed_at, incident.frozen = False, incident.last_at, None
+                    self.store.changed(incident)
 
     def end_brokers(self, brokers: Iterable[int]) -> None:
-        """End the cases of brokers that nobody expects back."""
+        """End the incidents of brokers that nobody expects back."""
         for broker in brokers:
-            case = self._brokers.pop(broker, None)
-            if case is not None and case.is_open:
-                self._end(case)
+            incident = self._brokers.pop(broker, None)
+            if incident is not None and incident.is_open:
+                self._end(incident)
 
-    def _end(self, case: Incident) -> None:
+    def _end(self, incident: Incident) -> None:
         """It is over, and nothing was healed."""
-        case.is_open, case.frozen = False, None
-        if self.shelf.holds(case):
-            self.shelf.changed(case)
+        incident.is_open, incident.frozen = False, None
+        if self.store.holds(incident):
+            self.store.changed(incident)
 
     # -- partitions -------------------------------------------------------------------------------------
 
@@ -232,105 +232,107 @@ class Incidents:
     def _partitions_changed(self, ties: PossibleCauses, changes: Changes) -> None:
         at = changes.stamp.seen_at
         held = Held(changes, ties, self._clock() + HOLD_S[changes.stamp.source])
-        case = self._answerable(ties, at) or (self._moves.get(changes.topics[0]) if ties.is_moving else None)
+        incident = self._answerable(ties, at) or (
+            self._moves.get(changes.topics[0]) if ties.is_moving else None
+        )
         waits = False
-        if case is None:
-            case = self._returning(ties, at)
-            held.is_return = case is not None
+        if incident is None:
+            incident = self._returning(ties, at)
+            held.is_return = incident is not None
             # A broker whose replicas come back before its own word for it does: that is still to come.
-            waits = case is None or case.is_away
-        if case is None and ties.back and not ties.away:
+            waits = incident is None or incident.is_away
+        if incident is None and ties.back and not ties.away:
             lost_by = (each for each in self._brokers.values() if each.is_open and _took(each, changes))
-            case = next(filter(self.shelf.holds, lost_by), None)
-            waits = case is None
-        case = case or self._loose_case(PARTITIONS, at, GAP_S)
-        self._put(case, held)
+            incident = next(filter(self.store.holds, lost_by), None)
+            waits = incident is None
+        incident = incident or self._loose_incident(PARTITIONS, at, GAP_S)
+        self._put(incident, held)
         if waits:
             self._patience.note(ties, changes.stamp.source, self._clock())
-            self._waiting.append((case, held))
+            self._waiting.append((incident, held))
         else:
-            self._tell(case, held)
+            self._tell(incident, held)
 
     def _answerable(self, ties: PossibleCauses, at: float) -> Incident | None:
-        """The case of a broker that is away, or was until a moment ago."""
+        """The incident of a broker that is away, or was until a moment ago."""
         for broker in ties.away:
-            case = self._brokers.get(broker)
-            if case is not None and self.shelf.holds(case):
-                returned = case.back or case.head
+            incident = self._brokers.get(broker)
+            if incident is not None and self.store.holds(incident):
+                returned = incident.back or incident.head
                 is_fresh = returned is not None and _is_within(GRACE_S, returned.part.stamp.seen_at, at)
-                if case.is_away or (case.is_open and is_fresh):
-                    return case
+                if incident.is_away or (incident.is_open and is_fresh):
+                    return incident
         return None
 
     def _returning(self, ties: PossibleCauses, at: float) -> Incident | None:
-        """The case of a broker that came back, or shows signs of it."""
+        """The incident of a broker that came back, or shows signs of it."""
         for broker in ties.back:
-            case = self._brokers.get(broker)
-            if case is None or not self.shelf.holds(case):
+            incident = self._brokers.get(broker)
+            if incident is None or not self.store.holds(incident):
                 continue
-            if case.is_open:
-                return case
-            returned = case.back or case.head
+            if incident.is_open:
+                return incident
+            returned = incident.back or incident.head
             if (
                 ties.away
                 and returned is not None
                 and _is_within(REBALANCE_S, returned.part.stamp.seen_at, at)
             ):
-                return case
+                return incident
         return None
 
     def _topics_changed(self, changes: Changes) -> None:
-        case = self._loose_case(TOPICS, changes.stamp.seen_at, GAP_S / 2)
+        incident = self._loose_incident(TOPICS, changes.stamp.seen_at, GAP_S / 2)
         held = Held(changes)
-        self._put(case, held)
-        self._tell(case, held)
+        self._put(incident, held)
+        self._tell(incident, held)
 
     def _moved(self, changes: Changes) -> None:
         """Reassignments began or ended."""
         begins = Kind.REASSIGNMENT_STARTED in changes.counts
-        case = None if begins else self._moves.get(changes.topics[0])
-        if case is None:
-            case = self._loose_case(REASSIGNMENT, changes.stamp.seen_at, GAP_S)
+        incident = None if begins else self._moves.get(changes.topics[0])
+        if incident is None:
+            incident = self._loose_incident(REASSIGNMENT, changes.stamp.seen_at, GAP_S)
         held = Held(changes)
         if begins:
             self._moves = {name: other for name, other in self._moves.items() if other.is_open}
-            case.head, case.is_open = case.head or held, True
-            self._moves.update(dict.fromkeys(changes.topics, case))
-        self._put(case, held)
-        self._tell(case, held)
-        if case.is_open and _moves_left(case) <= 0:
-            case.is_open, case.healed_at, case.frozen = False, changes.at, None
+            incident.head, incident.is_open = incident.head or held, True
+            self._moves.update(dict.fromkeys(changes.topics, incident))
+        self._put(incident, held)
+        self._tell(incident, held)
+        if incident.is_open and _moves_left(incident) <= 0:
+            incident.is_open, incident.healed_at, incident.frozen = False, changes.at, None
 
     def end_moves(self, gone: Mapping[str, int]) -> None:
         """Topics that are gone, with how many of their partitions were being reassigned."""
         for name, partitions in gone.items():
-            case = self._moves.pop(name, None)
-            if case is not None and case.is_open:
-                case.moves_ended += partitions
-                if _moves_left(case) <= 0:
-                    self._end(case)
+            incident = self._moves.pop(name, None)
+            if incident is not None and incident.is_open:
+                incident.moves_ended += partitions
+                if _moves_left(incident) <= 0:
+                    self._end(incident)
 
-    # -- cases ------------------------------------------------------------------------------------------
+    # -- incidents --------------------------------------------------------------------------------------
 
-    def _loose_case(self, group: str, at: float, gap_s: float) -> Incident:
-        case = self._loose.get(group)
+    def _loose_incident(self, group: str, at: float, gap_s: float) -> Incident:
+        incident = self._loose.get(group)
         if (
-            case is None
-            or not self.shelf.holds(case)
-            or not _is_within(gap_s, case.last_seen_at, at)
-            or not _is_within(LONGEST_S, case.first_seen_at, at)
+            incident is None
+            or not self.store.holds(incident)
+            or not _is_within(gap_s, incident.last_seen_at, at)
+            or not _is_within(LONGEST_S, incident.first_seen_at, at)
         ):
-            case = self._loose[group] = self._new(group)
-        return case
+            incident = self._loose[group] = self._new(group)
+        return incident
 
     def _new(self, group: str) -> Incident:
-        case = Incident(self._next_id, group)
+        incident = Incident(self._next_id, group)
         self._next_id += 1
-        return case
+        return incident
 
-    def _put(self, case: Incident, held: Held) -> None:
-        case.add(held)
-        self.shelf.changed(case)
+    def _put(self, incident: Incident, held: Held) -> None:
+        incident.add(held)
+        self.store.changed(incident)
 
 
 def _is_within(limit_s: float, then: float, now: float) -> bool:
@@ -338,17 +340,17 @@ def _is_within(limit_s: float, then: float, now: float) -> bool:
     return abs(now - then) <= limit_s
 
 
-def _moves_left(case: Incident) -> int:
+def _moves_left(incident: Incident) -> int:
     """Reassignments that go on."""
-    over = case.counts[Kind.REASSIGNMENT_FINISHED] + case.moves_ended
-    return case.counts[Kind.REASSIGNMENT_STARTED] - over
+    over = incident.counts[Kind.REASSIGNMENT_FINISHED] + incident.moves_ended
+    return incident.counts[Kind.REASSIGNMENT_STARTED] - over
 
 
-def _took(case: Incident, found: Part) -> bool:
-    """Whether the leaders that were found here are those that this case took: ZooKeeper tells of both steps."""
+def _took(incident: Incident, found: Part) -> bool:
+    """Whether the leaders that were found here are those that this incident took: ZooKeeper tells of both steps."""
     if not isinstance(found, Changes) or set(found.counts) != {Kind.LEADER_MOVED}:
         return False
-    if not case.counts[Kind.LEADER_LOST]:
+    if not incident.counts[Kind.LEADER_LOST]:
         return False
-    lost = [held.part.leaderless for held in case.held if isinstance(held.part, Changes)]
+    lost = [held.part.leaderless for held in incident.held if isinstance(held.part, Changes)]
     return all(any(name in names for names in lost) for name in found.topics)

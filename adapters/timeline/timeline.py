@@ -67,8 +67,8 @@ class Timeline:
         listeners, self._book = self._book.listeners, Incidents(self._clock, self._limit_bytes)
         self._book.listeners = listeners
         if self.is_watching:
-            self._book.shelf.begin(since)
-        self.view = self._book.shelf.view()
+            self._book.store.begin(since)
+        self.view = self._book.store.view()
 
     @property
     def due(self) -> float | None:
@@ -102,7 +102,7 @@ class Timeline:
         was_watching = self.is_watching
         pairs = self._topics.follow(owner, before, after, pairs, may_take_over=may_take_over)
         if not was_watching:
-            self._book.shelf.begin(stamp.seen_at)
+            self._book.store.begin(stamp.seen_at)
         if not pairs:
             return
         self._moves.is_noting = owner is SourceName.POLL and self._lists_moves
@@ -224,7 +224,7 @@ class Timeline:
         """The batch is over, or time has passed: tell what has waited, and make the view."""
         self._book.heal(shares)
         self._book.settle()
-        self.view = self._book.shelf.view()
+        self.view = self._book.store.view()
 
 
 def _rows(steps: Iterable[MoveStep]) -> ChangeRows:

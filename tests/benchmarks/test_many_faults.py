@@ -23,7 +23,7 @@ def test_two_thousand_faults(report: Report) -> None:
     for number in range(FAULTS):
         cluster.fault(number)
         if (number + 1) % STEP == 0:
-            held_mb.append(held_bytes(cluster.scene.reducer, cluster.rates) / 1e6)
+            held_mb.append(held_bytes(cluster.scripted.reducer, cluster.rates) / 1e6)
     words = f"{TOPICS * PARTITIONS} partitions, held after"
     report(f"{words} 1,000 faults", f"{held_mb[1_000 // STEP - 1]:.1f} MB")
     report(f"{words} {FAULTS:,} faults", f"{held_mb[-1]:.1f} MB", f"under {LIMIT_MB} MB")

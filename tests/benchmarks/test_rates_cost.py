@@ -142,9 +142,9 @@ async def test_cost_at_the_defaults(
     snapshot = cluster(partitions, per_topic, brokers)
     names = [topic.name for topic in snapshot.topics]
     pool = MadeUpPool(set(random.Random(2).sample(names, min(active, len(names) // 2))))
-    desk = PollState(Target(), cast(BrokerPool, pool), cast(BrokerPool, pool), lambda events: None)
-    desk.watched = frozenset(names[:VISIBLE])
-    rates = RatesPoller(desk, lambda: snapshot)
+    poll = PollState(Target(), cast(BrokerPool, pool), cast(BrokerPool, pool), lambda events: None)
+    poll.watched = frozenset(names[:VISIBLE])
+    rates = RatesPoller(poll, lambda: snapshot)
     quiet, step = IdleTopicsPoller(rates), LongestStep(pool)
     gc.collect()
     gc.freeze()

@@ -15,7 +15,7 @@ from ktui.adapters.timeline.story import Story
 from ktui.adapters.timeline.timeline import Timeline
 from ktui.tui.text.event_words import folded
 from tests.adapters.cluster.clusters import partition
-from tests.adapters.timeline.scenes import Scene, without
+from tests.adapters.timeline.scripted_cluster import ScriptedCluster, without
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
@@ -59,16 +59,16 @@ def test_a_storm_is_folded_in_well_under_a_second(each: int, report: Report) -> 
 
 def _folded(before: list[TopicState]) -> tuple[float, Story]:
     """Everything that the timeline does with one storm, and nothing else; gives the seconds."""
-    scene = Scene(SourceName.METADATA_LOG)
-    scene.reducer = Reducer(timeline=Timeline(clock=lambda: scene.now))
-    scene.load(*before)
-    view = scene.reducer._held.view(SourceName.METADATA_LOG)
-    held, stamp = view.topics, scene.stamp()
+    scripted = ScriptedCluster(SourceName.METADATA_LOG)
+    scripted.reducer = Reducer(timeline=Timeline(clock=lambda: scripted.now))
+    scripted.load(*before)
+    view = scripted.reducer._held.view(SourceName.METADATA_LOG)
+    held, stamp = view.topics, scripted.stamp()
     pairs = view.take(TopicsReplaced(stamp, struck(before)), {}, {})
-    timeline = scene.reducer.timeline
+    timeline = scripted.reducer.timeline
     started = time.perf_counter()
     timeline.topics_changed(stamp, SourceName.METADATA_LOG, held, view.topics, pairs, may_take_over=True)
-    timeline.brokers_changed(stamp, SourceName.METADATA_LOG, scene.brokers(1, 3).brokers, is_fresh=True)
+    timeline.brokers_changed(stamp, SourceName.METADATA_LOG, scripted.brokers(1, 3).brokers, is_fresh=True)
     timeline.settle({})
     seconds = time.perf_counter() - started
     (story,) = timeline.view.stories
@@ -80,18 +80,20 @@ def test_a_storm_as_it_comes_is_folded_a_tenth_of_a_second_after_its_end(each: i
     """In slices, as the feed reduces them: the last one and the cause are all that is left to do at the end."""
     before = states(each)
     after, size = struck(before), -(-len(before) // SLICES)
-    scene = Scene(SourceName.METADATA_LOG)
-    scene.reducer = Reducer(timeline=Timeline(clock=lambda: scene.now))
-    scene.load(*before)
+    scripted = ScriptedCluster(SourceName.METADATA_LOG)
+    scripted.reducer = Reducer(timeline=Timeline(clock=lambda: scripted.now))
+    scripted.load(*before)
     took: list[float] = []
     for first in range(0, len(after), size):
-        scene.now += SLICE_S
+        scripted.now += SLICE_S
         started = time.perf_counter()
         is_last = first + size >= len(after)
-        scene.tell(scene.topics(*after[first : first + size]), *([scene.brokers(1, 3)] if is_last else ()))
-        scene.reducer.settle()
+        scripted.tell(
+            scripted.topics(*after[first : first + size]), *([scripted.brokers(1, 3)] if is_last else ())
+        )
+        scripted.reducer.settle()
         took.append(time.perf_counter() - started)
-    (story,) = scene.stories
+    (story,) = scripted.stories
     report(
         f"{each} partitions a topic: 100,000 changes in {len(took)} slices, after the last one",
         f"{1000 * took[-1]:.0f} ms",

@@ -30,7 +30,7 @@ RETURNS_S: Final = 6.0
 
 
 @dataclass(frozen=True)
-class Desk:
+class WatchedCluster:
     """A cluster, librdkafka on it, and how to open the console on it."""
 
     sandbox: Sandbox
@@ -46,22 +46,24 @@ class Desk:
 
 
 @pytest.fixture(scope="module", params=KINDS)
-def desk(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Desk]:
+def watched(
+    request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[WatchedCluster]:
     properties = {"auto.create.topics.enable": "true"}
     folder = tmp_path_factory.mktemp("keyboard")
     spec = SandboxSpec(request.param, folder, brokers=BROKERS, controllers=1, properties=properties)
     sandbox = Sandbox(spec, is_guarded=True)
     try:
         sandbox.up()
-        yield Desk(sandbox, Librdkafka(sandbox.bootstrap_servers))
+        yield WatchedCluster(sandbox, Librdkafka(sandbox.bootstrap_servers))
     finally:
         sandbox.down(deletes_data=True)
 
 
 @pytest.fixture
-def console(desk: Desk) -> Iterator[Terminal]:
+def console(watched: WatchedCluster) -> Iterator[Terminal]:
     """The list of topics, live."""
-    with desk.console() as terminal:
+    with watched.console() as terminal:
         terminal.wait_for("OK", 60)  # The groups need not be known.
         terminal.wait_for("live", 30)
         yield terminal
@@ -145,19 +147,19 @@ def open_dialog(terminal: Terminal, name: str) -> None:
 
 
 @pytest.mark.both_kinds
-def test_a_topic_is_created_and_deleted_by_keys_only(desk: Desk, console: Terminal) -> None:
+def test_a_topic_is_created_and_deleted_by_keys_only(watched: WatchedCluster, console: Terminal) -> None:
     name = new_name()
     open_form(console)
     settings = {"retention": "36h", "more": "max.message.bytes=123456"}
     fill_all(console, name=name, partitions="4", replication="2", **settings)
     console.press("ctrl+s")
     console.wait_gone(FORM, 30)
-    seen = desk.client.topic(name)
+    seen = watched.client.topic(name)
     assert len(seen) == 4
     assert all(sorted(partition.replicas) == [1, 2] for partition in seen.values())
     asked = {"retention.ms": "129600000", "max.message.bytes": "123456"}
-    assert asked.items() <= desk.client.settings(name).items()
-    assert desk.client.settings(name).get("min.insync.replicas", "1") == "1"
+    assert asked.items() <= watched.client.settings(name).items()
+    assert watched.client.settings(name).get("min.insync.replicas", "1") == "1"
     console.wait_for(lambda lines: lines[2].startswith(name), 15)
 
     console.press("ctrl+d")
@@ -165,9 +167,9 @@ def test_a_topic_is_created_and_deleted_by_keys_only(desk: Desk, console: Termin
     console.wait_for("partitions   RF 2", 15)
     type_name(console, name[:-1])
     console.wait_for("not the full name", 5)
-    assert len(desk.client.topic(name)) == 4
+    assert len(watched.client.topic(name)) == 4
     type_name(console, name)
-    wait_until(lambda: not desk.client.topic(name), 30, f"{name} is deleted")
+    wait_until(lambda: not watched.client.topic(name), 30, f"{name} is deleted")
     console.wait_for(f"Deleted {name}", 30)
     console.wait_gone(DIALOG, 10)
     console.press("3")
@@ -175,13 +177,13 @@ def test_a_topic_is_created_and_deleted_by_keys_only(desk: Desk, console: Termin
     console.wait_gone(name, 15)
 
 
-def test_a_topic_on_the_screen_does_not_come_back_after_its_deletion(desk: Desk) -> None:
+def test_a_topic_on_the_screen_does_not_come_back_after_its_deletion(watched: WatchedCluster) -> None:
     asked_for = new_name()
-    ask_for(desk, asked_for)
-    wait_until(lambda: desk.client.topic(asked_for), 20, "this cluster creates topics that are asked for")
+    ask_for(watched, asked_for)
+    wait_until(lambda: watched.client.topic(asked_for), 20, "this cluster creates topics that are asked for")
     name = new_name()
-    desk.client.create(name, 2, 2)
-    with desk.console() as watching, desk.console() as deleting:
+    watched.client.create(name, 2, 2)
+    with watched.console() as watching, watched.console() as deleting:
         watching.wait_for(name, 60)
         into_bar(watching, ":", f"topic {name}")
         watching.wait_for(lambda lines: name in lines[2], 15)
@@ -191,13 +193,13 @@ def test_a_topic_on_the_screen_does_not_come_back_after_its_deletion(desk: Desk)
         deleting.wait_for(f"Deleted {name}", 30)
         until = time.monotonic() + RETURNS_S
         while time.monotonic() < until:
-            assert not desk.client.topic(name)
+            assert not watched.client.topic(name)
             watching.press("r")
             time.sleep(0.25)
         assert watching.poll() is None
         assert deleting.poll() is None
-    assert name not in desk.topics()
-    desk.client.delete(asked_for)
+    assert name not in watched.topics()
+    watched.client.delete(asked_for)
 
 
 @pytest.mark.parametrize(
@@ -210,12 +212,12 @@ def test_a_topic_on_the_screen_does_not_come_back_after_its_deletion(desk: Desk)
     ],
 )
 def test_what_cannot_be_created_is_refused_clearly(
-    desk: Desk, console: Terminal, field: str, sentence: str
+    watched: WatchedCluster, console: Terminal, field: str, sentence: str
 ) -> None:
     taken = f"taken.{uuid4().hex[:8]}"
-    desk.client.create(taken, 1, 1)
+    watched.client.create(taken, 1, 1)
     console.wait_for(taken, 20)
-    before = desk.topics()
+    before = watched.topics()
     name = {"taken": taken, "illegal": "bad!name", "colliding": taken.replace(".", "_")}.get(
         field, new_name()
     )
@@ -226,26 +228,26 @@ def test_what_cannot_be_created_is_refused_clearly(
     assert console.shows(FORM)
     console.press("escape")
     console.wait_gone(FORM, 10)
-    assert desk.topics() == before
-    desk.client.delete(taken)
+    assert watched.topics() == before
+    watched.client.delete(taken)
 
 
 def test_what_the_controller_refuses_is_told_in_its_words_and_the_form_kept(
-    desk: Desk, console: Terminal
+    watched: WatchedCluster, console: Terminal
 ) -> None:
-    before, name = desk.topics(), new_name()
+    before, name = watched.topics(), new_name()
     open_form(console)
     fill_all(console, name=name, more="compression.type=sideways")
     console.press("ctrl+s")
     console.wait_for("refused", 15)
     assert console.shows(FORM)
     assert console.shows(name)
-    assert desk.topics() == before
+    assert watched.topics() == before
 
 
-def test_a_wrong_name_deletes_nothing(desk: Desk, console: Terminal) -> None:
+def test_a_wrong_name_deletes_nothing(watched: WatchedCluster, console: Terminal) -> None:
     name = new_name()
-    desk.client.create(name, 1, 2)
+    watched.client.create(name, 1, 2)
     console.wait_for(name, 20)
     open_dialog(console, name)
     for typed in ("", name.upper(), f"{name}-other"):
@@ -253,14 +255,14 @@ def test_a_wrong_name_deletes_nothing(desk: Desk, console: Terminal) -> None:
         console.wait_for("not the full name", 5)
     console.press("escape")
     console.wait_gone(DIALOG, 10)
-    assert len(desk.client.topic(name)) == 1
-    desk.client.delete(name)
+    assert len(watched.client.topic(name)) == 1
+    watched.client.delete(name)
 
 
-def ask_for(desk: Desk, name: str) -> None:
+def ask_for(watched: WatchedCluster, name: str) -> None:
     """As a consumer that knows no better asks for a topic."""
     consumer = Consumer({
-        "bootstrap.servers": desk.sandbox.bootstrap_servers,
+        "bootstrap.servers": watched.sandbox.bootstrap_servers,
         "group.id": "test",
         "allow.auto.create.topics": True,
         "log_level": 0,

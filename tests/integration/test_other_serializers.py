@@ -19,7 +19,7 @@ from ktui.adapters.records.decoding.protobuf import file_of
 from ktui.adapters.records.decoding.registry_client import RegistryClient
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.apicurio import Apicurio, apicurio
-from tests.integration.test_produce import Desk
+from tests.integration.test_produce import OwnTopic
 from tests.integration.test_tail_command import run
 from tests.support.tails import Pen
 
@@ -117,12 +117,12 @@ def test_both_read_what_the_other_wrote(
 ) -> None:
     topic = new_topic(1)
     serdes = Serdes(registry, client, topic, kind, register(registry, topic, kind))
-    desk = Desk(cluster, topic, tmp_path)
+    own_topic = OwnTopic(cluster, topic, tmp_path)
     words = ["--schema-registry", registry.url, "--key-separator", ":"]
     words += ["--message", "Order"] if kind == "PROTOBUF" else []
-    done = desk.produce(b"c42:" + json.dumps(CONTENT).encode(), *words)
+    done = own_topic.produce(b"c42:" + json.dumps(CONTENT).encode(), *words)
     assert done.returncode == 0, done.stderr
-    (stored,) = desk.read()
+    (stored,) = own_topic.read()
     assert serdes.read(stored.value, serdes.context) == CONTENT
     key = AvroDeserializer(client, conf=BY_TOPIC)
     assert key(stored.key, SerializationContext(topic, MessageField.KEY)) == "c42"
@@ -142,7 +142,7 @@ def test_what_does_not_fit_ends_it_and_what_was_written_is_told(
     register(registry, topic, "AVRO")
     lines = (CONTENT, {**CONTENT, "items": [{"sku": "a"}, {"sku": 5}]}, CONTENT)
     data = "\n".join(map(json.dumps, lines)).encode()
-    done = Desk(cluster, topic, tmp_path).produce(data, "--schema-registry", registry.url)
+    done = OwnTopic(cluster, topic, tmp_path).produce(data, "--schema-registry", registry.url)
     assert (done.returncode, done.stderr) == (
         2,
         "ktui: line 2: items[1].sku: expected string, not 5. Wrote 1 record before that.\n",

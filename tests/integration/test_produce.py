@@ -39,7 +39,7 @@ class Stored:
 
 
 @dataclass(frozen=True)
-class Desk:
+class OwnTopic:
     cluster: Sandbox
     topic: str
     state: Path
@@ -98,74 +98,75 @@ def make_topic(cluster: Sandbox, name: str, **config: str) -> None:
 
 
 @pytest.fixture
-def desk(cluster: Sandbox, tmp_path: Path) -> Desk:
-    return new_desk(cluster, tmp_path)
+def own_topic(cluster: Sandbox, tmp_path: Path) -> OwnTopic:
+    return new_topic(cluster, tmp_path)
 
 
-def new_desk(cluster: Sandbox, tmp_path: Path) -> Desk:
+def new_topic(cluster: Sandbox, tmp_path: Path) -> OwnTopic:
     topic = f"written-{random.randrange(10**9)}"
     make_topic(cluster, topic)
-    return Desk(cluster, topic, tmp_path)
+    return OwnTopic(cluster, topic, tmp_path)
 
 
 @pytest.mark.kraft
-def test_lines_become_records(desk: Desk) -> None:
-    done = desk.produce(
+def test_lines_become_records(own_topic: OwnTopic) -> None:
+    done = own_topic.produce(
         b"k1\tv1\nk2\t\n\tv\xff\tx", "--key-separator", "\t", "--header", "a=1", "--header", "b="
     )
     assert done.returncode == 0, done.stderr
-    assert done.stdout.startswith(f"Wrote 3 records to {desk.topic}.")
+    assert done.stdout.startswith(f"Wrote 3 records to {own_topic.topic}.")
     headers = (("a", b"1"), ("b", b""))
-    stored = desk.read()
+    stored = own_topic.read()
     assert {(s.key, s.value, s.headers) for s in stored} == {
         (b"k1", b"v1", headers), (b"k2", b"", headers), (b"", b"v\xff\tx", headers),
     }  # fmt: skip
-    one = desk.produce(b"alone\n", "--partition", "2")
-    assert one.stdout.startswith(f"Wrote 1 record to {desk.topic}. Partition 2, offset ")
+    one = own_topic.produce(b"alone\n", "--partition", "2")
+    assert one.stdout.startswith(f"Wrote 1 record to {own_topic.topic}. Partition 2, offset ")
 
 
 @pytest.mark.kraft
-def test_keys_land_where_javas_producer_puts_them(desk: Desk) -> None:
+def test_keys_land_where_javas_producer_puts_them(own_topic: OwnTopic) -> None:
     keys = [os.urandom(random.randrange(1, 30)).hex() for _ in range(300)]
     assert (
-        desk.produce("\n".join(f"{key} v" for key in keys).encode(), "--key-separator", " ").returncode == 0
+        own_topic.produce("\n".join(f"{key} v" for key in keys).encode(), "--key-separator", " ").returncode
+        == 0
     )
-    mine = {stored.key: stored.partition for stored in desk.read()}
-    theirs = f"{desk.topic}-theirs"
-    make_topic(desk.cluster, theirs)
+    mine = {stored.key: stored.partition for stored in own_topic.read()}
+    theirs = f"{own_topic.topic}-theirs"
+    make_topic(own_topic.cluster, theirs)
     producer = Producer({
-        "bootstrap.servers": desk.cluster.bootstrap_servers, "partitioner": "murmur2_random", "log_level": 0,
+        "bootstrap.servers": own_topic.cluster.bootstrap_servers, "partitioner": "murmur2_random", "log_level": 0,
     })  # fmt: skip
     for key in keys:
         producer.produce(theirs, b"v", key)
     assert producer.flush(PATIENCE_S) == 0
-    assert {s.key: s.partition for s in read_topic(desk.cluster.bootstrap_servers, theirs)} == mine
+    assert {s.key: s.partition for s in read_topic(own_topic.cluster.bootstrap_servers, theirs)} == mine
 
 
-def test_json_keeps_null_empty_bytes_headers_partition_and_time(desk: Desk) -> None:
+def test_json_keeps_null_empty_bytes_headers_partition_and_time(own_topic: OwnTopic) -> None:
     lines = [
         {"partition": 3, "timestamp": 1_000, "key": None, "value": None, "headers": []},
         {"partition": 3, "timestamp": 2_000, "key": "", "value": "", "headers": [["a", None], ["a", "x"]]},
         {"partition": 0, "timestamp": 3_000, "key": {"base64": "/wA="}, "value": {"base64": "gA=="}},
     ]
     data = "\n".join(map(json.dumps, lines)).encode()
-    done = desk.produce(data, "--json", "--keep-partition", "--keep-timestamp")
+    done = own_topic.produce(data, "--json", "--keep-partition", "--keep-timestamp")
     assert done.returncode == 0, done.stderr
     assert json.loads(done.stdout) == {
-        "topic": desk.topic, "records": 3,
+        "topic": own_topic.topic, "records": 3,
         "partitions": [
             {"partition": 0, "records": 1, "first": 0, "last": 0},
             {"partition": 3, "records": 2, "first": 0, "last": 1},
         ],
     }  # fmt: skip
-    assert desk.read() == [
+    assert own_topic.read() == [
         Stored(0, b"\xff\0", b"\x80", (), 3_000),
         Stored(3, None, None, (), 1_000),
         Stored(3, b"", b"", (("a", None), ("a", b"x")), 2_000),
     ]
 
 
-def test_refusals_have_a_sentence_and_a_code_and_create_nothing(desk: Desk) -> None:
+def test_refusals_have_a_sentence_and_a_code_and_create_nothing(own_topic: OwnTopic) -> None:
     cases = [
         ((b"v",), {"topic": "never-there"}, 1, "There is no topic never-there"),
         ((b"v", "--partition", "9"), {}, 2, "has 4 partitions (0 to 3), not 9"),
@@ -173,75 +174,75 @@ def test_refusals_have_a_sentence_and_a_code_and_create_nothing(desk: Desk) -> N
         ((b'{"value":"a"}\nnonsense', "--json"), {}, 2, "line 2: not JSON"),
     ]
     for (data, *words), where, code, sentence in cases:
-        done = desk.produce(data, *words, **where)  # type: ignore[arg-type]
+        done = own_topic.produce(data, *words, **where)  # type: ignore[arg-type]
         assert (done.returncode, sentence in done.stderr) == (code, True), done.stderr
         assert "Traceback" not in done.stderr
-    assert [stored.value for stored in desk.read()] == [b"a"]
-    assert "never-there" not in Librdkafka(desk.cluster.bootstrap_servers).look().topics
-    audit = (desk.state / "ktui" / "audit.jsonl").read_text()
+    assert [stored.value for stored in own_topic.read()] == [b"a"]
+    assert "never-there" not in Librdkafka(own_topic.cluster.bootstrap_servers).look().topics
+    audit = (own_topic.state / "ktui" / "audit.jsonl").read_text()
     assert [json.loads(line)["outcome"] for line in audit.splitlines() if '"result"' in line] == [
         "not sent", "refused", "incomplete",
     ]  # fmt: skip
 
 
 @pytest.mark.kraft
-def test_small_records_go_into_a_topic_with_a_small_limit(desk: Desk) -> None:
+def test_small_records_go_into_a_topic_with_a_small_limit(own_topic: OwnTopic) -> None:
     """Five of them would just fill a batch, and what cannot be compressed grows."""
-    small = f"{desk.topic}-small"
-    make_topic(desk.cluster, small, **{"max.message.bytes": "2000", "compression.type": "gzip"})
+    small = f"{own_topic.topic}-small"
+    make_topic(own_topic.cluster, small, **{"max.message.bytes": "2000", "compression.type": "gzip"})
     values = [{"value": {"base64": b64encode(random.randbytes(378)).decode()}} for _ in range(50)]
-    done = desk.produce(
+    done = own_topic.produce(
         "\n".join(map(json.dumps, values)).encode(), "--json", "--partition", "0", topic=small
     )
     assert done.returncode == 0, done.stderr
-    assert len(read_topic(desk.cluster.bootstrap_servers, small)) == 50
+    assert len(read_topic(own_topic.cluster.bootstrap_servers, small)) == 50
 
 
 @pytest.mark.kraft
-def test_each_line_is_written_when_it_comes(desk: Desk) -> None:
-    command, env = desk.command("produce", desk.topic)
+def test_each_line_is_written_when_it_comes(own_topic: OwnTopic) -> None:
+    command, env = own_topic.command("produce", own_topic.topic)
     with subprocess.Popen(command, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as running:
         assert running.stdin is not None
         for count in range(1, 4):
             running.stdin.write(f"line {count}\n".encode())
             running.stdin.flush()
-            wait_until(lambda count=count: len(desk.read()) == count, 30, "the line is stored")  # type: ignore[misc]
+            wait_until(lambda count=count: len(own_topic.read()) == count, 30, "the line is stored")  # type: ignore[misc]
         running.stdin.close()
         assert running.wait(PATIENCE_S) == 0
 
 
 @pytest.mark.kraft
-def test_what_was_written_is_told_however_it_ends(desk: Desk) -> None:
-    command, env = desk.command("produce", desk.topic, "--json")
+def test_what_was_written_is_told_however_it_ends(own_topic: OwnTopic) -> None:
+    command, env = own_topic.command("produce", own_topic.topic, "--json")
     with subprocess.Popen(
         command, env=env, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
     ) as running:
         assert running.stdin is not None
         running.stdin.write('{"value": "a"}\n{"value": "b"}\n')
         running.stdin.flush()
-        wait_until(lambda: len(desk.read()) == 2, 30, "both are stored")
+        wait_until(lambda: len(own_topic.read()) == 2, 30, "both are stored")
         running.send_signal(signal.SIGINT)
         said, complaint = running.communicate(timeout=PATIENCE_S)
     assert running.returncode == 130
     assert json.loads(said)["records"] == 2
-    assert f"Interrupted. Wrote 2 records to {desk.topic}." in complaint
+    assert f"Interrupted. Wrote 2 records to {own_topic.topic}." in complaint
     with Path("/dev/full").open("wb") as full:
         done = subprocess.run(
-            desk.command("produce", desk.topic)[0],
+            own_topic.command("produce", own_topic.topic)[0],
             input=b"c",
             env=env,
             stdout=full,
             stderr=subprocess.PIPE,
             check=True,
         )
-    assert f"Wrote 1 record to {desk.topic}.".encode() in done.stderr
+    assert f"Wrote 1 record to {own_topic.topic}.".encode() in done.stderr
 
 
 @pytest.mark.matrix
 @pytest.mark.kraft
 def test_a_broker_that_dies_costs_no_record_and_doubles_none(healed: Sandbox, tmp_path: Path) -> None:
-    desk = new_desk(healed, tmp_path)
-    command, env = desk.command("produce", desk.topic)
+    own_topic = new_topic(healed, tmp_path)
+    command, env = own_topic.command("produce", own_topic.topic)
     total = 60_000
     with subprocess.Popen(command, env=env, stdin=subprocess.PIPE, stderr=subprocess.PIPE) as running:
         assert running.stdin is not None
@@ -249,9 +250,9 @@ def test_a_broker_that_dies_costs_no_record_and_doubles_none(healed: Sandbox, tm
             running.stdin.write(f"{number}\n".encode())
             if number == total // 3:
                 running.stdin.flush()
-                wait_until(lambda: len(desk.read()) > 100, 30, "the first are stored")
+                wait_until(lambda: len(own_topic.read()) > 100, 30, "the first are stored")
                 healed.fault(Fault.KILL, "broker-2")
         running.stdin.close()
         assert running.wait(90) == 0, running.stderr.read() if running.stderr else ""
-    numbers = sorted(int(stored.value or b"-1") for stored in desk.read())
+    numbers = sorted(int(stored.value or b"-1") for stored in own_topic.read())
     assert numbers == list(range(total))

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.sandbox.cluster import Sandbox
-from tests.integration.test_produce import Desk, new_desk
+from tests.integration.test_produce import OwnTopic, new_topic
 from tests.support.programs.terminal import Terminal, ktui
 
 WITHIN_S: Final = 60.0
@@ -30,9 +30,9 @@ def fill(terminal: Terminal, *fields: str) -> None:
 
 
 def test_a_record_is_written_by_the_form(cluster: Sandbox, tmp_path: Path) -> None:
-    desk = new_desk(cluster, tmp_path)
+    own_topic = new_topic(cluster, tmp_path)
     env = {"XDG_STATE_HOME": str(tmp_path)}
-    command = ktui("-b", cluster.bootstrap_servers, "--screen", "tail", "--topic", desk.topic)
+    command = ktui("-b", cluster.bootstrap_servers, "--screen", "tail", "--topic", own_topic.topic)
     with Terminal(command, columns=80, rows=24, env=env) as terminal:
         terminal.wait_for("New records appear here.", WITHIN_S)
         terminal.wait_for("● OK", WITHIN_S)
@@ -40,18 +40,18 @@ def test_a_record_is_written_by_the_form(cluster: Sandbox, tmp_path: Path) -> No
         fill(terminal, "c42", "", '{"amount": 7}', "trace=abc", "9")
         terminal.wait_for("the topic has 4 partitions, 0 to 3", WITHIN_S)
         terminal.press("backspace", "3", "ctrl+s")
-        terminal.wait_for(f"Written to {desk.topic}: partition 3, offset 0.", WITHIN_S)
+        terminal.wait_for(f"Written to {own_topic.topic}: partition 3, offset 0.", WITHIN_S)
         terminal.wait_for(lambda lines: any(re.search(r" 3 +0 +c42 ", line) for line in lines), WITHIN_S)
         terminal.press("P")
         fill(terminal, "c42", NEXT_CHOICE)
         terminal.wait_for("2 records: ", WITHIN_S)
-    assert_written(desk)
+    assert_written(own_topic)
 
 
-def assert_written(desk: Desk) -> None:
-    records = desk.read()
+def assert_written(own_topic: OwnTopic) -> None:
+    records = own_topic.read()
     found = {(one.key, one.value, one.headers) for one in records}
     assert found == {(b"c42", b'{"amount": 7}', (("trace", b"abc"),)), (b"c42", None, ())}
     assert {one.partition for one in records if one.value} == {3}
-    lines = [json.loads(line) for line in (desk.state / "ktui" / "audit.jsonl").read_text().splitlines()]
+    lines = [json.loads(line) for line in (own_topic.state / "ktui" / "audit.jsonl").read_text().splitlines()]
     assert [line["outcome"] for line in lines if line.get("outcome")] == ["done", "done"]

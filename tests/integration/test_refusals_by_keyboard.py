@@ -34,7 +34,7 @@ main()
 
 
 @dataclass(frozen=True)
-class Desk:
+class FilledTopic:
     """A topic with five records, and the console on a profile of its cluster."""
 
     real: Real
@@ -64,8 +64,8 @@ class Desk:
 
 
 @pytest.fixture
-def desk(cluster: Sandbox, tmp_path: Path) -> Iterator[Desk]:
-    made = Desk(Real.of(cluster, tmp_path), f"kept-{uuid4().hex[:6]}")
+def filled(cluster: Sandbox, tmp_path: Path) -> Iterator[FilledTopic]:
+    made = FilledTopic(Real.of(cluster, tmp_path), f"kept-{uuid4().hex[:6]}")
     made.real.client.create(made.topic, assignment=[[1, 2]])
     made.real.produce(made.topic, 5)
     yield made
@@ -76,24 +76,24 @@ def is_ready(terminal: Terminal) -> None:
     terminal.wait_for(has("[partitions]", "live"), 60)
 
 
-def test_read_only(desk: Desk) -> None:
-    with desk.console(read_only=True) as terminal:
+def test_read_only(filled: FilledTopic) -> None:
+    with filled.console(read_only=True) as terminal:
         is_ready(terminal)
         assert terminal.shows("read-only")
         for key in ("n", "+", "e", "M", "E", "L", "ctrl+d"):
             terminal.press(key)
         terminal.wait_for("This console is read-only.", PATIENCE_S)
         terminal.press(":")
-        terminal.type(f"delete-records {desk.topic}")
+        terminal.type(f"delete-records {filled.topic}")
         terminal.press("enter")
         terminal.wait_gone(lambda lines: lines[-2].startswith(":"), PATIENCE_S)
         assert not terminal.shows("╭")
-    assert desk.is_untouched()
-    assert desk.has_sent_nothing
+    assert filled.is_untouched()
+    assert filled.has_sent_nothing
 
 
-def test_a_production_cluster_is_locked_until_its_name_is_typed(desk: Desk) -> None:
-    with desk.console(environment="production") as terminal:
+def test_a_production_cluster_is_locked_until_its_name_is_typed(filled: FilledTopic) -> None:
+    with filled.console(environment="production") as terminal:
         is_ready(terminal)
         terminal.press("ctrl+d")
         terminal.wait_for("Changes are locked; L unlocks them.", PATIENCE_S)
@@ -106,20 +106,20 @@ def test_a_production_cluster_is_locked_until_its_name_is_typed(desk: Desk) -> N
         terminal.type(CLUSTER[-1])
         terminal.press("enter")
         terminal.wait_for("UNLOCKED", PATIENCE_S)
-        assert desk.is_untouched()
-        assert desk.has_sent_nothing
+        assert filled.is_untouched()
+        assert filled.has_sent_nothing
         terminal.press("+")
         ask(terminal, "Add partitions: ", "2")
         answer(terminal, "1 → 2", "yes", "has 2 partitions now")
-        wait_until(lambda: len(desk.real.client.topic(desk.topic)) == 2, WITHIN_S, "two partitions")
+        wait_until(lambda: len(filled.real.client.topic(filled.topic)) == 2, WITHIN_S, "two partitions")
         terminal.press("L")
         terminal.wait_gone("UNLOCKED", PATIENCE_S)
         terminal.press("ctrl+d")
         terminal.wait_for("Changes are locked; L unlocks them.", PATIENCE_S)
 
 
-def test_it_locks_itself_again(desk: Desk) -> None:
-    with desk.console(command=[sys.executable, "-c", SOON_LOCKED], environment="production") as terminal:
+def test_it_locks_itself_again(filled: FilledTopic) -> None:
+    with filled.console(command=[sys.executable, "-c", SOON_LOCKED], environment="production") as terminal:
         is_ready(terminal)
         terminal.press("L")
         terminal.wait_for("Type the cluster's name", PATIENCE_S)
@@ -130,11 +130,11 @@ def test_it_locks_itself_again(desk: Desk) -> None:
         terminal.press("ctrl+d")
         terminal.wait_for("Changes are locked; L unlocks them.", PATIENCE_S)
         assert not terminal.shows("╭")
-    assert desk.is_untouched()
+    assert filled.is_untouched()
 
 
-def test_a_protected_topic(desk: Desk) -> None:
-    with desk.console(protected_topics=["kept-*"]) as terminal:
+def test_a_protected_topic(filled: FilledTopic) -> None:
+    with filled.console(protected_topics=["kept-*"]) as terminal:
         is_ready(terminal)
         terminal.press("ctrl+d")
         terminal.wait_for("is protected by the pattern 'kept-*'", PATIENCE_S)
@@ -144,37 +144,37 @@ def test_a_protected_topic(desk: Desk) -> None:
         terminal.press("+")
         ask(terminal, "Add partitions: ", "3")
         terminal.wait_for("is protected by the pattern 'kept-*'", PATIENCE_S)
-    assert desk.is_untouched()
-    assert desk.has_sent_nothing
+    assert filled.is_untouched()
+    assert filled.has_sent_nothing
 
 
-def test_another_cluster_than_expected(desk: Desk) -> None:
-    with desk.console(expect_cluster_id="other") as terminal:
+def test_another_cluster_than_expected(filled: FilledTopic) -> None:
+    with filled.console(expect_cluster_id="other") as terminal:
         terminal.wait_for("not other as", 60)
         terminal.press("n")
         terminal.wait_for("There is no connection to the cluster yet.", PATIENCE_S)
         terminal.press(":")
-        terminal.type(f"delete {desk.topic}")
+        terminal.type(f"delete {filled.topic}")
         terminal.press("enter")
         terminal.wait_for("The cluster's id is", PATIENCE_S)
         terminal.wait_for("Delete (refused)", PATIENCE_S)
-    assert desk.is_untouched()
-    assert desk.has_sent_nothing
+    assert filled.is_untouched()
+    assert filled.has_sent_nothing
 
 
-def test_a_topic_made_anew_while_its_dialog_is_open_survives(desk: Desk) -> None:
-    client = desk.real.client
-    with desk.console() as terminal:
+def test_a_topic_made_anew_while_its_dialog_is_open_survives(filled: FilledTopic) -> None:
+    client = filled.real.client
+    with filled.console() as terminal:
         is_ready(terminal)
         terminal.press("ctrl+d")
         terminal.wait_for("Its definition will be saved", PATIENCE_S)
-        client.delete(desk.topic)
-        wait_until(lambda: is_taken(client, desk.topic, 2), WITHIN_S, "made anew")
-        terminal.type(desk.topic)
-        terminal.wait_for(f"> {desk.topic}", PATIENCE_S)
+        client.delete(filled.topic)
+        wait_until(lambda: is_taken(client, filled.topic, 2), WITHIN_S, "made anew")
+        terminal.type(filled.topic)
+        terminal.wait_for(f"> {filled.topic}", PATIENCE_S)
         terminal.press("enter")
         terminal.wait_for("left alone", PATIENCE_S)
-    assert len(client.topic(desk.topic)) == 2
+    assert len(client.topic(filled.topic)) == 2
 
 
 @pytest.mark.zookeeper

@@ -63,7 +63,7 @@ async def photograph(sandbox: Sandbox, work: Callable[[Studio], Awaitable[None]]
     feed.stop()
 
 
-async def kraft_scenes(sandbox: Sandbox, studio: Studio) -> None:
+async def kraft_shots(sandbox: Sandbox, studio: Studio) -> None:
     await studio.take("overview", "1")
     await studio.take("brokers", "2")
     await studio.take("quorum", "9")
@@ -83,17 +83,17 @@ async def kraft_scenes(sandbox: Sandbox, studio: Studio) -> None:
     await studio.take("chart", "1", "c")
 
 
-async def zookeeper_scenes(_: Sandbox, studio: Studio) -> None:
+async def zookeeper_shots(_: Sandbox, studio: Studio) -> None:
     await studio.take("overview-zookeeper", "1")
     await studio.take("quorum-zookeeper", "9")
 
 
-SCENES: Final = {Mode.KRAFT: kraft_scenes, Mode.ZOOKEEPER: zookeeper_scenes}
+SHOTS: Final = {Mode.KRAFT: kraft_shots, Mode.ZOOKEEPER: zookeeper_shots}
 
 
 def main() -> None:
     FOLDER.mkdir(exist_ok=True)
-    kinds = [Mode(word) for word in sys.argv[1:]] or list(SCENES)
+    kinds = [Mode(word) for word in sys.argv[1:]] or list(SHOTS)
     for mode in kinds:
         with tempfile.TemporaryDirectory() as folder:
             sandbox = Sandbox(SandboxSpec(mode, Path(folder)), print, is_guarded=True)
@@ -107,7 +107,7 @@ def main() -> None:
 
 
 async def _session(sandbox: Sandbox, mode: Mode) -> None:
-    await photograph(sandbox, lambda studio: SCENES[mode](sandbox, studio))
+    await photograph(sandbox, lambda studio: SHOTS[mode](sandbox, studio))
 
 
 if __name__ == "__main__":

@@ -28,7 +28,7 @@ from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineView
 from ktui.tui.actions.page_stack import Place, ScreenName
-from tests.adapters.timeline import scenes
+from tests.adapters.timeline import scripted_cluster
 from tests.tui.builders import (
     NOW,
     broker,
@@ -47,7 +47,7 @@ from tests.tui.made_up_rates import rates
 
 KRAFT: Final = Path(recordings.__file__).with_name("demo.ktui")
 ZOOKEEPER: Final = Path(__file__).with_name("zookeeper.ktui")
-_TABLE: Final = scenes.topic("orders").table
+_TABLE: Final = scripted_cluster.topic("orders").table
 LONG: Final = "team-platform.payments-settlement.events." * 5
 MAIN: Final = tuple(
     map(
@@ -106,43 +106,47 @@ def _moving(*names: str) -> RatesView:
     )
 
 
-def _history(*deeds: Callable[[scenes.Scene], None]) -> TimelineView:
-    scene = scenes.Scene()
-    scene.now = NOW - 900
-    scene.load(scenes.topic("orders"), scenes.topic("payments"))
-    for deed in deeds:
-        scene.wait(120)
-        deed(scene)
-    return scene.reducer.timeline.view
+def _history(*steps: Callable[[scripted_cluster.ScriptedCluster], None]) -> TimelineView:
+    scripted = scripted_cluster.ScriptedCluster()
+    scripted.now = NOW - 900
+    scripted.load(scripted_cluster.topic("orders"), scripted_cluster.topic("payments"))
+    for step in steps:
+        scripted.wait(120)
+        step(scripted)
+    return scripted.reducer.timeline.view
 
 
-def _broker_2_dies(scene: scenes.Scene) -> None:
-    scene.tell(scene.brokers(1, 3))
-    scene.tell(scene.topics(*(scenes.without(scenes.topic(name), 2) for name in ("orders", "payments"))))
+def _broker_2_dies(scripted: scripted_cluster.ScriptedCluster) -> None:
+    scripted.tell(scripted.brokers(1, 3))
+    scripted.tell(
+        scripted.topics(
+            *(scripted_cluster.without(scripted_cluster.topic(name), 2) for name in ("orders", "payments"))
+        )
+    )
 
 
-def _broker_2_returns(scene: scenes.Scene) -> None:
+def _broker_2_returns(scripted: scripted_cluster.ScriptedCluster) -> None:
     """It leads again what it led before."""
-    scene.tell(scene.brokers(1, 2, 3))
+    scripted.tell(scripted.brokers(1, 2, 3))
     rows = [
         replace(row, leader_epoch=row.leader_epoch + 2, version=row.version + 2) for row in partitions(_TABLE)
     ]
-    scene.tell(scene.topics(*(scenes.topic(name, *rows) for name in ("orders", "payments"))))
+    scripted.tell(scripted.topics(*(scripted_cluster.topic(name, *rows) for name in ("orders", "payments"))))
 
 
-def _controller_moves(scene: scenes.Scene) -> None:
-    scene.tell(ControllerChanged(scene.stamp(), Controller(101, 7, "quorum")))
-    scene.wait(60)
-    scene.tell(ControllerChanged(scene.stamp(), Controller(102, 8, "quorum")))
+def _controller_moves(scripted: scripted_cluster.ScriptedCluster) -> None:
+    scripted.tell(ControllerChanged(scripted.stamp(), Controller(101, 7, "quorum")))
+    scripted.wait(60)
+    scripted.tell(ControllerChanged(scripted.stamp(), Controller(102, 8, "quorum")))
 
 
-def _controller_is_lost(scene: scenes.Scene) -> None:
-    scene.now = NOW - 12
-    scene.tell(ControllerChanged(scene.stamp(), None, "no quorum leader", is_absent=True))
+def _controller_is_lost(scripted: scripted_cluster.ScriptedCluster) -> None:
+    scripted.now = NOW - 12
+    scripted.tell(ControllerChanged(scripted.stamp(), None, "no quorum leader", is_absent=True))
 
 
-def _topic_is_made(scene: scenes.Scene) -> None:
-    scene.tell(scene.topics(scenes.topic("invoices")))
+def _topic_is_made(scripted: scripted_cluster.ScriptedCluster) -> None:
+    scripted.tell(scripted.topics(scripted_cluster.topic("invoices")))
 
 
 def _recorded(file: Path, after_s: float) -> State:

@@ -37,8 +37,7 @@ from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.console.state import Clock, ConsoleState
 from ktui.tui.look.themed_app import ThemedApp
 from ktui.tui.text.header import segments
-from ktui.tui.tty import terminal
-from ktui.tui.tty import unexpected_errors as mishaps
+from ktui.tui.tty import terminal, unexpected_errors
 from ktui.tui.views import keys
 from ktui.tui.views.messages import (
     Go,
@@ -364,8 +363,8 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
 
     @on(TaskFailed)
     def _task_failed(self, event: TaskFailed) -> None:
-        self.say(mishaps.note(event.error, "a view"))
+        self.say(unexpected_errors.note(event.error, "a view"))
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
         if event.state is WorkerState.ERROR and event.worker.error is not None:
-            self.say(mishaps.note(event.worker.error, event.worker.group))
+            self.say(unexpected_errors.note(event.worker.error, event.worker.group))

@@ -10,8 +10,7 @@ from typing import Final, Protocol
 from textual.timer import Timer, TimerCallback
 
 from ktui.tui.console.newest_picture import PictureGap
-from ktui.tui.tty import terminal
-from ktui.tui.tty import unexpected_errors as mishaps
+from ktui.tui.tty import terminal, unexpected_errors
 
 PERIOD_S: Final = 1.0
 _SIGNALS: Final = {
@@ -46,7 +45,7 @@ class Heartbeat:
             for number, code in _SIGNALS.items():
                 # Without these Textual dies at once and leaves the alternate screen and no echo behind.
                 self._loop.add_signal_handler(number, self._signalled, code)
-        mishaps.watch(self._loop, app.say)
+        unexpected_errors.watch(self._loop, app.say)
 
     def _signalled(self, code: int) -> None:
         if terminal.is_lost():

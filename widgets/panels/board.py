@@ -12,6 +12,7 @@ from textual.message import Message
 from textual.strip import Strip
 from textual.widget import Widget
 
+from ktui import old_names_of
 from ktui.widgets.panels.panel import PlacedPanel, foot_line, head_line, row_text
 from ktui.widgets.tables.regions import line_regions
 from ktui.widgets.text.cells import SELECTED_MARK, Line, Run, Tone
@@ -19,7 +20,7 @@ from ktui.widgets.text.painting import strip_of
 from ktui.widgets.text.tones import ToneStyles, tone_css
 
 
-class Spot(NamedTuple):
+class Selectable(NamedTuple):
     """Where something stands that can be selected."""
 
     key: Hashable
@@ -58,7 +59,7 @@ class PanelBoard(Widget, can_focus=True):
         self._tones = ToneStyles(self)
         self._moves_sideways = moves_sideways
         self._placed: tuple[PlacedPanel, ...] = ()
-        self._spots: tuple[Spot, ...] = ()
+        self._selectables: tuple[Selectable, ...] = ()
         self._at = 0
         self._has_chosen = False
         """Whether somebody moved: until then the first row is selected, whatever it is by now."""
@@ -70,8 +71,8 @@ class PanelBoard(Widget, can_focus=True):
         """What is selected stays selected, or else what stands in its place."""
         before, number = self.selected, self._at
         self._placed = tuple(placed)
-        self._spots = tuple(_spots(self._placed))
-        keys = [spot.key for spot in self._spots]
+        self._selectables = tuple(_selectables(self._placed))
+        keys = [each.key for each in self._selectables]
         self._at = keys.index(before) if before in keys else max(0, min(number, len(keys) - 1))
         self._at = self._at if self._has_chosen else 0
         self._redraw_changed()
@@ -82,7 +83,7 @@ class PanelBoard(Widget, can_focus=True):
 
     @property
     def selected(self) -> Hashable:
-        return self._spots[self._at].key if self._spots else None
+        return self._selectables[self._at].key if self._selectables else None
 
     def text(self) -> str:
         """As it is shown, without colours."""
@@ -125,7 +126,7 @@ class PanelBoard(Widget, can_focus=True):
         places = {(placed.region.x, placed.region.y) for placed in self._placed}
         self._made = {place: made for place, made in self._made.items() if place in places}
         pieces: dict[int, list[Strip]] = {}
-        chosen = self._spots[self._at].region if self._spots else None
+        chosen = self._selectables[self._at].region if self._selectables else None
         for placed in self._placed:
             for y, strip in enumerate(self._panel(placed, chosen), placed.region.y):
                 line = pieces.setdefault(y, [])
@@ -187,32 +188,34 @@ class PanelBoard(Widget, can_focus=True):
 
     def action_move(self, towards: str) -> None:
         """To what is nearest in this direction."""
-        if not self._spots:
+        if not self._selectables:
             return
-        here = self._spots[self._at].region
+        here = self._selectables[self._at].region
         distance = _DISTANCES[towards]
-        found = [(far, at) for at, spot in enumerate(self._spots) if (far := distance(here, spot.region))]
+        found = [
+            (far, at) for at, each in enumerate(self._selectables) if (far := distance(here, each.region))
+        ]
         if found:
             self._select(min(found)[1])
 
     def action_edge(self, place: int) -> None:
-        if self._spots:
-            self._select(range(len(self._spots))[place])
+        if self._selectables:
+            self._select(range(len(self._selectables))[place])
 
     def action_next_panel(self, step: int = 1) -> None:
         """To the first row of the next panel that has any, or of the first one after the last."""
-        panels = list(dict.fromkeys(spot.panel for spot in self._spots))
+        panels = list(dict.fromkeys(each.panel for each in self._selectables))
         if panels:
-            wanted = panels[(panels.index(self._spots[self._at].panel) + step) % len(panels)]
-            self._select(next(at for at, spot in enumerate(self._spots) if spot.panel == wanted))
+            wanted = panels[(panels.index(self._selectables[self._at].panel) + step) % len(panels)]
+            self._select(next(at for at, each in enumerate(self._selectables) if each.panel == wanted))
 
     def action_open(self) -> None:
         if self.selected is not None:
             self.post_message(self.Opened(self.selected))
 
     def on_click(self, event: events.Click) -> None:
-        for at, spot in enumerate(self._spots):
-            if spot.region.contains(event.x, event.y):
+        for at, each in enumerate(self._selectables):
+            if each.region.contains(event.x, event.y):
                 self._select(at)
                 if event.chain == 2:
                     self.action_open()
@@ -225,14 +228,14 @@ class PanelBoard(Widget, can_focus=True):
             self.post_message(self.Moved())
 
 
-def _spots(placed: Sequence[PlacedPanel]) -> Iterator[Spot]:
+def _selectables(placed: Sequence[PlacedPanel]) -> Iterator[Selectable]:
     for number, each in enumerate(placed):
         x, y, width, _ = each.region
         if each.panel.key is not None:
-            yield Spot(each.panel.key, number, Region(x, y, width, 1))
+            yield Selectable(each.panel.key, number, Region(x, y, width, 1))
         for row, content in enumerate(each.panel.rows[: each.row_count]):
             if content.key is not None:
-                yield Spot(content.key, number, Region(x, y + 1 + row, width, 1))
+                yield Selectable(content.key, number, Region(x, y + 1 + row, width, 1))
 
 
 Distance = Callable[[Region, Region], tuple[int, int] | None]
@@ -257,3 +260,6 @@ def _left_of(here: Region, there: Region) -> tuple[int, int] | None:
 
 
 _DISTANCES: dict[str, Distance] = {"up": _above, "down": _below, "left": _left_of, "right": _right_of}
+
+
+__getattr__ = old_names_of(__name__)

@@ -57,7 +57,7 @@ class RulesOperation(Operation[R]):
         """What the cluster said to each; a Refused is a no."""
 
     @abstractmethod
-    def is_so(self, entries: Collection[AclEntry], there: Collection[AclEntry]) -> bool:
+    def has_taken_effect(self, entries: Collection[AclEntry], there: Collection[AclEntry]) -> bool:
         """Whether these rules of now show that it has taken effect."""
 
     async def apply(self, context: ApplyContext, plan: Plan, change: R) -> Outcome:
@@ -83,4 +83,4 @@ class RulesOperation(Operation[R]):
         return replace(outcome, state=OutcomeState.INCOMPLETE, notes=(*outcome.notes, *why))
 
     async def _look(self, admin: AdminClient, entries: Collection[AclEntry]) -> bool:
-        return self.is_so(entries, await rules_now(admin))
+        return self.has_taken_effect(entries, await rules_now(admin))

@@ -102,14 +102,14 @@ class ConnectorOperation(Operation[C]):
     async def has_come(self, change: C) -> bool:
         """Whether the worker tells of it."""
         try:
-            return self.is_so(await change.worker.connector(change.connector))
+            return self.has_taken_effect(await change.worker.connector(change.connector))
         except Refused as refused:
             if refused.code != NOT_FOUND:
                 raise
-            return self.is_so(None)
+            return self.has_taken_effect(None)
 
     @abstractmethod
-    def is_so(self, found: Connector | None) -> bool:
+    def has_taken_effect(self, found: Connector | None) -> bool:
         """Whether it does what it was told; None: it is gone."""
 
 

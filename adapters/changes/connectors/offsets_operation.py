@@ -79,5 +79,5 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
     @abstractmethod
     def are_so(self, change: C, offsets: Offsets) -> bool: ...
 
-    def is_so(self, found: Connector | None) -> bool:
+    def has_taken_effect(self, found: Connector | None) -> bool:
         return found is not None and found.state == STOPPED

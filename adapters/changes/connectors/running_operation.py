@@ -35,12 +35,12 @@ class RunningOperation(ConnectorOperation[C]):
             raise UnknownOutcome(f"{lost} Whether {change.connector} was {self.done} is not known.")
         found = await settled(context, change)
         notes = () if lost is None else (lost,)
-        if found is not None and self.is_so(found):
+        if found is not None and self.has_taken_effect(found):
             runs = "runs" if found.state == RUNNING else f"stays {found.state.lower()}"
             return Outcome(OutcomeState.DONE, f"{change.connector} is {self.done} and {runs}.", notes=notes)
         return Outcome(OutcomeState.INCOMPLETE, self._trouble(change.connector, found), notes=notes)
 
-    def is_so(self, found: Connector | None) -> bool:
+    def has_taken_effect(self, found: Connector | None) -> bool:
         """One that is paused or stopped stays so."""
         return found is not None and not found.has_failed and not BETWEEN.intersection(_states(found))
 

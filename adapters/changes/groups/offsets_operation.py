@@ -53,7 +53,7 @@ class OffsetsOperation(Operation[O]):
         """To the coordinator."""
 
     @abstractmethod
-    async def is_so(self, admin: AdminClient, change: O) -> bool:
+    async def has_taken_effect(self, admin: AdminClient, change: O) -> bool:
         """Whether the coordinator tells of the new offsets."""
 
     @abstractmethod
@@ -75,7 +75,7 @@ class OffsetsOperation(Operation[O]):
         if told is None:
             return await context.ended(
                 lost,
-                Proof(True, partial(self.is_so, context.admin, change)),
+                Proof(True, partial(self.has_taken_effect, context.admin, change)),
                 done=self.sentence(change),
                 unknown=f"Whether the offsets of {change.group} were {self.did} is not known.",
             )

@@ -72,7 +72,7 @@ class CreateAclsOperation(RulesOperation[CreateAcls]):
     async def send(self, link: Link, entries: Sequence[AclEntry]) -> Sequence[object]:
         return await create_acls(link, entries)
 
-    def is_so(self, entries: Collection[AclEntry], there: Collection[AclEntry]) -> bool:
+    def has_taken_effect(self, entries: Collection[AclEntry], there: Collection[AclEntry]) -> bool:
         return set(entries) <= set(there)
 
 

@@ -78,7 +78,7 @@ class DeleteAclsOperation(RulesOperation[DeleteAcls]):
     async def send(self, link: Link, entries: Sequence[AclEntry]) -> Sequence[object]:
         return await delete_acls(link, entries)
 
-    def is_so(self, entries: Collection[AclEntry], there: Collection[AclEntry]) -> bool:
+    def has_taken_effect(self, entries: Collection[AclEntry], there: Collection[AclEntry]) -> bool:
         return set(there).isdisjoint(entries)
 
 

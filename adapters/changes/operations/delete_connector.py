@@ -29,5 +29,5 @@ class DeleteConnectorOperation(ConnectorOperation[DeleteConnector]):
         del change, target
         return "none: its configuration is gone. Its offsets stay: a new one of this name goes on from them."
 
-    def is_so(self, found: Connector | None) -> bool:
+    def has_taken_effect(self, found: Connector | None) -> bool:
         return found is None

@@ -101,7 +101,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
     async def send(self, link: Link, change: DeleteGroupOffsets) -> Mapping[PartKey, ChangeResult]:
         return await delete_offsets(link, change.group, self.keys(change))
 
-    async def is_so(self, admin: AdminClient, change: DeleteGroupOffsets) -> bool:
+    async def has_taken_effect(self, admin: AdminClient, change: DeleteGroupOffsets) -> bool:
         there = await group_there(admin, change.group)
         return there.offsets.keys().isdisjoint(self.keys(change))
 

@@ -25,5 +25,5 @@ class PauseConnectorOperation(ConnectorOperation[PauseConnector]):
     def undo(self, change: PauseConnector, target: Target) -> str:
         return again("resume", change, target)
 
-    def is_so(self, found: Connector | None) -> bool:
+    def has_taken_effect(self, found: Connector | None) -> bool:
         return found is not None and found.state == PAUSED and not found.running

@@ -182,7 +182,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     async def send(self, link: Link, change: ResetOffsets) -> Mapping[PartKey, ChangeResult]:
         return await commit_offsets(link, change.group, _wanted(change))
 
-    async def is_so(self, admin: AdminClient, change: ResetOffsets) -> bool:
+    async def has_taken_effect(self, admin: AdminClient, change: ResetOffsets) -> bool:
         return _wanted(change).items() <= (await _offsets_now(admin, change.group)).items()
 
     def sentence(self, change: ResetOffsets) -> str:

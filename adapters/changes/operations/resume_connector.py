@@ -34,7 +34,7 @@ class ResumeConnectorOperation(ConnectorOperation[ResumeConnector]):
     def undo(self, change: ResumeConnector, target: Target) -> str:
         return again("pause", change, target)
 
-    def is_so(self, found: Connector | None) -> bool:
+    def has_taken_effect(self, found: Connector | None) -> bool:
         if found is None or found.state in (PAUSED, STOPPED, *BETWEEN):
             return False
         return all(task.state != PAUSED for task in found.tasks)
@@ -42,10 +42,12 @@ class ResumeConnectorOperation(ConnectorOperation[ResumeConnector]):
     async def apply(self, context: ApplyContext, plan: Plan, change: ResumeConnector) -> Outcome:
         """Its tasks may come a moment later; a connector that has nothing to do has none."""
         lost = await self.send(context, plan, change)
-        found = await settled(context, change, lambda found: bool(found.tasks) and self.is_so(found))
+        found = await settled(
+            context, change, lambda found: bool(found.tasks) and self.has_taken_effect(found)
+        )
         outcome = ended(
             lost,
-            self.is_so(found),
+            self.has_taken_effect(found),
             done=f"{change.connector} is resumed.",
             unknown=f"Whether {change.connector} was resumed is not known.",
             unseen=f"The worker took it, but {change.connector} is not resumed yet.",

@@ -28,5 +28,5 @@ class StopConnectorOperation(ConnectorOperation[StopConnector]):
     def undo(self, change: StopConnector, target: Target) -> str:
         return again("resume", change, target)
 
-    def is_so(self, found: Connector | None) -> bool:
+    def has_taken_effect(self, found: Connector | None) -> bool:
         return found is not None and found.state == STOPPED and not found.tasks

@@ -224,7 +224,7 @@ class RatesPoller(Poller):
         self._answering, self._still = brokers, self._still + 1 if is_still else 0
         if self._still <= SETTLED:
             return False
-        return self._repeated > 0 or not any(track.motion.moving for track in self.hot.tracks.values())
+        return self._repeated > 0 or not any(track.activity.moving for track in self.hot.tracks.values())
 
     def _wake(self, clock: float) -> None:
         """Tell the topics what nobody told them while nothing moved, until this tick."""

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.changes import broker_admin as pool_ground
+from ktui.adapters.changes import broker_admin
 from ktui.adapters.changes.admin_client import Defaults, TopicSeen
 from ktui.adapters.changes.broker_admin import BrokerAdmin
 from ktui.adapters.changes.change import SubjectKind
@@ -54,7 +54,7 @@ class FakePool:
 
 
 @dataclass
-class Scene:
+class FakeAnswers:
     """What the replaced questions answer, and what was sent where."""
 
     mode: Mode = Mode.KRAFT
@@ -74,8 +74,8 @@ class Scene:
 
 
 @pytest.fixture
-def context(monkeypatch: pytest.MonkeyPatch) -> Scene:
-    made = Scene()
+def context(monkeypatch: pytest.MonkeyPatch) -> FakeAnswers:
+    made = FakeAnswers()
 
     async def create(
         link: Any, topics: Sequence[NewTopic], *, validate_only: bool, timeout_s: float
@@ -96,16 +96,16 @@ def context(monkeypatch: pytest.MonkeyPatch) -> Scene:
     async def header(self: BrokerAdmin, link: Any) -> MetadataHeader:
         return made.header()
 
-    monkeypatch.setattr(pool_ground, "create_topics", create)
-    monkeypatch.setattr(pool_ground, "delete_topics", delete)
-    monkeypatch.setattr(pool_ground, "api_versions", versions)
-    monkeypatch.setattr(pool_ground, "mode_of", lambda versions: made.mode)
-    monkeypatch.setattr(pool_ground, "_RETRY_S", 0.001)
+    monkeypatch.setattr(broker_admin, "create_topics", create)
+    monkeypatch.setattr(broker_admin, "delete_topics", delete)
+    monkeypatch.setattr(broker_admin, "api_versions", versions)
+    monkeypatch.setattr(broker_admin, "mode_of", lambda versions: made.mode)
+    monkeypatch.setattr(broker_admin, "_RETRY_S", 0.001)
     monkeypatch.setattr(BrokerAdmin, "_header", header)
     return made
 
 
-async def test_kraft_changes_go_to_any_broker(context: Scene) -> None:
+async def test_kraft_changes_go_to_any_broker(context: FakeAnswers) -> None:
     admin = BrokerAdmin(context.pool)
     answer = await admin.create(CreateTopic("a", 2, 3), validate_only=False, timeout_s=1)
     assert (answer.code, answer.partitions, answer.replication_factor, answer.throttled_s) == (0, 2, 3, 1.5)
@@ -114,7 +114,7 @@ async def test_kraft_changes_go_to_any_broker(context: Scene) -> None:
     assert (await admin.identity()).receiver == "any broker, which forwards it to the active controller"
 
 
-async def test_zookeeper_mode_asks_for_the_controller_again_when_it_moved(context: Scene) -> None:
+async def test_zookeeper_mode_asks_for_the_controller_again_when_it_moved(context: FakeAnswers) -> None:
     context.mode, context.controllers, context.codes = Mode.ZOOKEEPER, [1, None, 2], [41, 0]
     answer = await BrokerAdmin(context.pool).create(CreateTopic("a"), validate_only=False, timeout_s=5)
     assert answer.code == 0
@@ -122,23 +122,23 @@ async def test_zookeeper_mode_asks_for_the_controller_again_when_it_moved(contex
 
 
 async def test_a_controller_that_cannot_be_reached_is_asked_for_again(
-    context: Scene, monkeypatch: pytest.MonkeyPatch
+    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     context.mode, context.controllers = Mode.ZOOKEEPER, [1, 2]
-    create = pool_ground.create_topics
+    create = broker_admin.create_topics
 
     async def one_is_dead(link: Any, topics: Sequence[NewTopic], **rest: Any) -> CreateAnswer:
         if link[0] == 1:
             raise ConnectFailed("host1:9092", ConnectStep.CONNECT, "refused")
         return await create(link, topics, **rest)
 
-    monkeypatch.setattr(pool_ground, "create_topics", one_is_dead)
+    monkeypatch.setattr(broker_admin, "create_topics", one_is_dead)
     await BrokerAdmin(context.pool).create(CreateTopic("a"), validate_only=False, timeout_s=5)
     assert [where for where, _ in context.sent] == [(2, Lane.ADMIN)]
 
 
 async def test_what_may_have_been_sent_is_never_sent_again(
-    context: Scene, monkeypatch: pytest.MonkeyPatch
+    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     context.mode = Mode.ZOOKEEPER
     tried: list[Any] = []
@@ -147,19 +147,19 @@ async def test_what_may_have_been_sent_is_never_sent_again(
         tried.append(link)
         raise ConnectionBroke("gone")
 
-    monkeypatch.setattr(pool_ground, "create_topics", breaks)
+    monkeypatch.setattr(broker_admin, "create_topics", breaks)
     with pytest.raises(ConnectionBroke):
         await BrokerAdmin(context.pool).create(CreateTopic("a"), validate_only=False, timeout_s=5)
     assert len(tried) == 1
 
 
-async def test_a_controller_that_keeps_moving_is_told_in_the_end(context: Scene) -> None:
+async def test_a_controller_that_keeps_moving_is_told_in_the_end(context: FakeAnswers) -> None:
     context.mode, context.codes = Mode.ZOOKEEPER, [41]
     answer = await BrokerAdmin(context.pool).delete(DeleteTopic("a"), timeout_s=0.02)
     assert answer.code == 41
 
 
-async def test_without_a_controller_nothing_is_sent(context: Scene) -> None:
+async def test_without_a_controller_nothing_is_sent(context: FakeAnswers) -> None:
     context.mode, context.controllers = Mode.ZOOKEEPER, [None]
     with pytest.raises(NoAnswer, match="nothing was sent"):
         await BrokerAdmin(context.pool).delete(DeleteTopic("a"), timeout_s=0.02)
@@ -168,14 +168,14 @@ async def test_without_a_controller_nothing_is_sent(context: Scene) -> None:
 
 @pytest.mark.parametrize(("code", "is_marked"), [(36, True), (0, False), (44, False), (29, None), (89, None)])
 async def test_a_dry_run_tells_whether_a_name_is_marked(
-    context: Scene, code: int, is_marked: bool | None
+    context: FakeAnswers, code: int, is_marked: bool | None
 ) -> None:
     context.mode, context.codes = Mode.ZOOKEEPER, [code]
     assert await BrokerAdmin(context.pool).is_marked_for_deletion("a") is is_marked
     assert [is_dry for _, is_dry in context.sent] == [True]
 
 
-async def test_zookeeper_tells_whether_a_name_is_marked_where_it_can(context: Scene) -> None:
+async def test_zookeeper_tells_whether_a_name_is_marked_where_it_can(context: FakeAnswers) -> None:
     async def pending() -> Collection[str]:
         return {"a"}
 
@@ -185,7 +185,7 @@ async def test_zookeeper_tells_whether_a_name_is_marked_where_it_can(context: Sc
     assert context.sent == []
 
 
-async def test_a_zookeeper_that_cannot_be_read_leaves_it_to_the_dry_run(context: Scene) -> None:
+async def test_a_zookeeper_that_cannot_be_read_leaves_it_to_the_dry_run(context: FakeAnswers) -> None:
     async def pending() -> None:
         return None
 
@@ -195,12 +195,12 @@ async def test_a_zookeeper_that_cannot_be_read_leaves_it_to_the_dry_run(context:
 
 
 @pytest.mark.parametrize("name", ["", "a b", "\udc80", "x" * 250])
-async def test_a_name_that_cannot_be_is_not_asked_for(context: Scene, name: str) -> None:
+async def test_a_name_that_cannot_be_is_not_asked_for(context: FakeAnswers, name: str) -> None:
     assert await BrokerAdmin(context.pool).topic(name) is None
 
 
 async def test_brokers_that_do_not_answer_are_no_witnesses(
-    context: Scene, monkeypatch: pytest.MonkeyPatch
+    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     topic = seen(1)
 
@@ -213,7 +213,9 @@ async def test_brokers_that_do_not_answer_are_no_witnesses(
     assert await BrokerAdmin(context.pool).views("a") == [topic, None]
 
 
-async def test_the_controller_is_the_first_witness(context: Scene, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_the_controller_is_the_first_witness(
+    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
+) -> None:
     asked: list[Any] = []
 
     async def topic_at(self: BrokerAdmin, link: Any, name: str) -> TopicSeen | None:
@@ -221,7 +223,7 @@ async def test_the_controller_is_the_first_witness(context: Scene, monkeypatch: 
         return None
 
     monkeypatch.setattr(BrokerAdmin, "_topic_at", topic_at)
-    monkeypatch.setattr(pool_ground, "_WITNESSES", 2)
+    monkeypatch.setattr(broker_admin, "_WITNESSES", 2)
     context.controllers = [3]
     await BrokerAdmin(context.pool).views("a")
     assert asked == [3, 1]
@@ -229,7 +231,7 @@ async def test_the_controller_is_the_first_witness(context: Scene, monkeypatch: 
 
 @pytest.mark.parametrize("kind", [GroupType.CLASSIC, None])
 async def test_rights_on_a_group_are_asked_of_its_coordinator(
-    context: Scene, monkeypatch: pytest.MonkeyPatch, kind: GroupType | None
+    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch, kind: GroupType | None
 ) -> None:
     async def groups_of(link: Any, broker: int) -> tuple[GroupListed, ...]:
         return (GroupListed("billing", broker, kind, "consumer", "Empty"),) if broker == 2 else ()
@@ -239,7 +241,7 @@ async def test_rights_on_a_group_are_asked_of_its_coordinator(
         return frozenset({AclOperation.READ})
 
     monkeypatch.setattr(groups, "list_groups", groups_of)
-    monkeypatch.setattr(pool_ground, "group_operations", operations)
+    monkeypatch.setattr(broker_admin, "group_operations", operations)
     admin = BrokerAdmin(context.pool)
     told = await admin.rights(SubjectKind.GROUP, "billing")
     assert told == (None if kind is None else {AclOperation.READ})
@@ -249,19 +251,19 @@ async def test_rights_on_a_group_are_asked_of_its_coordinator(
 
 @pytest.mark.parametrize("told", [frozenset({AclOperation.DESCRIBE}), frozenset[AclOperation]()])
 async def test_no_right_on_the_cluster_means_that_none_was_told(
-    context: Scene, monkeypatch: pytest.MonkeyPatch, told: frozenset[AclOperation]
+    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch, told: frozenset[AclOperation]
 ) -> None:
     """Kafka answers 0 to who may not Describe it, also where AlterConfigs is there."""
 
     async def described(link: Any, *, include_operations: bool) -> ClusterDescription:
         return ClusterDescription("cluster-a", (), tells_fenced=True, operations=told)
 
-    monkeypatch.setattr(pool_ground, "describe_cluster", described)
+    monkeypatch.setattr(broker_admin, "describe_cluster", described)
     assert await BrokerAdmin(context.pool).rights(SubjectKind.CLUSTER, "") == (told or None)
 
 
 async def test_a_missing_right_is_told_by_any_witness(
-    context: Scene, monkeypatch: pytest.MonkeyPatch
+    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def topic_at(self: BrokerAdmin, link: Any, name: str) -> TopicSeen | None:
         raise NotPermitted(29, "TOPIC_AUTHORIZATION_FAILED")
@@ -276,7 +278,7 @@ def value(name: str, text: str | None, source: ConfigSource = ConfigSource.DEFAU
 
 
 async def test_defaults_from_the_first_broker_that_answers(
-    context: Scene, monkeypatch: pytest.MonkeyPatch
+    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def configs(link: Any, broker: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
         if broker == 1:
@@ -288,25 +290,25 @@ async def test_defaults_from_the_first_broker_that_answers(
         }
         return {name: value(name, text) for name, text in texts.items()}
 
-    monkeypatch.setattr(pool_ground, "describe_broker_configs", configs)
+    monkeypatch.setattr(broker_admin, "describe_broker_configs", configs)
     assert await BrokerAdmin(context.pool).defaults() == Defaults(6, 3, None, False, None)
 
 
-async def test_defaults_that_may_not_be_read(context: Scene, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_defaults_that_may_not_be_read(context: FakeAnswers, monkeypatch: pytest.MonkeyPatch) -> None:
     async def configs(link: Any, broker: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
         raise NotPermitted(31, "CLUSTER_AUTHORIZATION_FAILED")
 
-    monkeypatch.setattr(pool_ground, "describe_broker_configs", configs)
+    monkeypatch.setattr(broker_admin, "describe_broker_configs", configs)
     assert await BrokerAdmin(context.pool).defaults() == Defaults()
 
 
 async def test_only_what_is_set_on_the_topic_itself_is_an_override(
-    context: Scene, monkeypatch: pytest.MonkeyPatch
+    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def configs(link: Any, name: str) -> Mapping[str, ConfigValue]:
         return {"a": value("a", "1", ConfigSource.TOPIC), "b": value("b", "2", ConfigSource.STATIC)}
 
-    monkeypatch.setattr(pool_ground, "describe_topic_configs_all", configs)
+    monkeypatch.setattr(broker_admin, "describe_topic_configs_all", configs)
     assert await BrokerAdmin(context.pool).overrides("orders") == {"a": "1"}
 
 
@@ -316,14 +318,14 @@ def seen(*leaders: int) -> TopicSeen:
 
 
 async def test_size_is_the_sum_over_the_leaders_or_not_known(
-    context: Scene, monkeypatch: pytest.MonkeyPatch
+    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     held = {1: {"orders": {0: 10, 1: 99}}, 2: {"orders": {1: 5}}}
 
     async def log_dirs(link: Any) -> LogDirs:
         return LogDirs((), held[link[0]])
 
-    monkeypatch.setattr(pool_ground, "describe_log_dirs", log_dirs)
+    monkeypatch.setattr(broker_admin, "describe_log_dirs", log_dirs)
     admin = BrokerAdmin(context.pool)
     assert await admin.bytes_on_disk(seen(1, 2)) == 15
     assert await admin.bytes_on_disk(seen(2, 2)) is None

@@ -7,9 +7,9 @@ from tests.adapters.cluster.histories import history, picture
 
 REMEMBERED = {
     "snapshot", "_held", "_settings", "_moving", "_controllers", "_last_controller", "_is_strict", "_kinds",
-    "_roll", "_sizes", "_problems",
+    "_brokers", "_sizes", "_problems",
 }  # fmt: skip
-BEGUN_AGAIN = {"timeline", "_chronicle"}
+BEGUN_AGAIN = {"timeline", "_timeline_feed"}
 """What happened before is not remembered."""
 FOLLOWS = {"_served"}
 """From the rest."""

@@ -13,9 +13,9 @@ def test_what_is_remembered_ends_at_its_limits() -> None:
     cluster = FaultyCluster(timeline_bytes=LIMIT_BYTES, rates_bytes=LIMIT_BYTES)
     for number in range(UNTIL_FULL):
         cluster.fault(number)
-    full, stories = held_bytes(cluster.scene.reducer, cluster.rates), len(cluster.picture.timeline.stories)
+    full, stories = held_bytes(cluster.scripted.reducer, cluster.rates), len(cluster.picture.timeline.stories)
     for number in range(UNTIL_FULL):
         cluster.fault(number)
-    assert held_bytes(cluster.scene.reducer, cluster.rates) < 1.05 * full
+    assert held_bytes(cluster.scripted.reducer, cluster.rates) < 1.05 * full
     assert len(cluster.picture.timeline.stories) <= stories
     assert cluster.picture.timeline.dropped, "the limit was reached"

@@ -9,87 +9,87 @@ import pytest
 from ktui.adapters.cluster.events import ClusterIdentified, ConfigsChanged, ControllerChanged
 from ktui.adapters.cluster.model import Controller, Mode
 from tests.adapters.cluster.clusters import partition
-from tests.adapters.timeline.scenes import LOG, Scene, topic, without
+from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, without
 
 A, B = replace(topic("a"), moving=()), replace(topic("b"), moving=())
 
 
 @pytest.mark.parametrize("is_made_anew", [False, True])
 def test_a_reassignment_ends_with_its_topic(is_made_anew: bool) -> None:
-    scene = Scene(LOG)
-    scene.load(A, B)
-    scene.tell(scene.topics(replace(A, moving=(0,)), replace(B, moving=(1,))))
-    assert [story.is_open for story in scene.stories] == [True]
+    scripted = ScriptedCluster(LOG)
+    scripted.load(A, B)
+    scripted.tell(scripted.topics(replace(A, moving=(0,)), replace(B, moving=(1,))))
+    assert [story.is_open for story in scripted.stories] == [True]
     again = [topic("a", topic_id=b"another-topic-id")] if is_made_anew else []
-    scene.tell(scene.topics(*again, removed=[] if is_made_anew else ["a"]))
-    assert scene.stories[0].is_open, "the other one goes on"
-    scene.tell(scene.topics(removed=["b"]))
-    assert not any(story.is_open for story in scene.stories)
+    scripted.tell(scripted.topics(*again, removed=[] if is_made_anew else ["a"]))
+    assert scripted.stories[0].is_open, "the other one goes on"
+    scripted.tell(scripted.topics(removed=["b"]))
+    assert not any(story.is_open for story in scripted.stories)
 
 
 def test_changes_far_apart_are_stories_of_their_own_after_the_clock_was_set_back() -> None:
-    scene = Scene(LOG)
-    scene.load(A)
-    scene.tell(scene.topics(topic("first")))
-    scene.now -= 3600
+    scripted = ScriptedCluster(LOG)
+    scripted.load(A)
+    scripted.tell(scripted.topics(topic("first")))
+    scripted.now -= 3600
     for number in range(4):
-        scene.tell(scene.topics(topic(f"t{number}")))
-        scene.now += 600
-    assert len(scene.stories) == 5
+        scripted.tell(scripted.topics(topic(f"t{number}")))
+        scripted.now += 600
+    assert len(scripted.stories) == 5
 
 
 def test_settings_changed_before_and_after_the_clock_was_set_back_are_two_stories() -> None:
-    scene = Scene(LOG)
-    scene.load(A)
+    scripted = ScriptedCluster(LOG)
+    scripted.load(A)
     for _ in range(2):
-        scene.tell(ConfigsChanged(scene.stamp(), "topic", "a", {"retention.ms": str(scene.now)}))
-        scene.now -= 3600
-    assert len(scene.stories) == 2
+        scripted.tell(ConfigsChanged(scripted.stamp(), "topic", "a", {"retention.ms": str(scripted.now)}))
+        scripted.now -= 3600
+    assert len(scripted.stories) == 2
 
 
 def test_a_controllers_move_waits_for_its_cause_also_when_its_broker_lagged_long_before() -> None:
-    scene = Scene()
-    scene.load(topic("a", partition(0)), brokers=(1, 2, 3))
-    scene.tell(ControllerChanged(scene.stamp(), Controller(3, 5, "quorum")))
-    scene.tell(scene.topics(without(topic("a", partition(0)), 3)))
-    scene.wait(3600)
-    scene.tell(ControllerChanged(scene.stamp(), Controller(1, 6, "quorum")))
-    scene.wait(1)
-    scene.tell(scene.brokers(1, 2))
-    assert scene.lines()[-2:] == ["broker-left 3", "controller-moved 3 → 1 ← broker-left 3"]
+    scripted = ScriptedCluster()
+    scripted.load(topic("a", partition(0)), brokers=(1, 2, 3))
+    scripted.tell(ControllerChanged(scripted.stamp(), Controller(3, 5, "quorum")))
+    scripted.tell(scripted.topics(without(topic("a", partition(0)), 3)))
+    scripted.wait(3600)
+    scripted.tell(ControllerChanged(scripted.stamp(), Controller(1, 6, "quorum")))
+    scripted.wait(1)
+    scripted.tell(scripted.brokers(1, 2))
+    assert scripted.lines()[-2:] == ["broker-left 3", "controller-moved 3 → 1 ← broker-left 3"]
 
 
 def test_a_quorum_that_was_made_anew_is_regained_though_its_epochs_begin_at_1() -> None:
-    scene = Scene()
-    scene.load(A)
-    scene.tell(ControllerChanged(scene.stamp(), Controller(101, 9, "quorum")))
-    scene.tell(ControllerChanged(scene.stamp(), None, "no quorum leader", is_absent=True))
-    scene.tell(ControllerChanged(scene.stamp(), None, "no broker or controller answers"))
-    scene.wait(5)
-    scene.tell(ControllerChanged(scene.stamp(), Controller(102, 1, "quorum")))
-    scene.tell(ControllerChanged(scene.stamp(), Controller(103, 2, "quorum")))
-    assert [str(entry.kind) for entry in scene.told] == [
+    scripted = ScriptedCluster()
+    scripted.load(A)
+    scripted.tell(ControllerChanged(scripted.stamp(), Controller(101, 9, "quorum")))
+    scripted.tell(ControllerChanged(scripted.stamp(), None, "no quorum leader", is_absent=True))
+    scripted.tell(ControllerChanged(scripted.stamp(), None, "no broker or controller answers"))
+    scripted.wait(5)
+    scripted.tell(ControllerChanged(scripted.stamp(), Controller(102, 1, "quorum")))
+    scripted.tell(ControllerChanged(scripted.stamp(), Controller(103, 2, "quorum")))
+    assert [str(entry.kind) for entry in scripted.told] == [
         "quorum-lost", "controller-moved", "quorum-regained", "controller-moved",
     ]  # fmt: skip
-    assert [entry.detail for entry in scene.told[1:]] == ["epoch 1", "epoch 1", "epoch 1 → 2"]
-    assert not any(story.is_open for story in scene.stories)
+    assert [entry.detail for entry in scripted.told[1:]] == ["epoch 1", "epoch 1", "epoch 1 → 2"]
+    assert not any(story.is_open for story in scripted.stories)
 
 
 def test_another_cluster_at_the_same_address_is_told_and_nobody_misses_the_brokers_of_the_old_one() -> None:
-    scene = Scene()
-    scene.load(topic("a", partition(0, replicas=(1, 2, 3))))
-    scene.tell(ControllerChanged(scene.stamp(), Controller(3, 9, "quorum")))
+    scripted = ScriptedCluster()
+    scripted.load(topic("a", partition(0, replicas=(1, 2, 3))))
+    scripted.tell(ControllerChanged(scripted.stamp(), Controller(3, 9, "quorum")))
     made_anew = topic("a", partition(0, replicas=(1,), isr=(1,)), topic_id=b"another-topic-id")
-    scene.tell(
-        ClusterIdentified(scene.stamp(), "another id", Mode.KRAFT),
-        scene.brokers(1),
-        ControllerChanged(scene.stamp(), Controller(1, 1, "quorum")),
-        scene.topics(made_anew, is_complete=True),
+    scripted.tell(
+        ClusterIdentified(scripted.stamp(), "another id", Mode.KRAFT),
+        scripted.brokers(1),
+        ControllerChanged(scripted.stamp(), Controller(1, 1, "quorum")),
+        scripted.topics(made_anew, is_complete=True),
     )
-    snapshot = scene.reducer.snapshot
+    snapshot = scripted.reducer.snapshot
     assert [broker.id for broker in snapshot.brokers] == [1]
     assert snapshot.controller is not None
     assert (snapshot.controller.id, snapshot.controller.epoch) == (1, 1)
-    assert "gap" in scene.lines()
-    scene.wait(10)
-    assert not any(story.is_open for story in scene.stories)
+    assert "gap" in scripted.lines()
+    scripted.wait(10)
+    assert not any(story.is_open for story in scripted.stories)

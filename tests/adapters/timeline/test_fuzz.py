@@ -11,7 +11,7 @@ from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.timeline.entries import Entry
 from ktui.adapters.timeline.kinds import AWAY, BACK, Kind
 from tests.adapters.timeline.oracle import MadeUp, Row, differences
-from tests.adapters.timeline.scenes import LOG, POLL, ZK, Scene
+from tests.adapters.timeline.scripted_cluster import LOG, POLL, ZK, ScriptedCluster
 
 WITHOUT_VALUES = {Kind.TOPIC_CREATED, Kind.TOPIC_DELETED, Kind.TOPIC_RECREATED}
 
@@ -27,37 +27,37 @@ def row(entry: Entry) -> Row:
 @pytest.mark.parametrize("seed", range(12))
 def test_every_change_is_told_once_with_what_it_was_and_is(source: SourceName, seed: int) -> None:
     random = Random(f"{source} {seed}")
-    cluster, scene = MadeUp(random), Scene(source)
+    cluster, scripted = MadeUp(random), ScriptedCluster(source)
     for number in range(6):
         cluster.create(f"t{number}")
-    scene.load(*map(cluster.state, cluster.topics), brokers=cluster.brokers)
+    scripted.load(*map(cluster.state, cluster.topics), brokers=cluster.brokers)
     expected: Counter[Row] = Counter()
     away: set[int] = set()
     for _ in range(60):
         before = cluster.copy()
         changed, gone = cluster.step()
         expected.update(differences(before, cluster.topics))
-        events = [scene.topics(*map(cluster.state, sorted(changed)), removed=sorted(gone))]
+        events = [scripted.topics(*map(cluster.state, sorted(changed)), removed=sorted(gone))]
         away ^= {broker for broker in cluster.brokers if random.random() < 0.05}
-        brokers = scene.brokers(*(broker for broker in cluster.brokers if broker not in away))
-        scene.tell(*random.sample([*events, brokers], 2))
-        scene.wait(random.choice([0.0, 0.1, 1.0, 7.0]))
-    scene.wait(10)
-    told = [entry for entry in scene.told if entry.topic is not None]
+        brokers = scripted.brokers(*(broker for broker in cluster.brokers if broker not in away))
+        scripted.tell(*random.sample([*events, brokers], 2))
+        scripted.wait(random.choice([0.0, 0.1, 1.0, 7.0]))
+    scripted.wait(10)
+    told = [entry for entry in scripted.told if entry.topic is not None]
     assert Counter(map(row, (e for e in told if e.kind is not Kind.UNCLEAN_ELECTION))) == expected
-    _check_order(scene)
+    _check_order(scripted)
 
 
-def _check_order(scene: Scene) -> None:
+def _check_order(scripted: ScriptedCluster) -> None:
     """Numbers rise by one, a cause is told before what it caused and had to do with it, and all is kept once."""
-    assert [entry.seq for entry in scene.told] == list(range(1, len(scene.told) + 1))
+    assert [entry.seq for entry in scripted.told] == list(range(1, len(scripted.told) + 1))
     lost: set[tuple[object, object]] = set()
-    for entry in scene.told:
+    for entry in scripted.told:
         if entry.kind is Kind.LEADER_LOST:
             lost.add((entry.topic, entry.before))
         if entry.cause is None:
             continue
-        cause = scene.told[entry.cause.seq - 1]
+        cause = scripted.told[entry.cause.seq - 1]
         assert entry.seq is not None
         assert entry.cause.seq < entry.seq
         assert (cause.kind, cause.broker) == (entry.cause.kind, entry.cause.broker)
@@ -68,10 +68,10 @@ def _check_order(scene: Scene) -> None:
             or cause.broker in _brokers_of(entry)
             or (is_found and (entry.topic, cause.broker) in lost)
         )
-    view = scene.reducer.timeline.view
+    view = scripted.reducer.timeline.view
     kept = Counter(entry.seq for story in view for entry in map(story.entry, range(story.size)))
-    assert kept == Counter(range(1, len(scene.told) + 1))
-    assert view.kept == len(scene.told)
+    assert kept == Counter(range(1, len(scripted.told) + 1))
+    assert view.kept == len(scripted.told)
     for story in view:
         assert sum(story.counts.values()) == story.size
 

@@ -22,7 +22,7 @@ from ktui.adapters.rates.store import RateStore, Tick
 from ktui.adapters.rates.track import Track
 from ktui.adapters.timeline.timeline import Timeline
 from tests.adapters.cluster.clusters import partition
-from tests.adapters.timeline.scenes import Scene, topic, without
+from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 
 BROKERS: Final = (1, 2, 3)
 TOPICS: Final = 10
@@ -35,60 +35,60 @@ class FaultyCluster:
     """240 partitions, written to all the time; each fault takes two minutes of its own clock."""
 
     def __init__(self, *, timeline_bytes: int, rates_bytes: int) -> None:
-        self.scene = scene = Scene()
-        timeline = Timeline(clock=lambda: scene.now, limit_bytes=timeline_bytes)
-        scene.reducer = Reducer(timeline=timeline)
+        self.scripted = scripted = ScriptedCluster()
+        timeline = Timeline(clock=lambda: scripted.now, limit_bytes=timeline_bytes)
+        scripted.reducer = Reducer(timeline=timeline)
         self.rates = RateStore(memory_bytes=rates_bytes)
         rows = [partition(i, BROKERS[i % 3], replicas=_from(i % 3)) for i in range(PARTITIONS)]
         self._topics = [topic(f"topic-{number}", *rows) for number in range(TOPICS)]
-        scene.load(*self._topics)
+        scripted.load(*self._topics)
         names = [state.name for state in self._topics]
-        scene.tell(
-            SettingsChanged(scene.stamp(), dict.fromkeys(names, TopicSettings(min_isr=2))),
-            VersionsInferred(scene.stamp(), dict.fromkeys(BROKERS, "4.4")),
+        scripted.tell(
+            SettingsChanged(scripted.stamp(), dict.fromkeys(names, TopicSettings(min_isr=2))),
+            VersionsInferred(scripted.stamp(), dict.fromkeys(BROKERS, "4.4")),
         )
-        self._tracks = {each.name: Track(each) for each in scene.reducer.snapshot.topics}
+        self._tracks = {each.name: Track(each) for each in scripted.reducer.snapshot.topics}
         self._epoch = 1
 
     @property
     def picture(self) -> ClusterPicture:
         """What the screen would get."""
-        reducer, now = self.scene.reducer, self.scene.now
+        reducer, now = self.scripted.reducer, self.scripted.now
         rates = self.rates.view(now, now, own=None, active_period_s=1.0)
         return prepared(ClusterPicture(reducer.snapshot, rates, timeline=reducer.timeline.view))
 
     def fault(self, number: int) -> None:
         """A broker dies, is missed, comes back, catches up, and leads again; the controller moves with it."""
-        scene, broker = self.scene, BROKERS[number % len(BROKERS)]
+        scripted, broker = self.scripted, BROKERS[number % len(BROKERS)]
         others = [each for each in BROKERS if each != broker]
         self._fail(broker, "connection refused")
         self._tell([without(state, broker) for state in self._topics])
-        scene.tell(scene.brokers(*others))
+        scripted.tell(scripted.brokers(*others))
         self._move_controller(others[0])
         self._pass(4)
-        scene.tell(scene.brokers(*BROKERS))
+        scripted.tell(scripted.brokers(*BROKERS))
         self._fail(broker, None)
         self._tell([_caught_up(state, broker) for state in self._topics])
         self._pass(4)
         self._tell([_led_by_preferred(state) for state in self._topics])
         self._pass(4)
-        scene.told.clear()
+        scripted.told.clear()
 
     def _tell(self, states: list[TopicState]) -> None:
         self._topics = states
-        self.scene.now += 1
-        self.scene.tell(self.scene.topics(*states, is_complete=True))
-        for each in self.scene.reducer.snapshot.topics:
+        self.scripted.now += 1
+        self.scripted.tell(self.scripted.topics(*states, is_complete=True))
+        for each in self.scripted.reducer.snapshot.topics:
             self._tracks[each.name].follow(each)
 
     def _fail(self, broker: int, reason: str | None) -> None:
-        self.scene.tell(SourceState(self.scene.stamp(), "log dirs", f"broker {broker}", reason))
+        self.scripted.tell(SourceState(self.scripted.stamp(), "log dirs", f"broker {broker}", reason))
 
     def _move_controller(self, to: int) -> None:
         self._epoch += 1
-        stamp, end = self.scene.stamp(), int(self.scene.now)
+        stamp, end = self.scripted.stamp(), int(self.scripted.now)
         voters = tuple(QuorumReplica(each, end, 0, 0.1) for each in BROKERS)
-        self.scene.tell(
+        self.scripted.tell(
             ControllerChanged(stamp, Controller(to, self._epoch, "quorum")),
             QuorumObserved(stamp, Quorum(to, self._epoch, end, voters, ())),
         )
@@ -96,9 +96,9 @@ class FaultyCluster:
     def _pass(self, ticks: int) -> None:
         """Time passes, and records are written."""
         for _ in range(ticks):
-            began = self.scene.now
-            self.scene.wait(TICK_S)
-            now = self.scene.now
+            began = self.scripted.now
+            self.scripted.wait(TICK_S)
+            now = self.scripted.now
             for track in self._tracks.values():
                 indexes = range(PARTITIONS)
                 track.take(indexes, [int(now) * (index + 1) for index in indexes], now - 0.1)

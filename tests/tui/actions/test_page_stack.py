@@ -13,32 +13,32 @@ TOPICS, ORDERS, BROKER = (
 
 
 def test_the_way_back() -> None:
-    trail = PageStack(TOPICS)
-    assert not trail.has_way_back
-    assert trail.back() == TOPICS
-    trail.go(ORDERS)
-    trail.go(ORDERS)
-    trail.go(BROKER)
-    assert trail.back() == ORDERS
-    assert trail.back() == TOPICS
-    assert not trail.has_way_back
+    stack = PageStack(TOPICS)
+    assert not stack.has_way_back
+    assert stack.back() == TOPICS
+    stack.go(ORDERS)
+    stack.go(ORDERS)
+    stack.go(BROKER)
+    assert stack.back() == ORDERS
+    assert stack.back() == TOPICS
+    assert not stack.has_way_back
 
 
 def test_a_screen_by_its_number_begins_anew() -> None:
-    trail = PageStack(TOPICS)
-    trail.go(ORDERS)
-    trail.start(Place(ScreenName.PROBLEMS))
-    assert not trail.has_way_back
+    stack = PageStack(TOPICS)
+    stack.go(ORDERS)
+    stack.start(Place(ScreenName.PROBLEMS))
+    assert not stack.has_way_back
 
 
 def test_a_place_that_is_no_more() -> None:
-    trail = PageStack(TOPICS)
-    trail.go(ORDERS)
-    trail.go(BROKER)
-    trail.go(Place(ScreenName.TOPIC, "orders", "configuration"))
-    trail.forget(ORDERS)
-    assert trail.here == BROKER
-    assert trail.back() == TOPICS
+    stack = PageStack(TOPICS)
+    stack.go(ORDERS)
+    stack.go(BROKER)
+    stack.go(Place(ScreenName.TOPIC, "orders", "configuration"))
+    stack.forget(ORDERS)
+    assert stack.here == BROKER
+    assert stack.back() == TOPICS
 
 
 def test_the_first_place() -> None:

@@ -4,18 +4,18 @@ import json
 
 from ktui.tui.exports.event_json import entry_line
 from tests.adapters.cluster.clusters import partition
-from tests.adapters.timeline.scenes import LOG, POLL, Scene, topic
+from tests.adapters.timeline.scripted_cluster import LOG, POLL, ScriptedCluster, topic
 
 
-def dead_broker(scene: Scene) -> list[dict[str, object]]:
-    scene.load(topic("a", partition(0, 2)))
-    scene.tell(scene.brokers(1, 3))
-    scene.tell(scene.topics(topic("a", partition(0, -1, isr=(1, 3), epoch=1))))
-    return [json.loads(entry_line(entry)) for entry in scene.told]
+def dead_broker(scripted: ScriptedCluster) -> list[dict[str, object]]:
+    scripted.load(topic("a", partition(0, 2)))
+    scripted.tell(scripted.brokers(1, 3))
+    scripted.tell(scripted.topics(topic("a", partition(0, -1, isr=(1, 3), epoch=1))))
+    return [json.loads(entry_line(entry)) for entry in scripted.told]
 
 
 def test_the_shape_with_both_clocks() -> None:
-    cause, lost, shrank = dead_broker(Scene(LOG))
+    cause, lost, shrank = dead_broker(ScriptedCluster(LOG))
     assert cause == {
         "seq": 1,
         "at": "1970-01-01T00:16:39.980Z",
@@ -38,6 +38,6 @@ def test_the_shape_with_both_clocks() -> None:
 
 
 def test_what_polling_found_is_called_observed() -> None:
-    cause, lost, _ = dead_broker(Scene(POLL))
+    cause, lost, _ = dead_broker(ScriptedCluster(POLL))
     assert "at" not in cause
     assert (cause["detail"], lost["detail"]) == ("observed", "epoch 1, observed")

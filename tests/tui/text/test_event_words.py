@@ -11,23 +11,23 @@ from ktui.adapters.timeline.story import Story
 from ktui.tui.text.event_words import consequences, deed, folded, outcome, story_tone, subject, title
 from ktui.widgets.text.cells import Tone
 from tests.adapters.cluster.clusters import partition
-from tests.adapters.timeline.scenes import LOG, POLL, Scene, topic, without
+from tests.adapters.timeline.scripted_cluster import LOG, POLL, ScriptedCluster, topic, without
 
 
-def dead_broker() -> Scene:
-    scene = Scene(POLL)
-    scene.load(topic("a"), topic("b"))
-    scene.tell(scene.brokers(1, 3), scene.topics(without(topic("a"), 2), without(topic("b"), 2)))
-    scene.wait(1)
-    return scene
+def dead_broker() -> ScriptedCluster:
+    scripted = ScriptedCluster(POLL)
+    scripted.load(topic("a"), topic("b"))
+    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(topic("a"), 2), without(topic("b"), 2)))
+    scripted.wait(1)
+    return scripted
 
 
 def healed() -> Story:
-    scene = dead_broker()
-    scene.wait(40)
+    scripted = dead_broker()
+    scripted.wait(40)
     rows = (partition(0), partition(1, 1, epoch=1), partition(2, 3))
-    scene.tell(scene.brokers(1, 2, 3), scene.topics(topic("a", *rows), topic("b", *rows)))
-    return scene.stories[0]
+    scripted.tell(scripted.brokers(1, 2, 3), scripted.topics(topic("a", *rows), topic("b", *rows)))
+    return scripted.stories[0]
 
 
 def test_a_dead_broker_in_one_line() -> None:
@@ -46,29 +46,29 @@ def test_the_same_line_when_it_is_back() -> None:
 
 
 def test_leaders_that_move_back_are_not_counted_twice_and_what_came_first_is_first() -> None:
-    scene = Scene(POLL)
-    scene.load(topic("a"))
-    scene.tell(scene.topics(without(topic("a"), 2)))
-    scene.wait(0.5)
-    scene.tell(scene.brokers(1, 3))
-    scene.wait(40)
-    scene.tell(scene.brokers(1, 2, 3))
-    scene.wait(1)
-    scene.tell(scene.topics(topic("a", partition(0), partition(1, 2, epoch=2), partition(2, 3))))
-    (story,) = scene.stories
+    scripted = ScriptedCluster(POLL)
+    scripted.load(topic("a"))
+    scripted.tell(scripted.topics(without(topic("a"), 2)))
+    scripted.wait(0.5)
+    scripted.tell(scripted.brokers(1, 3))
+    scripted.wait(40)
+    scripted.tell(scripted.brokers(1, 2, 3))
+    scripted.wait(1)
+    scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 2, epoch=2), partition(2, 3))))
+    (story,) = scripted.stories
     assert story.counts[Kind.LEADER_MOVED] == 2
     assert consequences(story) == "1 leader moved, 3 out of sync"
     assert story.started_at == min(part.at for part in story.parts)
 
 
 def test_partitions_that_are_moved_are_counted_with_where_they_leave() -> None:
-    scene = Scene(LOG)
-    scene.load(replace(topic("a"), moving=()), brokers=(1, 2, 3, 4))
+    scripted = ScriptedCluster(LOG)
+    scripted.load(replace(topic("a"), moving=()), brokers=(1, 2, 3, 4))
     for replicas, moving in (((4, 1, 2, 3), (0, 1)), ((4, 1, 3), ())):
         rows = [partition(at, 1, replicas=replicas, isr=replicas) for at in (0, 1)]
-        scene.tell(scene.topics(replace(topic("a", *rows, partition(2)), moving=moving)))
-        scene.wait(5)
-    assert "2 partitions moved off broker 2" in [title(story) for story in scene.stories]
+        scripted.tell(scripted.topics(replace(topic("a", *rows, partition(2)), moving=moving)))
+        scripted.wait(5)
+    assert "2 partitions moved off broker 2" in [title(story) for story in scripted.stories]
 
 
 def test_single_entries_say_what_happened_to_whom() -> None:
@@ -84,23 +84,23 @@ def test_single_entries_say_what_happened_to_whom() -> None:
 
 
 def test_a_move_whose_aim_is_not_known_yet_names_none() -> None:
-    scene = Scene(POLL)
-    scene.load(topic("a"))
+    scripted = ScriptedCluster(POLL)
+    scripted.load(topic("a"))
     for moving in ({}, {"a": (0,)}, {}):
-        scene.tell(MovingChanged(scene.stamp(), moving))
-        scene.wait(5)
-    (story,) = scene.stories
+        scripted.tell(MovingChanged(scripted.stamp(), moving))
+        scripted.wait(5)
+    (story,) = scripted.stories
     said = [f"{subject(entry)} {deed(entry)}" for entry in map(story.entry, range(story.size))]
     assert said == ["a-0 being moved", "a-0 moved no more, stays on 1,2,3"]
 
 
 def test_many_changes_without_a_cause_are_counted_and_their_topics_named() -> None:
-    scene = Scene(POLL)
-    scene.load()
-    scene.tell(scene.topics(*(topic(f"t{number}") for number in range(5))))
-    scene.wait(1.5)
-    scene.tell(scene.topics(topic("u")))
-    many, one = scene.stories
+    scripted = ScriptedCluster(POLL)
+    scripted.load()
+    scripted.tell(scripted.topics(*(topic(f"t{number}") for number in range(5))))
+    scripted.wait(1.5)
+    scripted.tell(scripted.topics(topic("u")))
+    many, one = scripted.stories
     assert folded(many) == "5 topics created of t0, t1, t2, …"
     assert folded(one) == "u  topic created  3 partitions, RF 3"
 
@@ -116,10 +116,10 @@ def test_many_changes_without_a_cause_are_counted_and_their_topics_named() -> No
     ],
 )
 def test_configuration(kind: str, name: str, changes: dict[str, str | None], said: str | None) -> None:
-    scene = Scene(POLL)
-    scene.load(topic("a"))
-    scene.tell(ConfigsChanged(scene.stamp(), kind, name, changes))
-    words = folded(scene.stories[0])
+    scripted = ScriptedCluster(POLL)
+    scripted.load(topic("a"))
+    scripted.tell(ConfigsChanged(scripted.stamp(), kind, name, changes))
+    words = folded(scripted.stories[0])
     assert words.isprintable()
     assert said is None or words == said
 

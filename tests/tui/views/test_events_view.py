@@ -5,46 +5,46 @@ from pathlib import Path
 
 import pytest
 
-from tests.adapters.timeline.scenes import Scene, topic, without
+from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 from tests.tui.builders import NOW, small
 from tests.tui.harness import Console, console
 
 A = topic("orders")
 
 
-def scene_at_noon() -> Scene:
-    scene = Scene()
-    scene.now = NOW - 300
-    scene.load(A, topic("payments"))
-    return scene
+def cluster_at_noon() -> ScriptedCluster:
+    scripted = ScriptedCluster()
+    scripted.now = NOW - 300
+    scripted.load(A, topic("payments"))
+    return scripted
 
 
-async def show(running: Console, scene: Scene) -> None:
+async def show(running: Console, scripted: ScriptedCluster) -> None:
     """The feed has a newer timeline, and the screen looks."""
-    running.feed.give(timeline=scene.reducer.timeline.view)
+    running.feed.give(timeline=scripted.reducer.timeline.view)
     await running.settle()
 
 
-def dies(scene: Scene) -> None:
-    scene.wait(10)
-    scene.tell(scene.brokers(1, 3))
-    scene.tell(scene.topics(without(A, 2)))
+def dies(scripted: ScriptedCluster) -> None:
+    scripted.wait(10)
+    scripted.tell(scripted.brokers(1, 3))
+    scripted.tell(scripted.topics(without(A, 2)))
 
 
 async def test_nothing_has_happened_yet() -> None:
     async with console(small()) as running:
         await running.press("7")
         assert "Nothing has been read yet." in running.text
-        await show(running, scene_at_noon())
+        await show(running, cluster_at_noon())
         assert "Nothing has happened since this console began to watch." in running.text
         assert running.line_with("Events").startswith("Events  0 changes since 13:55:00")
 
 
 async def test_a_story_opens_and_closes_and_an_entry_leads_to_its_topic() -> None:
-    scene = scene_at_noon()
-    dies(scene)
+    scripted = cluster_at_noon()
+    dies(scripted)
     async with console(small()) as running:
-        await show(running, scene)
+        await show(running, scripted)
         await running.press("7")
         line = running.line_with("broker 2 left")
         assert "▸" in line
@@ -64,23 +64,23 @@ async def test_a_story_opens_and_closes_and_an_entry_leads_to_its_topic() -> Non
 
 
 async def test_the_brokers_own_entry_leads_to_the_broker() -> None:
-    scene = scene_at_noon()
-    dies(scene)
+    scripted = cluster_at_noon()
+    dies(scripted)
     async with console(small()) as running:
-        await show(running, scene)
+        await show(running, scripted)
         await running.press("7", "enter", "down", "enter")
         assert running.app.page_stack.here.subject == 2
 
 
 async def test_new_stories_come_on_top_and_the_cursor_stays_where_one_reads() -> None:
-    scene = scene_at_noon()
-    dies(scene)
+    scripted = cluster_at_noon()
+    dies(scripted)
     async with console(small()) as running:
-        await show(running, scene)
+        await show(running, scripted)
         await running.press("7", "enter", "down")
-        scene.wait(5)
-        scene.tell(scene.topics(topic("new")))
-        await show(running, scene)
+        scripted.wait(5)
+        scripted.tell(scripted.topics(topic("new")))
+        await show(running, scripted)
         lines = running.lines
         first = next(index for index, text in enumerate(lines) if "topic created" in text)
         assert "broker 2 left" in lines[first + 1]
@@ -88,23 +88,23 @@ async def test_new_stories_come_on_top_and_the_cursor_stays_where_one_reads() ->
 
 
 async def test_a_pause_holds_the_events_too() -> None:
-    scene = scene_at_noon()
+    scripted = cluster_at_noon()
     async with console(small()) as running:
         await running.press("7", "p")
-        dies(scene)
-        await show(running, scene)
+        dies(scripted)
+        await show(running, scripted)
         assert "broker 2 left" not in running.text
         await running.press("p")
         assert "broker 2 left" in running.text
 
 
 async def test_a_filter_by_the_command_line() -> None:
-    scene = scene_at_noon()
-    dies(scene)
-    scene.wait(5)
-    scene.tell(scene.topics(topic("new")))
+    scripted = cluster_at_noon()
+    dies(scripted)
+    scripted.wait(5)
+    scripted.tell(scripted.topics(topic("new")))
     async with console(small()) as running:
-        await show(running, scene)
+        await show(running, scripted)
         await running.press("colon")
         await running.type("events new")
         await running.press("enter")
@@ -114,10 +114,10 @@ async def test_a_filter_by_the_command_line() -> None:
 
 async def test_export_writes_both_folded_and_raw(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.chdir(tmp_path)
-    scene = scene_at_noon()
-    dies(scene)
+    scripted = cluster_at_noon()
+    dies(scripted)
     async with console(small(), uses_utc=True) as running:
-        await show(running, scene)
+        await show(running, scripted)
         await running.press("7", "ctrl+e")
         await running.until(lambda: len(list(tmp_path.iterdir())) == 2)
         await running.app.workers.wait_for_complete()
@@ -128,10 +128,10 @@ async def test_export_writes_both_folded_and_raw(tmp_path: Path, monkeypatch: py
 
 
 async def test_the_overview_shows_the_last_changes() -> None:
-    scene = scene_at_noon()
-    dies(scene)
+    scripted = cluster_at_noon()
+    dies(scripted)
     async with console(small()) as running:
-        await show(running, scene)
+        await show(running, scripted)
         assert running.line_with("What happened")
         line = running.line_with("broker 2 left")
         assert line.split() == [
@@ -153,12 +153,12 @@ async def test_the_overview_shows_the_last_changes() -> None:
 
 
 async def test_the_history_of_a_topic_is_a_tab_and_a_key_away() -> None:
-    scene = scene_at_noon()
-    dies(scene)
-    scene.wait(5)
-    scene.tell(scene.topics(topic("new")))
+    scripted = cluster_at_noon()
+    dies(scripted)
+    scripted.wait(5)
+    scripted.tell(scripted.topics(topic("new")))
     async with console(small(), size=(120, 30)) as running:
-        await show(running, scene)
+        await show(running, scripted)
         await running.press("colon")
         await running.type("topics orders")
         await running.press("enter", "h")
@@ -174,7 +174,7 @@ async def test_the_history_of_a_topic_is_a_tab_and_a_key_away() -> None:
 
 async def test_a_topic_without_a_history_says_so() -> None:
     async with console(small()) as running:
-        await show(running, scene_at_noon())
+        await show(running, cluster_at_noon())
         await running.press("colon")
         await running.type("topics audit")
         await running.press("enter", "h")
@@ -182,12 +182,12 @@ async def test_a_topic_without_a_history_says_so() -> None:
 
 
 async def test_the_history_of_a_broker() -> None:
-    scene = scene_at_noon()
-    dies(scene)
-    scene.wait(5)
-    scene.tell(scene.topics(topic("new")))
+    scripted = cluster_at_noon()
+    dies(scripted)
+    scripted.wait(5)
+    scripted.tell(scripted.topics(topic("new")))
     async with console(small()) as running:
-        await show(running, scene)
+        await show(running, scripted)
         await running.press("2", "down", "h")
         assert running.line_with("Events of broker 2")
         assert "broker 2 left" in running.text

@@ -26,7 +26,7 @@ from tests.adapters.changes.examples import Given, with_orders
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
 
 
-class Desk:
+class Producing:
     def __init__(self, folder: Path) -> None:
         self.admin = FakeAdmin()
         with_orders(self.admin)
@@ -44,15 +44,15 @@ class Desk:
 
 
 @pytest.fixture
-def state(tmp_path: Path) -> Desk:
-    return Desk(tmp_path)
+def state(tmp_path: Path) -> Producing:
+    return Producing(tmp_path)
 
 
 def numbered(count: int) -> list[NewRecord]:
     return [NewRecord(b"v", number=number) for number in range(1, count + 1)]
 
 
-async def test_one_audit_line_however_many_records(state: Desk) -> None:
+async def test_one_audit_line_however_many_records(state: Producing) -> None:
     change, outcome = await state.write(Given(*numbered(1_200)))
     assert outcome.sentence == "Wrote 1,200 records to orders."
     assert change.tally.landed == {0: Landed(1_200, 0, 1_199)}
@@ -61,13 +61,13 @@ async def test_one_audit_line_however_many_records(state: Desk) -> None:
     assert state.writer.is_closed
 
 
-async def test_a_pause_waits_for_the_acknowledgement(state: Desk) -> None:
+async def test_a_pause_waits_for_the_acknowledgement(state: Producing) -> None:
     first, second = numbered(2)
     await state.write(Given(None, first, None, second))
     assert state.writer.flushes == 3
 
 
-async def test_no_topic_no_record(state: Desk) -> None:
+async def test_no_topic_no_record(state: Producing) -> None:
     with pytest.raises(Refused, match="There is no topic gone"):
         await state.operator.plan(Produce("gone", Given(*numbered(1))))
     plan = await state.operator.plan(Produce("orders", Given(*numbered(1))))
@@ -77,7 +77,7 @@ async def test_no_topic_no_record(state: Desk) -> None:
     assert state.writer.stored == []
 
 
-async def test_what_stands_before_a_bad_record_is_written(state: Desk) -> None:
+async def test_what_stands_before_a_bad_record_is_written(state: Producing) -> None:
     records = [*numbered(2), NewRecord(b"v", partition=2, number=3), NewRecord(b"v", number=4)]
     change, outcome = await state.write(Given(*records))
     assert outcome.state is OutcomeState.INCOMPLETE
@@ -87,7 +87,7 @@ async def test_what_stands_before_a_bad_record_is_written(state: Desk) -> None:
     assert state.results() == [("incomplete", outcome.sentence)]
 
 
-async def test_a_record_that_the_topic_would_not_take_is_not_sent(state: Desk) -> None:
+async def test_a_record_that_the_topic_would_not_take_is_not_sent(state: Producing) -> None:
     state.writer.largest_batch = 1_000
     records = [*numbered(2), NewRecord(b"v" * 2_000, number=3), NewRecord(b"v", number=4)]
     told = r"^line 3: a record of 2,070 bytes is too large: orders takes 1,000 .*\. Wrote 2 records before that\.$"
@@ -106,7 +106,7 @@ async def test_a_record_that_the_topic_would_not_take_is_not_sent(state: Desk) -
         (UnknownOutcome("too large."), "unknown"),
     ],
 )
-async def test_a_refusal_says_how_far_it_came(state: Desk, error: AdapterError, ended: str) -> None:
+async def test_a_refusal_says_how_far_it_came(state: Producing, error: AdapterError, ended: str) -> None:
     state.writer.fails_at, state.writer.error = 3, error
     with pytest.raises(type(error)) as caught:
         await state.write(Given(*numbered(5)))
@@ -117,28 +117,28 @@ async def test_a_refusal_says_how_far_it_came(state: Desk, error: AdapterError, 
     assert state.writer.is_closed
 
 
-async def test_a_lost_broker_after_the_first_records(state: Desk) -> None:
+async def test_a_lost_broker_after_the_first_records(state: Producing) -> None:
     state.writer.fails_at, state.writer.error = 3, NoAnswer("broker 1: no answer")
     change, outcome = await state.write(Given(*numbered(5)))
     assert outcome.state is OutcomeState.INCOMPLETE
     assert change.tally.stopped_by is state.writer.error
 
 
-async def test_nothing_was_written(state: Desk) -> None:
+async def test_nothing_was_written(state: Producing) -> None:
     state.writer.fails_at, state.writer.error = 0, NoAnswer("broker 1: no answer")
     with pytest.raises(NoAnswer, match="broker 1: no answer"):
         await state.write(Given(*numbered(5)))
     assert state.results() == [("not sent", "broker 1: no answer")]
 
 
-async def test_a_plan_warns_of_partitions_without_a_leader(state: Desk) -> None:
+async def test_a_plan_warns_of_partitions_without_a_leader(state: Producing) -> None:
     state.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
     plan = await state.operator.plan(Produce("orders", Given()))
     assert plan.warnings == ("1 of its 2 partitions have no leader now.",)
     assert plan.command == "ktui produce orders"
 
 
-async def test_an_interrupt_tells_how_much_was_written(state: Desk) -> None:
+async def test_an_interrupt_tells_how_much_was_written(state: Producing) -> None:
     waits = asyncio.Event()
 
     async def records() -> AsyncIterator[NewRecord | None]:
@@ -165,7 +165,7 @@ async def test_an_interrupt_tells_how_much_was_written(state: Desk) -> None:
 
 
 async def test_an_interrupt_after_the_last_record_forgets_none(
-    state: Desk, monkeypatch: pytest.MonkeyPatch
+    state: Producing, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setattr(state.writer, "close", AsyncMock(side_effect=asyncio.CancelledError))
     change = Produce("orders", Given(*numbered(3)))

@@ -31,7 +31,7 @@ SLOW_S: Final = 4.0
 LATE_S: Final = 2.0
 DENIED: Final = 31
 TIMED_OUT: Final = 7
-_GROUND: Final = (
+_OF_ADMIN: Final = (
     "identity", "topic", "topics_named", "overrides", "defaults", "bytes_on_disk", "create", "delete", "writer",
 )  # fmt: skip
 _WORKER: Final = (
@@ -69,7 +69,7 @@ class Faults:
 
     def begin(self) -> None:
         """From here on; whatever was asked before was answered."""
-        for name in _GROUND:
+        for name in _OF_ADMIN:
             own = getattr(self.admin, name)
             setattr(self.admin, name, self._around(own, is_change=name in _CHANGING, refuse=self._say_no))
         writer = self.admin.writer_made

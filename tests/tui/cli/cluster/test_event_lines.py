@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.typed.moments import iso_utc
 from ktui.tui.cli.cluster.event_lines import FoldedLines, RawLines
 from tests.adapters.cluster.clusters import partition
-from tests.adapters.timeline.scenes import START, Scene, topic, without
+from tests.adapters.timeline.scripted_cluster import START, ScriptedCluster, topic, without
 from tests.support.patience import PATIENCE_S
 
 A = topic("a")
@@ -36,16 +36,16 @@ async def written(write: Callable[[Paper], Awaitable[None]], paper: Paper, count
     task.cancel()
 
 
-def dead_broker(scene: Scene) -> None:
-    scene.tell(scene.topics(without(A, 2)))
-    scene.tell(scene.brokers(1, 3))
+def dead_broker(scripted: ScriptedCluster) -> None:
+    scripted.tell(scripted.topics(without(A, 2)))
+    scripted.tell(scripted.brokers(1, 3))
 
 
 async def test_every_entry_is_a_line_the_cause_first() -> None:
-    scene, paper = Scene(), Paper()
-    scene.load(A)
-    lines = RawLines(scene.reducer.timeline)
-    dead_broker(scene)
+    scripted, paper = ScriptedCluster(), Paper()
+    scripted.load(A)
+    lines = RawLines(scripted.reducer.timeline)
+    dead_broker(scripted)
     await written(lines.write, paper, 5)
     documents = [json.loads(line) for line in paper.lines]
     assert [document["seq"] for document in documents] == [1, 2, 3, 4, 5]
@@ -64,24 +64,24 @@ def in_kolkata(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
 
 @pytest.mark.usefixtures("in_kolkata")
 async def test_times_are_in_utc_as_those_of_a_tail() -> None:
-    scene, paper = Scene(), Paper()
-    scene.load(A)
-    lines = FoldedLines(scene.reducer.timeline)
-    dead_broker(scene)
+    scripted, paper = ScriptedCluster(), Paper()
+    scripted.load(A)
+    lines = FoldedLines(scripted.reducer.timeline)
+    dead_broker(scripted)
     await written(lines.write, paper, 1)
     assert paper.lines[0].startswith(f"{iso_utc(round(START * 1000))}≈ ")
 
 
 async def test_a_story_is_a_line_and_another_when_it_ends() -> None:
-    scene, paper = Scene(), Paper()
-    scene.load(A)
-    lines = FoldedLines(scene.reducer.timeline)
-    dead_broker(scene)
+    scripted, paper = ScriptedCluster(), Paper()
+    scripted.load(A)
+    lines = FoldedLines(scripted.reducer.timeline)
+    dead_broker(scripted)
     await written(lines.write, paper, 1)
-    scene.wait(20)
-    scene.tell(scene.brokers(1, 2, 3))
-    scene.wait(1)
-    scene.tell(scene.topics(topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))))
+    scripted.wait(20)
+    scripted.tell(scripted.brokers(1, 2, 3))
+    scripted.wait(1)
+    scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))))
     await written(lines.write, paper, 2)
     assert [line.split("≈ ")[1] for line in paper.lines] == [
         "broker 2 left: 1 leader moved, 3 out of sync, open",

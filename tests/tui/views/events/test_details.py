@@ -6,22 +6,22 @@ from ktui.tui.text.times import Times
 from ktui.tui.views.events.details import story_lines
 from ktui.tui.views.events.rows import EventLook
 from ktui.widgets.text.cells import plain
-from tests.adapters.timeline.scenes import Scene, topic, without
+from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 
 LOOK = EventLook(Times(is_utc=True, zone=UTC), 1_041.0)
 
 
-def lines(scene: Scene, height: int) -> list[str]:
-    told = story_lines(scene.reducer.timeline.view.stories[-1], LOOK, 80, height)
+def lines(scripted: ScriptedCluster, height: int) -> list[str]:
+    told = story_lines(scripted.reducer.timeline.view.stories[-1], LOOK, 80, height)
     return [plain(line).rstrip(" ─") for line in told]
 
 
-def after_a_death() -> Scene:
-    scene = Scene()
-    scene.load(topic("orders"))
-    scene.tell(scene.brokers(1, 3))
-    scene.tell(scene.topics(without(topic("orders"), 2)))
-    return scene
+def after_a_death() -> ScriptedCluster:
+    scripted = ScriptedCluster()
+    scripted.load(topic("orders"))
+    scripted.tell(scripted.brokers(1, 3))
+    scripted.tell(scripted.topics(without(topic("orders"), 2)))
+    return scripted
 
 
 def test_what_a_story_set_off_in_its_own_order() -> None:
@@ -38,8 +38,8 @@ def test_no_more_lines_than_there_is_room_for() -> None:
 
 
 def test_nothing_below_what_is_said_in_one_line() -> None:
-    scene = Scene()
-    scene.load(topic("orders"))
-    scene.wait(30)
-    scene.tell(scene.topics(topic("new")))
-    assert lines(scene, 20) == []
+    scripted = ScriptedCluster()
+    scripted.load(topic("orders"))
+    scripted.wait(30)
+    scripted.tell(scripted.topics(topic("new")))
+    assert lines(scripted, 20) == []

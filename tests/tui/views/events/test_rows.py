@@ -13,24 +13,24 @@ from ktui.tui.lists.slices import SlicedRun, Steps
 from ktui.tui.text.times import Times
 from ktui.tui.views.events.rows import EventLook, EventRows, StorySearch, is_folded, title_line
 from ktui.widgets.text.cells import plain
-from tests.adapters.timeline.scenes import Scene, topic, without
+from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
 
 LOOK = EventLook(Times(is_utc=True, zone=UTC), 5_000.0)
 
 
-def eventful(stories: int = 6) -> Scene:
+def eventful(stories: int = 6) -> ScriptedCluster:
     """Topics come, brokers go and return: stories of one entry and of many."""
-    scene = Scene()
-    scene.load(topic("a"), topic("b"))
+    scripted = ScriptedCluster()
+    scripted.load(topic("a"), topic("b"))
     for number in range(stories):
-        scene.wait(30)
+        scripted.wait(30)
         if number % 3:
-            scene.tell(scene.topics(topic(f"new-{number}")))
+            scripted.tell(scripted.topics(topic(f"new-{number}")))
         else:
-            scene.tell(scene.brokers(1, 3))
-            scene.tell(scene.topics(without(topic("a"), 2), without(topic("b"), 2)))
-            scene.tell(scene.brokers(1, 2, 3))
-    return scene
+            scripted.tell(scripted.brokers(1, 3))
+            scripted.tell(scripted.topics(without(topic("a"), 2), without(topic("b"), 2)))
+            scripted.tell(scripted.brokers(1, 2, 3))
+    return scripted
 
 
 def rows(view: TimelineView, text: str = "", opened: set[int] | None = None) -> EventRows:
@@ -73,12 +73,14 @@ def test_an_open_story_is_followed_by_its_entries_the_cause_first() -> None:
 
 
 def test_a_source_that_is_stale_says_why_in_the_wide_cell() -> None:
-    scene = Scene(SourceName.ZOOKEEPER, Mode.ZOOKEEPER)
-    scene.load(topic("a"))
+    scripted = ScriptedCluster(SourceName.ZOOKEEPER, Mode.ZOOKEEPER)
+    scripted.load(topic("a"))
     for reason in ("it does not answer", None):
-        scene.tell(SourceState(scene.stamp(), "connection", "zookeeper", reason, blocks=True))
-        assert texts(rows(scene.reducer.timeline.view))[0].startswith("zookeeper|stale: it does not answer")
-        scene.wait(5)
+        scripted.tell(SourceState(scripted.stamp(), "connection", "zookeeper", reason, blocks=True))
+        assert texts(rows(scripted.reducer.timeline.view))[0].startswith(
+            "zookeeper|stale: it does not answer"
+        )
+        scripted.wait(5)
 
 
 @pytest.mark.parametrize("seed", range(20))

@@ -13,7 +13,7 @@ from ktui.tui.text.times import Times
 from ktui.tui.views.problems.course import SHORTLY_S, course_lines
 from ktui.widgets.text.cells import plain
 from tests.adapters.cluster.clusters import partition
-from tests.adapters.timeline.scenes import Scene, topic, up, without
+from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, up, without
 from tests.adapters.timeline.test_connector_steps import Watched, sink
 from tests.adapters.timeline.test_incident_store import small_memory
 
@@ -25,16 +25,16 @@ def stuck(since: float | None, **changes: bool) -> Problem:
     return Problem(Kind.GROUP_STUCK, About(group="reports"), Severity.RED, since, **changes)
 
 
-def after_a_death(source: SourceName = SourceName.POLL) -> Scene:
-    scene = Scene(source)
-    scene.load(topic("orders"), topic("payments"))
-    scene.tell(scene.brokers(1, 3))
-    scene.tell(scene.topics(without(topic("orders"), 2), without(topic("payments"), 2)))
-    return scene
+def after_a_death(source: SourceName = SourceName.POLL) -> ScriptedCluster:
+    scripted = ScriptedCluster(source)
+    scripted.load(topic("orders"), topic("payments"))
+    scripted.tell(scripted.brokers(1, 3))
+    scripted.tell(scripted.topics(without(topic("orders"), 2), without(topic("payments"), 2)))
+    return scripted
 
 
-def told(scene: Scene, problem: Problem) -> list[str]:
-    lines = course_lines(problem, scene.reducer.timeline.view, TIMES, 1_041.0, 100)
+def told(scripted: ScriptedCluster, problem: Problem) -> list[str]:
+    lines = course_lines(problem, scripted.reducer.timeline.view, TIMES, 1_041.0, 100)
     return [" ".join(plain(line).rstrip(" ─").split()) for line in lines]
 
 
@@ -50,20 +50,20 @@ def test_what_followed_is_counted_and_told_with_the_new_leaders() -> None:
 @pytest.mark.parametrize(("has_led", "word"), [(True, " no shutdown: it crashed or is cut off"), (False, "")])
 def test_only_of_a_broker_that_led_something_it_is_known_that_it_crashed(has_led: bool, word: str) -> None:
     """One that leads nothing is fenced at once when it is shut down."""
-    scene = Scene(SourceName.METADATA_LOG)
+    scripted = ScriptedCluster(SourceName.METADATA_LOG)
     orders = topic("orders") if has_led else topic("orders", partition(0), partition(1, 3), partition(2))
-    scene.load(orders)
-    scene.tell(scene.brokers(1, up(2, state=BrokerState.FENCED), 3))
-    scene.tell(scene.topics(without(orders, 2)))
-    assert told(scene, BROKER_2)[1].endswith(f"broker 2 fenced{word}")
+    scripted.load(orders)
+    scripted.tell(scripted.brokers(1, up(2, state=BrokerState.FENCED), 3))
+    scripted.tell(scripted.topics(without(orders, 2)))
+    assert told(scripted, BROKER_2)[1].endswith(f"broker 2 fenced{word}")
 
 
 def test_what_was_forgotten_for_want_of_memory_is_still_counted() -> None:
-    scene = small_memory()
+    scripted = small_memory()
     large = topic("orders", *(partition(index, 2) for index in range(4_000)))
-    scene.load(large)
-    scene.tell(scene.brokers(1, 3), scene.topics(without(large, 2)))
-    assert told(scene, BROKER_2)[1:] == [
+    scripted.load(large)
+    scripted.tell(scripted.brokers(1, 3), scripted.topics(without(large, 2)))
+    assert told(scripted, BROKER_2)[1:] == [
         "≈00:16:40.000 broker 2 left",
         "4,000 leaders moved",
         "4,000 out of sync",
@@ -71,16 +71,16 @@ def test_what_was_forgotten_for_want_of_memory_is_still_counted() -> None:
 
 
 def test_why_a_connector_failed() -> None:
-    scene = Watched(sink("to-s3", "RUNNING"))
-    scene.see(sink("to-s3", "FAILED"))
+    scripted = Watched(sink("to-s3", "RUNNING"))
+    scripted.see(sink("to-s3", "FAILED"))
     problem = Problem(Kind.TASK_FAILED, About(connector="to-s3"), Severity.RED, 1_001.0)
-    (line,) = told(scene, problem)[1:]
+    (line,) = told(scripted, problem)[1:]
     assert line.endswith("task 0 of to-s3 failed no bucket (LoginException)")
 
 
 def test_what_happened_shortly_before_is_told_where_a_thing_has_no_story_of_its_own() -> None:
-    scene = after_a_death()
-    shown = told(scene, stuck(1_010.0))
+    scripted = after_a_death()
+    shown = told(scripted, stuck(1_010.0))
     assert shown == ["─ Around that time", "≈00:16:40.000 broker 2 left 2 leaders moved, 6 out of sync"]
 
 

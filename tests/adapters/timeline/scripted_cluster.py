@@ -27,7 +27,7 @@ LOG, ZK, POLL = SourceName.METADATA_LOG, SourceName.ZOOKEEPER, SourceName.POLL
 START = 1_000.0
 
 
-class Scene:
+class ScriptedCluster:
     """Time is one clock for everything; each `tell` is one batch."""
 
     def __init__(self, source: SourceName = POLL, mode: Mode = Mode.KRAFT) -> None:
