@@ -85,6 +85,9 @@ class PictureListener(Protocol):
 
     def rates(self, view: RatesView) -> None: ...
 
+    def picture(self, picture: ClusterPicture) -> None:
+        """After the events that it was made of; it may be the one before."""
+
 
 @frozen
 class _News:
@@ -245,8 +248,10 @@ class PictureMaker:
             self._asking_again = loop.call_later(self._lost_s, self._ask_again)
         self._look_again()
         self._judge_again()
-        for listener in self._listeners if news.events else ():
-            listener.events(news.events)
+        for listener in self._listeners:
+            if news.events:
+                listener.events(news.events)
+            listener.picture(picture)
         if picture is before:
             return
         self.picture = picture

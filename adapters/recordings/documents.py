@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
-from dataclasses import replace
+from dataclasses import field, replace
 from typing import Any
 
 from ktui import old_names_of
@@ -16,6 +16,7 @@ from ktui.adapters.recordings.payload import Blobs, join, split
 from ktui.adapters.recordings.plain import from_plain, to_plain
 from ktui.adapters.recordings.rates_codec import read_moment, read_rates, write_rates
 from ktui.adapters.recordings.rates_state import RatesState
+from ktui.adapters.recordings.shown.views import ShownState, ShownWriter
 from ktui.frozen import frozen
 
 
@@ -43,6 +44,8 @@ class Opening:
     memory: Memory
     rates: RatesState
     pulse: SourceHealth
+    shown: ShownState = field(default_factory=ShownState)
+    """Empty in recordings from before groups and connectors were in them."""
 
 
 @frozen
@@ -69,6 +72,15 @@ class RatesMoment:
 
 
 @frozen
+class ShownMoment:
+    """What is new of groups, connectors and the list of what is wrong."""
+
+    at: float
+    written: Any
+    blobs: Sequence[bytes]
+
+
+@frozen
 class HealthRecorded:
     """A second has passed."""
 
@@ -84,10 +96,12 @@ class Broken:
     sentence: str
 
 
-Step = Opening | Batch | RatesMoment | HealthRecorded | Broken
+Step = Opening | Batch | RatesMoment | ShownMoment | HealthRecorded | Broken
 
 
-def write_opening(name: str, program: str, memory: Memory, rates: RatesView, pulse: SourceHealth) -> bytes:
+def write_opening(
+    name: str, program: str, memory: Memory, rates: RatesView, pulse: SourceHealth, shown: ShownWriter
+) -> bytes:
     """The payload of a STATE."""
     blobs: Blobs = []
     events = [write_event(event, blobs) for event in memory.events]
@@ -98,6 +112,7 @@ def write_opening(name: str, program: str, memory: Memory, rates: RatesView, pul
         "memory": to_plain(replace(memory, events=())),
         "rates": None if rates is EMPTY_VIEW else write_rates(rates, blobs),
         "pulse": to_plain(pulse),
+        "shown": shown.whole(blobs),
     }
     return join(document, blobs)
 
@@ -111,7 +126,9 @@ def read_opening(at: float, payload: bytes) -> Opening:
         memory = replace(from_plain(document["memory"], Memory), events=known)
         rates = RatesState() if document["rates"] is None else read_rates(document["rates"], blobs)
         pulse = from_plain(document["pulse"], SourceHealth)
-        return Opening(at, str(document["name"]), str(document["program"]), memory, rates, pulse)
+        shown = ShownState()
+        shown.take(document.get("shown", {}), blobs)
+        return Opening(at, str(document["name"]), str(document["program"]), memory, rates, pulse, shown)
     except (TypeError, KeyError, AttributeError) as error:
         raise BadAnswer(f"the state of a recording cannot be read: {error}") from error
 
@@ -133,6 +150,10 @@ class StepsWriter:
         """What `write_moment` gave with the blobs of this."""
         self._steps.append([at, "rates", written])
 
+    def add_shown(self, at: float, written: Any) -> None:
+        """What a `ShownWriter` gave with the blobs of this."""
+        self._steps.append([at, "shown", written])
+
     def add_pulse(self, at: float, pulse: SourceHealth) -> None:
         self._steps.append([at, "pulse", to_plain(pulse)])
 
@@ -152,6 +173,8 @@ def read_steps(payload: bytes) -> Iterator[Step]:
                 yield Batch(float(at), known, len(events) - len(known))
             elif kind == "rates":
                 yield RatesMoment(float(at), written, blobs)
+            elif kind == "shown":
+                yield ShownMoment(float(at), written, blobs)
             elif kind == "pulse":
                 yield HealthRecorded(float(at), from_plain(written, SourceHealth))
     except (TypeError, ValueError, AttributeError) as error:

@@ -23,6 +23,8 @@ T = TypeVar("T")
 _SCALARS: Final = (str, int, float, bool)
 PORTABLE_BYTES: Final = frozenset({("TopicState", "id"), ("Topic", "id")})
 """Fields of bytes that mean the same everywhere."""
+NEVER_WRITTEN: Final = frozenset({("Connector", "config")})
+"""A password may stand in any setting, under any name: a recording has none of them."""
 
 
 class Codec(NamedTuple):
@@ -160,6 +162,7 @@ def _refusal(sentence: str) -> Callable[[Any], Plain]:
 def _dataclass(kind: Any) -> Codec:
     hints = get_type_hints(kind)
     fields = [field for field in dataclasses.fields(kind) if field.init]
+    fields = [field for field in fields if (kind.__name__, field.name) not in NEVER_WRITTEN]
     codecs = {field.name: _field_codec(kind.__name__, field.name, hints[field.name]) for field in fields}
     defaults = {field.name: field.default for field in fields}
 

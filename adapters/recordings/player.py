@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from datetime import UTC, datetime
-from typing import Final
+from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.events import Gap, SourceName, Stamp
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
@@ -17,10 +17,12 @@ from ktui.adapters.recordings.documents import (
     HealthRecorded,
     Opening,
     RatesMoment,
+    ShownMoment,
     SourceHealth,
     Step,
 )
 from ktui.adapters.recordings.rates_state import RatesState
+from ktui.adapters.recordings.shown.views import ShownState
 from ktui.adapters.recordings.tape import Tape
 from ktui.adapters.timeline.story import TimelineView
 from ktui.adapters.timeline.timeline import Timeline
@@ -29,6 +31,20 @@ WARM_S: Final = 1_800.0
 """So much before the moment that is sought is played too: what happened then is on the timeline."""
 HOLE_S: Final = 30.0
 """Where nothing was recorded for longer, playing goes on behind it."""
+
+
+class _Seen(NamedTuple):
+    """What changes are looked for in."""
+
+    snapshot: ClusterSnapshot
+    wrong: frozenset[str]
+    """The keys of what is, where that was recorded."""
+
+    def differs(self, before: _Seen) -> bool:
+        return self.wrong != before.wrong or is_change(before.snapshot, self.snapshot)
+
+    def troubles(self) -> frozenset[str]:
+        return troubles(self.snapshot) | self.wrong
 
 
 class Player:
@@ -42,6 +58,8 @@ class Player:
         self._pulse_at = tape.begins_at
         self.at = tape.begins_at
         """The moment that is shown."""
+        self.shown = ShownState()
+        """Groups, connectors, and the list of what is wrong."""
         self._rates = RatesState()
         self._view: RatesView | None = EMPTY_VIEW
         self._steps: Iterator[Step] = iter(())
@@ -101,10 +119,10 @@ class Player:
 
     def step(self) -> bool:
         """Go on to the next change that a person would call one; whether there was one."""
-        before = self.snapshot
+        before = self._seen()
         while self._next is not None:
             self._take()
-            if is_change(before, self.snapshot):
+            if self._seen().differs(before):
                 self._stand()
                 return True
         self.at = self.tape.ends_at
@@ -115,14 +133,15 @@ class Player:
 
         No more than so many steps at once: call it again to look further.
         """
-        known = troubles(self.snapshot) if self._known is None else self._known
+        known = self._seen().troubles() if self._known is None else self._known
         for _ in range(most):
             if self._next is None:
                 self.at, self._known = self.tape.ends_at, None
                 return False
-            before = self.snapshot
+            snapshot, problems = self.snapshot, self.shown.problems()
             self._take()
-            now = known if self.snapshot is before else troubles(self.snapshot)
+            is_same = self.snapshot is snapshot and self.shown.problems() is problems
+            now = known if is_same else self._seen().troubles()
             if not now <= known:
                 self._stand()
                 return True
@@ -164,12 +183,16 @@ class Player:
     def _last_change(self, start: float, end: float) -> float | None:
         """Of those between, and before in the same chapter."""
         self._begin(self.tape.chapter_at(start))
-        before, changed_at = self.snapshot, None
+        before, changed_at = self._seen(), None
         while self._next is not None and self._next.at < end:
             self._take()
-            if is_change(before, self.snapshot):
-                before, changed_at = self.snapshot, self._last_at
+            if (now := self._seen()).differs(before):
+                before, changed_at = now, self._last_at
         return changed_at
+
+    def _seen(self) -> _Seen:
+        problems = self.shown.problems()
+        return _Seen(self.snapshot, frozenset(each.key for each in (problems.wrong if problems else ())))
 
     def _stand(self) -> None:
         """Here, at the last step that was played."""
@@ -200,12 +223,16 @@ class Player:
                 self.reducer.apply(events)
             case RatesMoment():
                 self._move(step)
+            case ShownMoment():
+                self._show(step)
             case HealthRecorded(pulse=pulse):
                 self.pulse, self._pulse_at = pulse, step.at
             case Broken(sentence=sentence):
                 self._lost = sentence
         self._settle()
         self._next = next(self._steps, None)
+        if isinstance(step, Batch) and isinstance(self._next, ShownMoment) and self._next.at == step.at:
+            self._take()  # what is wrong because of these events: nobody shall stop between them
 
     def _settle(self) -> None:
         """What the timeline held back is told when its time has come."""
@@ -220,11 +247,29 @@ class Player:
             self._lost = str(error)
         self._view = None
 
+    def _show(self, step: ShownMoment) -> None:
+        before = self.shown.connectors().connectors
+        try:
+            self.shown.take(step.written, step.blobs)
+        except BadAnswer as error:
+            self._lost = str(error)
+        if self.shown.connectors().connectors is not before:
+            self._tell_connectors(step.at)
+
+    def _tell_connectors(self, at: float) -> None:
+        """The timeline tells what fails and recovers, as it did live."""
+        connectors = self.shown.connectors().connectors
+        if connectors is not None:
+            self.reducer.timeline.connectors_changed(Stamp(SourceName.POLL, at), connectors)
+            self.reducer.settle()
+
     def _open(self, opening: Opening, last_at: float | None) -> None:
         """Begin with a state; what was missed before it is told."""
         self.reducer = Reducer.recalling(opening.memory, Timeline(clock=lambda: max(self.at, self._last_at)))
         self._rates, self._view = opening.rates, None
         self.pulse, self._pulse_at = opening.pulse, opening.at
+        self.shown = opening.shown
+        self._tell_connectors(opening.at)
         if last_at is None and self._lost is None:
             return
         since = self.tape.begins_at if last_at is None else last_at

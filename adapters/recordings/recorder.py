@@ -10,12 +10,14 @@ from typing import Final
 from ktui import __version__
 from ktui.adapters.cluster.events import ClusterEvent
 from ktui.adapters.common.errors import WrongCluster
+from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.live.reducer import Reducer
 from ktui.adapters.rates.store import RateStore
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 from ktui.adapters.recordings.documents import SourceHealth, StepsWriter, write_opening
 from ktui.adapters.recordings.rates_codec import write_moment
-from ktui.adapters.recordings.writer import RecordingFile
+from ktui.adapters.recordings.shown.views import ShownWriter
+from ktui.adapters.recordings.writer import Store
 from ktui.frozen import frozen
 
 log = logging.getLogger(__name__)
@@ -55,11 +57,11 @@ class _Onward:
 
 
 class Recorder:
-    """Used on one thread. `events` and `rates` are called with what comes, `beat` once a second."""
+    """Used on one thread. `events`, `rates` and `picture` are called with what comes, `beat` once a second."""
 
     def __init__(
         self,
-        file: RecordingFile,
+        file: Store,
         name: str,
         reducer: Reducer,
         store: RateStore,
@@ -68,12 +70,15 @@ class Recorder:
         steady: Callable[[], float] = time.monotonic,
     ) -> None:
         self._file, self._name, self._reducer = file, name, reducer
-        self._clock = _Onward(clock, steady, file.earlier.ends_at if file.earlier else 0.0)
+        self._clock = _Onward(clock, steady, file.earlier_ends_at or 0.0)
         self._frames = (store.topics.frames, store.totals.slots.frames)
         for frames in self._frames:
             frames.changes()
         self._waiting = StepsWriter()
         self._rates: RatesView = EMPTY_VIEW
+        self._shown = ShownWriter()
+        self._batch_at: float | None = None
+        """Of events whose picture has not come yet."""
         self._chapter_at: float | None = None
         self._needs_chapter = True
         self._begins_anew = True
@@ -85,7 +90,15 @@ class Recorder:
     def events(self, events: Sequence[ClusterEvent]) -> None:
         """A batch that has just been reduced."""
         if not self._needs_chapter:
-            self._waiting.add_events(self._clock(), events)
+            self._batch_at = self._clock()
+            self._waiting.add_events(self._batch_at, events)
+
+    def picture(self, picture: ClusterPicture) -> None:
+        """Its groups, connectors and problems; of the same moment as the events that it was made of."""
+        at, self._batch_at = self._batch_at or self._clock(), None
+        written = self._shown.take(picture, [] if self._needs_chapter else self._waiting.blobs)
+        if written and not self._needs_chapter:
+            self._waiting.add_shown(at, written)
 
     def rates(self, view: RatesView) -> None:
         """A new view of the rates."""
@@ -112,7 +125,7 @@ class Recorder:
             self._waiting = StepsWriter()
 
     def _is_chapter_due(self, now: float) -> bool:
-        if self._needs_chapter or self._chapter_at is None:
+        if self._needs_chapter or self._chapter_at is None or self._file.needs_chapter(now):
             return True
         file, age_s = self._file, now - self._chapter_at
         grown = file.chapter_bytes - file.state_bytes
@@ -124,9 +137,8 @@ class Recorder:
         if not (reducer.snapshot.brokers_loaded or reducer.snapshot.is_loaded):
             return
         self._refuse_other_cluster(reducer.snapshot.cluster_id)
-        if self._file.is_full:  # before anything is added: it fails where the disk has no room for it
-            self._dropped += self._file.drop_oldest()
-        payload = write_opening(self._name, __version__, reducer.memory(), self._rates, pulse)
+        self._dropped += self._file.make_room(now)
+        payload = write_opening(self._name, __version__, reducer.memory(), self._rates, pulse, self._shown)
         self._file.begin_chapter(now, payload, begins_anew=self._begins_anew)
         self._chapter_at, self._chapters = now, self._chapters + 1
         self._needs_chapter = self._begins_anew = False
@@ -151,7 +163,10 @@ class Recorder:
 
     def close(self) -> None:
         """Write what waits; the file is whole without."""
-        if self._waiting and not self._needs_chapter:
-            self._write(self._clock())
-            self._file.sync()
-        self._file.close()
+        try:
+            if self._waiting and not self._needs_chapter:
+                self._write(self._clock())
+                self._file.sync()
+        finally:
+            self._needs_chapter = True  # pictures may still come
+            self._file.close()

@@ -83,13 +83,17 @@ class Recording:
         return self._moments[max(0, bisect_right(self._moments, at) - 1)]
 
     def steps(self, chapter_at: float) -> Iterator[Step]:
+        yield from self.going_on(chapter_at, needs_opening=True)
+
+    def going_on(self, chapter_at: float, *, needs_opening: bool) -> Generator[Step, None, bool]:
+        """The same, also for who has played what came before; returns whether something is lost at the end."""
         first = max(0, bisect_right(self._moments, chapter_at) - 1)
         chapters = self.index.chapters
-        needs_opening = True
         for number in range(first, len(chapters)):
             end = chapters[number + 1].offset if number + 1 < len(chapters) else self.index.end
             needs_opening = needs_opening or chapters[number].begins_anew
             needs_opening = yield from self._chapter(chapters[number], end, needs_opening=needs_opening)
+        return needs_opening
 
     def _chapter(self, chapter: Chapter, end: int, *, needs_opening: bool) -> Generator[Step, None, bool]:
         """Its steps; returns whether what follows needs to begin with a state, because something is lost."""

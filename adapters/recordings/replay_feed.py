@@ -13,11 +13,12 @@ from typing import TYPE_CHECKING, Final, TypeVar
 
 from ktui.adapters.common.errors import AdapterError, NoAnswer
 from ktui.adapters.common.yield_to_screen import ScreenPriority
-from ktui.adapters.groups.view import Wanted
+from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView, Wanted
 from ktui.adapters.live.picture import ClusterPicture, OnPicture, prepared
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.playing import Playing
+from ktui.adapters.recordings.shown.in_sight import readers_of
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import Cluster
@@ -56,6 +57,9 @@ class ReplayFeed:
         self._say: Callable[[str], None] = lambda sentence: None
         self._shown = ClusterPicture()
         self._problems = ProblemWatch()
+        self._readers_topic: str | None = None
+        self._groups: tuple[GroupsView, str | None, GroupsView] = (EMPTY_GROUPS, None, EMPTY_GROUPS)
+        """As recorded, a topic, and the same with its readers."""
         self._header: tuple[object, ...] = ()
         """What was told of the replay itself."""
         self._silent_s = player.silent_s
@@ -107,7 +111,10 @@ class ReplayFeed:
         return self._player.pulse.period_s
 
     def look_at_groups(self, wanted: Wanted) -> None:
-        """Groups are asked for when somebody looks; nobody did."""
+        """All that was recorded of them is there; only who reads a topic has to be looked up."""
+        if wanted.topic != self._readers_topic:
+            self._readers_topic = wanted.topic
+            self._orders.put(lambda: None)
 
     def submit(self, work: Callable[[Cluster], Awaitable[T]]) -> Future[T]:
         """Nothing can be asked of a recording."""
@@ -250,14 +257,23 @@ class ReplayFeed:
         )
         self._told_at = time.monotonic()
 
+    def _with_readers(self) -> GroupsView:
+        groups, topic = self._player.shown.groups(), self._readers_topic
+        if topic is None or groups is EMPTY_GROUPS:
+            return groups
+        if (groups, topic) != self._groups[:2]:
+            self._groups = (groups, topic, replace(groups, readers=readers_of(topic, groups)))
+        return self._groups[2]
+
     def _publish(self) -> None:
         """The picture, where a part of it or of what the header says of the replay is new."""
         self._tell()
         player, playing = self._player, self._playing
         self._silent_s = player.silent_s
-        problems = self._problems.look(player.snapshot, now=player.snapshot.taken_at)
+        snapshot, connectors = player.snapshot, player.shown.connectors()
+        problems = player.shown.problems() or self._problems.look(snapshot, now=snapshot.taken_at)
         picture = ClusterPicture(
-            player.snapshot, player.rates(), timeline=player.timeline(), problems=problems
+            snapshot, player.rates(), self._with_readers(), player.timeline(), connectors, problems
         )
         header = (int(playing.at), replace(playing, at=0.0))
         if header != self._header or not picture.is_same(self._shown):

@@ -14,10 +14,12 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NoAnswer, WrongCluster
 from ktui.adapters.connections.target import Target
+from ktui.adapters.groups.view import EMPTY_GROUPS, NOTHING
 from ktui.adapters.live.connect import Cluster, make_cluster
 from ktui.adapters.recordings.documents import SourceHealth
 from ktui.adapters.recordings.recorder import FRAME_S, Progress, Recorder
-from ktui.adapters.recordings.writer import RecordingFile
+from ktui.adapters.recordings.shown.in_sight import chosen
+from ktui.adapters.recordings.writer import Store
 
 PINNED_PARTITIONS: Final = 500
 """Rates of single partitions are recorded for so many; those of topics for all."""
@@ -25,13 +27,18 @@ LOOK_S: Final = 0.1
 
 
 class Session:
-    """Records as long as it is open."""
+    """Records as long as it is open; used on the loop on which the cluster is asked."""
 
-    def __init__(self, cluster: Cluster, file: RecordingFile, name: str) -> None:
+    def __init__(self, cluster: Cluster, file: Store, name: str, *, chooses_groups: bool = True) -> None:
+        """`chooses_groups`: whether nobody else says which groups are in sight."""
         self._cluster = cluster
         self._recorder = Recorder(file, name, cluster.pictures.reducer, cluster.poll.rates.store)
         cluster.pictures.listen(self._recorder)
+        self._recorder.picture(cluster.pictures.picture)
         self._pinned: TopicMap | None = None
+        self._chooses_groups = chooses_groups
+        self._groups, self._wanted = EMPTY_GROUPS, NOTHING
+        file.announce(name)
 
     @property
     def snapshot(self) -> ClusterSnapshot:
@@ -71,11 +78,28 @@ class Session:
         """
         due = time.monotonic()
         while until is None or time.monotonic() < until:
+            await self._between_pictures()
             self._pin()
+            self._choose_groups()
             self._recorder.beat(self._pulse())
             on_second()
             due = max(due + FRAME_S, time.monotonic())
             await asyncio.sleep(due - time.monotonic())
+
+    async def _between_pictures(self) -> None:
+        """Where they are made beside the loop: until the reducer is free, and what it took has been told."""
+        is_free = asyncio.Event()
+        self._cluster.pictures.between_pictures(is_free.set)
+        await is_free.wait()
+
+    def _choose_groups(self) -> None:
+        picture = self._cluster.pictures.picture
+        if not self._chooses_groups or picture.groups is self._groups:
+            return
+        self._groups, wanted = picture.groups, chosen(picture.groups, picture.problems)
+        if wanted != self._wanted:
+            self._wanted = wanted
+            self._cluster.groups.look_at(wanted)
 
     def _pulse(self) -> SourceHealth:
         heard_at = self._cluster.heard_at()
@@ -95,22 +119,34 @@ class Session:
         self._cluster.poll.rates.pin(pinned)
 
     def finish(self) -> None:
-        """Write what waits."""
-        self._cluster.pictures.flush()
+        """Write what waits, and close. OSError."""
         self._recorder.close()
 
 
+async def record_into(
+    cluster: Cluster, store: Store, name: str, on_second: Callable[[Progress], None] = lambda progress: None
+) -> None:
+    """Until cancelled, beside somebody who runs the cluster and says which groups are in sight; closes the store."""
+    session = Session(cluster, store, name, chooses_groups=False)
+    try:
+        await session.record(lambda: on_second(session.progress))
+    finally:
+        with contextlib.suppress(OSError):
+            session.finish()
+
+
 @asynccontextmanager
-async def recording_session(target: Target, file: RecordingFile, name: str) -> AsyncIterator[Session]:
+async def recording_session(target: Target, file: Store, name: str) -> AsyncIterator[Session]:
     """Connect, and write and close again whatever happens."""
     cluster = make_cluster(target)
     session = Session(cluster, file, name)
-    sources = asyncio.create_task(cluster.run())
+    sources = asyncio.create_task(cluster.run(with_groups=True, with_connectors=True))
     try:
         yield session
     finally:
         sources.cancel()
         await asyncio.wait([sources], timeout=0.5)
+        cluster.pictures.flush()
         with contextlib.suppress(OSError):
             session.finish()
         await cluster.close()

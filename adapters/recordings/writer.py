@@ -8,7 +8,7 @@ import os
 import shutil
 import zlib
 from pathlib import Path
-from typing import BinaryIO, Final
+from typing import BinaryIO, Final, Protocol
 
 from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, FrameKind, file_header, frame
@@ -20,13 +20,53 @@ KEPT_PART: Final = 0.75
 """Of the limit, when the oldest chapters are dropped."""
 
 
+class Store(Protocol):
+    """What a recorder writes to: a file, or a folder of them. What cannot be written is an OSError."""
+
+    path: Path
+    limit_bytes: int
+    cluster_id: str | None
+    """The only cluster that may be recorded there; None: any."""
+
+    @property
+    def earlier_ends_at(self) -> float | None:
+        """Of what was there before; None: nothing was."""
+
+    @property
+    def size(self) -> int: ...
+
+    @property
+    def chapter_bytes(self) -> int: ...
+
+    @property
+    def state_bytes(self) -> int: ...
+
+    def announce(self, name: str) -> None:
+        """Of which cluster it is."""
+
+    def needs_chapter(self, at: float) -> bool:
+        """Whether one has to begin now, however short the last one is."""
+
+    def make_room(self, at: float) -> int:
+        """Before a chapter begins; returns how many bytes went."""
+
+    def begin_chapter(self, at: float, payload: bytes, *, begins_anew: bool) -> None: ...
+
+    def add(self, at: float, payload: bytes) -> None: ...
+
+    def sync(self) -> None: ...
+
+    def close(self) -> None: ...
+
+
 class RecordingFile:
     """Appends frames. One writer at a time: the file is locked while it is open."""
 
-    def __init__(self, path: Path, *, limit_bytes: int) -> None:
+    def __init__(self, path: Path, *, limit_bytes: int, mode: int = 0o600) -> None:
         """A new file, or one to go on with. BadSettings, with a sentence, for any other; nothing of it is lost."""
         self.path = path
         self.limit_bytes = limit_bytes
+        self._mode = mode
         self.earlier: ChapterIndex | None = None
         """What was there before."""
         self.cluster_id: str | None = None
@@ -46,7 +86,7 @@ class RecordingFile:
         if is_there and not self.path.is_file():
             raise BadSettings(f"{self.path} is not a file")
         try:
-            file = self.path.open("r+b" if is_there else "x+b")
+            file = self.path.open("r+b" if is_there else "x+b", buffering=0)
         except OSError as error:
             raise BadSettings(f"{self.path}: {error.strerror or error}") from error
         return _locked(file, self.path)
@@ -54,8 +94,12 @@ class RecordingFile:
     def _begin_or_go_on(self) -> None:
         size = self._file.seek(0, os.SEEK_END)
         if not size:
-            self.path.chmod(0o600)
-            self._append(file_header())
+            try:
+                self.path.chmod(self._mode)
+                self._append(file_header())
+            except OSError as error:
+                self.close()
+                raise BadSettings(f"{self.path}: {error.strerror or error}") from error
             return
         try:
             recording = Recording(self.path)
@@ -74,6 +118,20 @@ class RecordingFile:
     def size(self) -> int:
         """Bytes; when it is closed, those that stay."""
         return self._closed_size if self._file.closed else self._file.tell()
+
+    @property
+    def earlier_ends_at(self) -> float | None:
+        return None if self.earlier is None else self.earlier.ends_at
+
+    def announce(self, name: str) -> None:
+        """Who plays a file names it."""
+
+    def needs_chapter(self, at: float) -> bool:
+        return False
+
+    def make_room(self, at: float) -> int:
+        """It fails where the disk has no room for that."""
+        return self.drop_oldest() if self.is_full else 0
 
     def begin_chapter(self, at: float, payload: bytes, *, begins_anew: bool) -> None:
         """Write a state; the steps that follow build on it. OSError leaves the file as it was."""
@@ -96,8 +154,7 @@ class RecordingFile:
     def _append(self, data: bytes) -> None:
         start = self.size
         try:
-            self._file.write(data)
-            self._file.flush()
+            _write_all(self._file, data)
         except OSError:
             self._file.seek(start)
             self._file.truncate(start)
@@ -119,14 +176,14 @@ class RecordingFile:
         if shutil.disk_usage(self.path.parent).free < before - keep_from:
             raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC))
         part = self.path.with_name(self.path.name + ".part")
-        target = _locked(part.open("w+b"), part)
+        target = _locked(part.open("w+b", buffering=0), part)
         try:
-            target.write(file_header())
+            _write_all(target, file_header())
             self._file.seek(keep_from)
-            shutil.copyfileobj(self._file, target, 1 << 20)
-            target.flush()
+            while piece := self._file.read(1 << 20):
+                _write_all(target, piece)
             os.fsync(target.fileno())
-            part.chmod(0o600)
+            part.chmod(self._mode)
             part.replace(self.path)
         except OSError:
             target.close()
@@ -157,6 +214,13 @@ class RecordingFile:
         else:
             self.path.unlink(missing_ok=True)
         self._file.close()
+
+
+def _write_all(file: BinaryIO, data: bytes) -> None:
+    """Without a buffer: one would keep what a full disk refused, and write it when that has been given up."""
+    rest = memoryview(data)
+    while rest:
+        rest = rest[file.write(rest) :]
 
 
 def _locked(file: BinaryIO, path: Path) -> BinaryIO:

@@ -245,6 +245,9 @@ class Notes:
     def rates(self, view: RatesView) -> None:
         self.told.append(view)
 
+    def picture(self, picture: ClusterPicture) -> None:
+        self.told.append(picture)
+
 
 async def test_rates_of_the_same_moment_are_in_the_same_picture_and_listeners_are_told_of_all() -> None:
     pictures: list[ClusterPicture] = []
@@ -257,7 +260,7 @@ async def test_rates_of_the_same_moment_are_in_the_same_picture_and_listeners_ar
     sink.take_rates(newer)
     await until(told)
     assert [(len(picture.snapshot.brokers), picture.rates) for picture in pictures] == [(1, newer)]
-    assert notes.told == [older, newer, 1]
+    assert notes.told == [older, newer, 1, pictures[0]]
 
 
 def test_sums_are_made_before_the_screen_has_the_picture() -> None:

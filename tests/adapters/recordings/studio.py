@@ -10,7 +10,7 @@ from ktui.adapters.live.reducer import Reducer
 from ktui.adapters.rates.view import RatesView
 from ktui.adapters.recordings.documents import SourceHealth
 from ktui.adapters.recordings.recorder import Recorder
-from ktui.adapters.recordings.writer import RecordingFile
+from ktui.adapters.recordings.writer import RecordingFile, Store
 from tests.adapters.cluster.histories import BEGAN, history, picture
 from tests.adapters.rates.samples import Cluster, topic
 
@@ -21,14 +21,21 @@ class Studio:
     """A made-up cluster: its events and its rates, a second at a time."""
 
     def __init__(
-        self, path: Path, *, seed: int = 1, limit_bytes: int = PLENTY, name: str = "made-up"
+        self,
+        path: Path,
+        *,
+        seed: int = 1,
+        limit_bytes: int = PLENTY,
+        name: str = "made-up",
+        store: Store | None = None,
+        now: float = BEGAN,
     ) -> None:
-        self.now = BEGAN
+        self.now = now
         self.set_back_s = 0.0
         """How much less than that the clock of the machine says."""
         self.reducer = Reducer()
         self.rates = Cluster(topic("topic-1", (1, 2)), topic("topic-2", (3,)))
-        self.file = RecordingFile(path, limit_bytes=limit_bytes)
+        self.file: Any = store or RecordingFile(path, limit_bytes=limit_bytes)
         self.recorder = Recorder(
             self.file, name, self.reducer, self.rates.store,
             clock=lambda: self.now - self.set_back_s, steady=lambda: self.now,

@@ -1,7 +1,8 @@
-"""`ktui record FILE`: what the console would show, into a file, for as long as it is wanted."""
+"""`ktui record`: what the console would show, into a file or a folder, for as long as it is wanted."""
 
 from __future__ import annotations
 
+import os
 import shlex
 import time
 from pathlib import Path
@@ -14,6 +15,7 @@ from ktui.adapters.connections.target import Target
 from ktui.adapters.typed.duration_text import duration_text
 from ktui.adapters.typed.sizes import size_bytes
 from ktui.tui.cli.amounts import Seconds
+from ktui.tui.cli.connect_option import connect_option, with_connect
 from ktui.tui.cli.exits import run_command, write_error
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.text.formats import counted
@@ -22,13 +24,16 @@ from ktui.tui.text.words import MODE_WORD
 
 if TYPE_CHECKING:
     from ktui.adapters.recordings.recorder import Progress
-    from ktui.adapters.recordings.writer import RecordingFile
+    from ktui.adapters.recordings.writer import Store
 
 TELL_S: Final = 3_600.0
 LEAST_BYTES: Final = 1_000_000
+FILE_BYTES: Final = "1G"
 
 
-def _size(_: click.Context, __: click.Parameter, text: str) -> int:
+def _size(_: click.Context, __: click.Parameter, text: str | None) -> int | None:
+    if text is None:
+        return None
     try:
         size = size_bytes(text)
     except ValueError:
@@ -39,15 +44,20 @@ def _size(_: click.Context, __: click.Parameter, text: str) -> int:
 
 
 @click.command()
-@click.argument("path", metavar="FILE", type=click.Path(path_type=Path, dir_okay=False))
+@click.argument("typed", metavar="FILE|FOLDER/", type=click.Path())
 @click.option(
     "--max-size",
     "limit_bytes",
     callback=_size,
-    default="1G",
-    show_default=True,
     metavar="SIZE",
-    help="Beyond it the oldest part is dropped.",
+    help="Beyond it the oldest part is dropped; 1G for a file and 5G for a folder unless said.",
+)
+@click.option(
+    "--keep",
+    "keep_s",
+    type=Seconds(min=3_600),
+    metavar="SECONDS",
+    help="In a folder: older files are deleted; 14d unless said.",
 )
 @click.option(
     "--for",
@@ -56,27 +66,57 @@ def _size(_: click.Context, __: click.Parameter, text: str) -> int:
     metavar="SECONDS",
     help="Stop after this time: 600, 90m, 2h.",
 )
+@connect_option
 @connection_options
-def record(target: Target, *, path: Path, limit_bytes: int, for_s: float | None) -> None:
+def record(
+    target: Target,
+    *,
+    typed: str,
+    limit_bytes: int | None,
+    keep_s: float | None,
+    for_s: float | None,
+    connect: str | None,
+) -> None:
     """Record what the console would show to FILE, until interrupted; play it with `ktui replay FILE`.
 
     A recording of the same cluster is gone on with; any other file is left as it is. However it ends, also by kill -9,
     FILE can be played to its last second. It holds no message, no password and no sensitive setting.
+
+    To a FOLDER/ it records for weeks: a new file each hour, in a folder within it that is named after the cluster. The
+    console opens that with :earlier.
     """
+    from ktui.tui.cli.console import address_of
+
     require_address(target)
+    target = with_connect(target, connect)
+    name = target.name or address_of(target)
+    file = _store(typed, name, limit_bytes, keep_s)
+    run_command(lambda: _record(target, file, name, for_s))
+
+
+def _store(typed: str, name: str, limit_bytes: int | None, keep_s: float | None) -> Store:
+    from ktui.adapters.recordings.folders.places import folder_in
+    from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
     from ktui.adapters.recordings.writer import RecordingFile
 
-    file = RecordingFile(path, limit_bytes=limit_bytes)
-    run_command(lambda: _record(target, file, for_s))
+    if typed.endswith(os.sep) or os.path.isdir(typed):  # noqa: PTH112 - "" is no folder
+        usual = Keeping()
+        return RecordingFolder(
+            folder_in(Path(typed), name), Keeping(keep_s or usual.seconds, limit_bytes or usual.bytes)
+        )
+    if keep_s is not None:
+        raise click.UsageError(
+            f"--keep is for a folder: write {shlex.quote(typed + os.sep)} to have one made"
+        )
+    return RecordingFile(Path(typed), limit_bytes=limit_bytes or size_bytes(FILE_BYTES))
 
 
-async def _record(target: Target, file: RecordingFile, for_s: float | None) -> int:
+async def _record(target: Target, file: Store, name: str, for_s: float | None) -> int:
     from ktui.adapters.recordings.session import recording_session
-    from ktui.tui.cli.console import address_of
 
     started = time.monotonic()
     try:
-        async with recording_session(target, file, target.name or address_of(target)) as session:
+        async with recording_session(target, file, name) as session:
             await session.connect()
             _say(_beginning(session.snapshot, file, for_s))
             herald = _Herald(file)
@@ -96,7 +136,7 @@ async def _record(target: Target, file: RecordingFile, for_s: float | None) -> i
 class _Herald:
     """Says what has changed: once an hour how far it is, and at once what goes wrong."""
 
-    def __init__(self, file: RecordingFile) -> None:
+    def __init__(self, file: Store) -> None:
         self._file = file
         self._told_at = time.monotonic()
         self._trouble: str | None = None
@@ -118,15 +158,15 @@ class _Herald:
             _say(f"{self._file.path}: {_bytes(progress.bytes)}{dropped}")
 
 
-def _beginning(snapshot: ClusterSnapshot, file: RecordingFile, for_s: float | None) -> str:
+def _beginning(snapshot: ClusterSnapshot, file: Store, for_s: float | None) -> str:
     brokers = counted(len(snapshot.brokers), "broker")
-    how = "recording to" if file.earlier is None else "going on with"
+    how = "recording to" if file.earlier_ends_at is None else "going on with"
     cluster = f"cluster {snapshot.cluster_id or 'of unknown id'} ({MODE_WORD[snapshot.mode]}, {brokers})"
     until = "until interrupted" if for_s is None else f"for {duration_text(round(for_s * 1000))}"
     return f"{cluster}: {how} {file.path}, at most {_bytes(file.limit_bytes)}, {until}"
 
 
-def _end(file: RecordingFile, seconds: float) -> str:
+def _end(file: Store, seconds: float) -> str:
     minutes, rest = divmod(int(seconds), 60)
     hours, minutes = divmod(minutes, 60)
     return (

@@ -25,12 +25,14 @@ if TYPE_CHECKING:
 
 PROBLEMS_PRINTED: Final = 20
 LEAD_S: Final = 5.0
+BEFORE_END_S: Final = 300.0
+"""Where weeks are recorded nobody wants to begin with the first day."""
 OLD_S: Final = 5.0
 """A picture older than that is not the one of the moment."""
 
 
 @click.command()
-@click.argument("path", metavar="[FILE]", required=False, type=click.Path(path_type=Path))
+@click.argument("path", metavar="[FILE|FOLDER]", required=False, type=click.Path(path_type=Path))
 @click.option(
     "--metadata-log",
     "folder",
@@ -61,6 +63,8 @@ OLD_S: Final = 5.0
 def replay(path: Path | None, folder: Path | None, **given: Any) -> int:
     """Play FILE, which `ktui record` has made: pause with p, < and > for the speed, ! for the next problem, :seek.
 
+    A FOLDER of `ktui watch --record` or `ktui record` is played as one recording, from five minutes before its end.
+
     With --metadata-log: what the cluster's own log holds, at any moment of it; its last records may not be committed.
 
     Without a terminal: one picture, of how it ends or of the moment given; exits like `ktui status`, and with 1 when
@@ -69,10 +73,15 @@ def replay(path: Path | None, folder: Path | None, **given: Any) -> int:
     start_log(given["log_file"], given["log_level"])
     if (path is None) is (folder is None):
         raise click.UsageError("name one of both: ktui replay FILE, or ktui replay --metadata-log DIR")
-    return play(_tape(path, folder), given)
+    is_folder = path is not None and path.is_dir()
+    return play(_tape(path, folder), given, before_end_s=BEFORE_END_S if is_folder else None)
 
 
 def _tape(path: Path | None, folder: Path | None) -> Tape:
+    if path is not None and path.is_dir():
+        from ktui.adapters.recordings.folders.tape import tape_of
+
+        return tape_of(path)
     if path is not None:
         from ktui.adapters.recordings.recording import Recording
 
@@ -83,7 +92,14 @@ def _tape(path: Path | None, folder: Path | None) -> Tape:
     return MetadataFolder(folder)
 
 
-def play(tape: Tape, given: dict[str, Any], *, is_demo: bool = False, greeting: str = "") -> int:
+def play(
+    tape: Tape,
+    given: dict[str, Any],
+    *,
+    is_demo: bool = False,
+    greeting: str = "",
+    before_end_s: float | None = None,
+) -> int:
     """Show it in the console, or print one picture of it; returns the exit code.
 
     A demo begins shortly before its first problem, and there again when it ends; a log begins with its first broker.
@@ -95,6 +111,8 @@ def play(tape: Tape, given: dict[str, Any], *, is_demo: bool = False, greeting: 
         return _picture(player, given)
     if is_demo:
         go_before_the_problem(player)
+    elif before_end_s is not None and given.get("begin") is None:
+        player.seek(tape.ends_at - before_end_s)
     else:
         player.go_to_first_broker()
     return _console(player, given, loops=is_demo, greeting=greeting)
@@ -128,7 +146,7 @@ def _picture(player: Player, given: dict[str, Any]) -> int:
         lines.append(
             f"            Nothing was heard of the cluster then: what follows is {age(silent_s)} older."
         )
-    wrong = ProblemWatch().look(player.snapshot, now=player.at)
+    wrong = player.shown.problems() or ProblemWatch().look(player.snapshot, now=player.at)
     lines += ["", *wrong_lines(wrong, player.at, limit=PROBLEMS_PRINTED)]
     lines += status_lines(player.snapshot, limit=PROBLEMS_PRINTED, is_replay=True)
     print_lines(lines)

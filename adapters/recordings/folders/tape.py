@@ -1,0 +1,152 @@
+"""The recordings of a folder, played as one. Only those are opened in which something is looked at."""
+
+from __future__ import annotations
+
+import shlex
+from bisect import bisect_right
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Final
+
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.recordings.documents import Broken, Step
+from ktui.adapters.recordings.folders.files import files_in
+from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, FRAME_HEADER_BYTES, frame_header
+from ktui.adapters.recordings.recording import Recording
+
+MOST_OPEN: Final = 4
+_MOST_NAMED: Final = 5
+
+
+class FolderTape:
+    """As far as it was written when this is made. BadSettings, with a sentence, when nothing in it can be played."""
+
+    def __init__(self, folder: Path) -> None:
+        self._folder = folder
+        self._open: dict[Path, Recording] = {}
+        self._lost: dict[Path, str] = {}
+        try:
+            named = files_in(folder)
+        except OSError as error:
+            raise BadSettings(f"{folder}: {error.strerror or error}") from error
+        begun = [(at, each.path) for each in named if (at := _beginning(each.path, each.at)) is not None]
+        self._moments, self._paths = [at for at, _ in begun], [path for _, path in begun]
+        self._last = self._newest()
+
+    def _newest(self) -> Recording:
+        """A recorder may have been killed before the first state of a file was whole."""
+        while self._paths:
+            recording = self._recording(len(self._paths) - 1)
+            if recording is not None:
+                return recording
+            del self._paths[-1], self._moments[-1]
+        why = next(iter(self._lost.values()), None)
+        raise BadSettings(why or f"{self._folder} has no recording")
+
+    @property
+    def name(self) -> str:
+        return self._last.name
+
+    def cluster_id(self) -> str | None:
+        """Of the cluster that was recorded last."""
+        return self._last.cluster_id()
+
+    @property
+    def begins_at(self) -> float:
+        return self._moments[0]
+
+    @property
+    def ends_at(self) -> float:
+        return self._last.ends_at
+
+    @property
+    def damage(self) -> str | None:
+        """An end that is cut short is none: so a file ends that is being written."""
+        for path, recording in self._open.items():
+            self._note(path, recording)
+        told = [self._lost[path] for path in sorted(self._lost)]
+        more = [f"{len(told) - _MOST_NAMED} more files"] if len(told) > _MOST_NAMED else []
+        return "; ".join(told[:_MOST_NAMED] + more) or None
+
+    @property
+    def is_damaged(self) -> bool:
+        return self.damage is not None
+
+    def chapter_at(self, at: float) -> float:
+        for number in range(self._number_at(at), -1, -1):
+            if (recording := self._recording(number)) is not None:
+                return recording.chapter_at(at)
+        return self.begins_at
+
+    def steps(self, chapter_at: float) -> Iterator[Step]:
+        goes_on_at: float | None = None
+        """Where the file before ended whole: the next one begins at that very moment, unless something is missing."""
+        for number in range(self._number_at(chapter_at), len(self._paths)):
+            recording = self._recording(number)
+            if recording is None:
+                goes_on_at = None
+                yield Broken(self._moments[number], f"{self._paths[number].name} cannot be read")
+                continue
+            is_lost = yield from recording.going_on(
+                chapter_at, needs_opening=goes_on_at != recording.begins_at
+            )
+            goes_on_at = None if is_lost else recording.ends_at
+
+    def _number_at(self, at: float) -> int:
+        return max(0, bisect_right(self._moments, at) - 1)
+
+    def _recording(self, number: int) -> Recording | None:
+        """None: it cannot be read, or has been deleted meanwhile."""
+        path = self._paths[number]
+        try:
+            recording = self._open.pop(path, None) or Recording(path)
+        except BadSettings as error:
+            self._lost[path] = str(error)
+            return None
+        self._open[path] = recording
+        if len(self._open) > MOST_OPEN:
+            oldest = next(iter(self._open))
+            self._note(oldest, self._open.pop(oldest))
+        return recording
+
+    def _note(self, path: Path, recording: Recording) -> None:
+        if recording.is_damaged and recording.damage is not None:
+            self._lost[path] = recording.damage
+
+
+def _beginning(path: Path, named_at: float) -> float | None:
+    """None: nothing is in it yet. Where its first frame does not tell, its name does."""
+    try:
+        with path.open("rb") as file:
+            head = file.read(FILE_HEADER_BYTES + FRAME_HEADER_BYTES)
+            size = file.seek(0, 2)
+    except OSError:
+        return named_at
+    header = frame_header(head, FILE_HEADER_BYTES)
+    if size < FILE_HEADER_BYTES + FRAME_HEADER_BYTES + (0 if header is None else header.size):
+        return None
+    return named_at if header is None else header.at
+
+
+def tape_of(folder: Path) -> FolderTape:
+    """Of this folder, or of the only cluster that is recorded in a folder within it."""
+    try:
+        within = [] if files_in(folder) else sorted(filter(_has_recordings, folder.iterdir()))
+        is_empty = not within and not files_in(folder)
+    except OSError as error:
+        raise BadSettings(f"{folder}: {error.strerror or error}") from error
+    if is_empty:
+        how = f"ktui replay --metadata-log {shlex.quote(str(folder))}"
+        raise BadSettings(f"{folder} is a folder: to play a metadata log, {how}; it has no recording")
+    if len(within) > 1:
+        names = ", ".join(path.name for path in within)
+        how = f"ktui replay {shlex.quote(str(within[0]))}"
+        raise BadSettings(f"{folder} has recordings of several clusters ({names}): name one, as in {how}")
+    return FolderTape(within[0] if within else folder)
+
+
+def _has_recordings(path: Path) -> bool:
+    try:
+        return bool(files_in(path))
+    except OSError:
+        return False

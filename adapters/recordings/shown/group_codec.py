@@ -1,0 +1,61 @@
+"""One group with its partitions, which come by the thousand: field after field, and each member once."""
+
+from __future__ import annotations
+
+from dataclasses import MISSING, fields, replace
+from itertools import repeat
+from typing import Any, Final, get_type_hints
+
+from ktui.adapters.groups.model import GroupDetail, GroupPart, Member
+from ktui.adapters.recordings.plain import Plain, codec, from_plain, to_plain
+
+_MEMBER: Final = "member"
+_DEFAULTS: Final = {field.name: field.default for field in fields(GroupPart)}
+_CODECS: Final = {name: codec(hint) for name, hint in get_type_hints(GroupPart).items()}
+
+
+def write_group(detail: GroupDetail) -> Plain:
+    """A field that has its default in all partitions is left out."""
+    written = {"group": to_plain(replace(detail, parts=None))}
+    if detail.parts is None:
+        return written
+    members = list(() if detail.seen is None else detail.seen.members)
+    described = len(members)
+    columns = {}
+    for name, default in _DEFAULTS.items():
+        values = [getattr(part, name) for part in detail.parts]
+        if name == _MEMBER:
+            columns[name] = _places(values, members)
+        elif default is MISSING or any(value is not default for value in values):
+            columns[name] = list(map(_CODECS[name].write, values))
+    return {**written, "parts": columns, "others": [to_plain(member) for member in members[described:]]}
+
+
+def _places(owners: list[Member | None], members: list[Member]) -> list[int | None]:
+    """Who is not among the members is added to them."""
+    places = {id(member): place for place, member in enumerate(members)}
+    for owner in owners:
+        if owner is not None and id(owner) not in places:
+            places[id(owner)] = len(members)
+            members.append(owner)
+    return [places.get(id(owner)) for owner in owners]
+
+
+def read_group(written: Plain) -> GroupDetail:
+    """BadAnswer, TypeError and the like for what is no group."""
+    detail = from_plain(written["group"], GroupDetail)
+    if "parts" not in written:
+        return detail
+    described = () if detail.seen is None else detail.seen.members
+    members = (*described, *(from_plain(each, Member) for each in written["others"]))
+    given, count = written["parts"], len(written["parts"]["index"])
+
+    def column(name: str) -> Any:
+        if name == _MEMBER:
+            return [None if place is None else members[place] for place in given[name]]
+        if name in given or _DEFAULTS[name] is MISSING:
+            return map(_CODECS[name].read, given[name])
+        return repeat(_DEFAULTS[name], count)
+
+    rows = zip(*map(column, _DEFAULTS), strict=True)
+    return replace(detail, parts=tuple(GroupPart(*row) for row in rows))

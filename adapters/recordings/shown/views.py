@@ -1,0 +1,162 @@
+"""The three views as documents: of each its lists, and a head with what there is one of."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from functools import partial
+from operator import attrgetter
+from typing import Any, Final
+
+from ktui.adapters.cluster.model import Fault
+from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.connectors.model import Connector, ConnectorsView
+from ktui.adapters.groups.model import GroupListed
+from ktui.adapters.groups.view import GroupsView
+from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
+from ktui.adapters.problems.model import Problem
+from ktui.adapters.recordings.payload import Blobs
+from ktui.adapters.recordings.plain import from_plain, to_plain
+from ktui.adapters.recordings.shown.group_codec import read_group, write_group
+from ktui.adapters.recordings.shown.lists import ListReader, ListWriter
+from ktui.frozen import frozen
+
+GROUPS: Final = "groups"
+CONNECTORS: Final = "connectors"
+PROBLEMS: Final = "problems"
+UNREADABLE: Final = "problems that this ktui cannot read"
+_HEAD: Final = "head"
+_NAME: Final = attrgetter("name")
+_KEY: Final = attrgetter("key")
+
+
+@frozen
+class _GroupsHead:
+    is_listed: bool = False
+    faults: tuple[Fault, ...] = ()
+    stale_coordinators: tuple[int, ...] = ()
+
+
+@frozen
+class _ConnectorsHead:
+    are_told: bool = False
+    reason: str | None = None
+    since: float = 0.0
+
+
+@frozen
+class _ProblemsHead:
+    not_known: tuple[str, ...] = ()
+
+
+class ShownWriter:
+    """Remembers the picture that it took last."""
+
+    def __init__(self) -> None:
+        self._before = ClusterPicture()
+        self._heads: dict[str, object] = {}
+        self._lists: Mapping[str, Mapping[str, ListWriter[Any]]] = {
+            GROUPS: {"listed": ListWriter(_NAME, to_plain), "details": ListWriter(_NAME, write_group)},
+            CONNECTORS: {"all": ListWriter(_KEY, to_plain)},
+            PROBLEMS: {"all": ListWriter(_KEY, to_plain)},
+        }
+
+    def take(self, picture: ClusterPicture, blobs: Blobs) -> dict[str, Any]:
+        """What of it is new; empty: nothing."""
+        before, self._before = self._before, picture
+        groups, connectors, problems = picture.groups, picture.connectors, picture.problems
+        written = {}
+        if groups is not before.groups:
+            head = _GroupsHead(groups.is_listed, groups.faults, tuple(sorted(groups.stale_coordinators)))
+            details = tuple(groups.details.values())
+            written[GROUPS] = self._news(GROUPS, head, blobs, listed=groups.listed, details=details)
+        if connectors is not before.connectors:
+            told = _ConnectorsHead(connectors.connectors is not None, connectors.reason, connectors.since)
+            written[CONNECTORS] = self._news(CONNECTORS, told, blobs, all=connectors.connectors or ())
+        if problems is not before.problems:
+            gaps = _ProblemsHead(problems.not_known)
+            written[PROBLEMS] = self._news(PROBLEMS, gaps, blobs, all=problems.problems)
+        return {view: news for view, news in written.items() if news}
+
+    def _news(self, view: str, head: object, blobs: Blobs, **lists: Sequence[object]) -> dict[str, Any]:
+        news = {name: self._lists[view][name].take(items, blobs) for name, items in lists.items()}
+        if head != self._heads.get(view):
+            self._heads[view], news[_HEAD] = head, to_plain(head)
+        return {name: part for name, part in news.items() if part is not None}
+
+    def whole(self, blobs: Blobs) -> dict[str, Any]:
+        """All of the last picture, without the views that nobody has told of."""
+        return {
+            view: {_HEAD: to_plain(head), **{name: of.whole(blobs) for name, of in self._lists[view].items()}}
+            for view, head in self._heads.items()
+        }
+
+
+class ShownState:
+    """The views as a replay holds them. Each is the same object until something of it is new."""
+
+    def __init__(self) -> None:
+        self._listed = ListReader(partial(from_plain, hint=GroupListed))
+        self._details = ListReader(read_group)
+        self._connectors = ListReader(partial(from_plain, hint=Connector))
+        self._problems = ListReader(partial(from_plain, hint=Problem))
+        self._lists: Mapping[str, Mapping[str, ListReader[Any]]] = {
+            GROUPS: {"listed": self._listed, "details": self._details},
+            CONNECTORS: {"all": self._connectors},
+            PROBLEMS: {"all": self._problems},
+        }
+        self._heads: dict[str, Any] = {}
+        self._due: set[str] = set()
+        """Views that have to be made anew."""
+        self._made = ClusterPicture()
+
+    def take(self, written: Any, blobs: Sequence[bytes]) -> None:
+        """What `ShownWriter` gave. BadAnswer for what cannot be read."""
+        heads = {GROUPS: _GroupsHead, CONNECTORS: _ConnectorsHead, PROBLEMS: _ProblemsHead}
+        try:
+            for view in written.keys() & heads.keys():
+                news = written[view]
+                if _HEAD in news or view not in self._heads:
+                    self._heads[view] = from_plain(news[_HEAD], heads[view])
+                self._due.add(view)
+                for name in news.keys() & self._lists[view].keys():
+                    self._lists[view][name].take(news[name], blobs)
+        except (TypeError, ValueError, LookupError, AttributeError) as error:
+            raise BadAnswer(f"groups, connectors or problems cannot be read: {error}") from error
+
+    def _is_due(self, view: str) -> bool:
+        is_due = view in self._due
+        self._due.discard(view)
+        return is_due
+
+    def groups(self) -> GroupsView:
+        """`EMPTY_GROUPS` where none were recorded."""
+        if self._is_due(GROUPS):
+            head, before, listed = self._heads[GROUPS], self._made.groups, self._listed.items()
+            view = GroupsView(
+                before.revision + 1,
+                head.is_listed,
+                listed,
+                before.by_name if listed is before.listed else {group.name: group for group in listed},
+                {detail.name: detail for detail in self._details.items()},
+                faults=head.faults,
+                stale_coordinators=frozenset(head.stale_coordinators),
+            )
+            self._made = replace(self._made, groups=view)
+        return self._made.groups
+
+    def connectors(self) -> ConnectorsView:
+        """`NOT_ASKED` where none were recorded."""
+        if self._is_due(CONNECTORS):
+            head = self._heads[CONNECTORS]
+            told = self._connectors.items() if head.are_told else None
+            self._made = replace(self._made, connectors=ConnectorsView(told, head.reason, head.since))
+        return self._made.connectors
+
+    def problems(self) -> ProblemsView | None:
+        """None where the list was not recorded."""
+        if self._is_due(PROBLEMS):
+            gaps = (*self._heads[PROBLEMS].not_known, *(() if self._problems.is_whole else (UNREADABLE,)))
+            self._made = replace(self._made, problems=ProblemsView(self._problems.items(), gaps))
+        return None if self._made.problems is NOT_LOOKED else self._made.problems

@@ -1,0 +1,152 @@
+"""Groups, connectors and what is wrong are played as they were shown."""
+
+from __future__ import annotations
+
+import json
+import random
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters import recordings
+from ktui.adapters.cluster.model import Fault
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.connectors.model import NOT_ASKED, ConnectorsView
+from ktui.adapters.groups.model import GroupDetail
+from ktui.adapters.groups.view import EMPTY_GROUPS
+from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.problems.book import ProblemsView
+from ktui.adapters.problems.limits import OwnLimits
+from ktui.adapters.problems.model import About, Kind, Problem, Severity
+from ktui.adapters.recordings.payload import Blobs
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.recordings.shown import views
+from ktui.adapters.recordings.shown.group_codec import read_group, write_group
+from ktui.adapters.recordings.shown.views import UNREADABLE, ShownState, ShownWriter
+from ktui.adapters.timeline.kinds import Kind as Happening
+from tests.adapters.cluster.histories import BEGAN
+from tests.adapters.recordings.shown.scenes import Scene, connectors, group, groups, incident, told
+
+
+def wrong(player: Player) -> list[str]:
+    problems = player.shown.problems()
+    assert problems is not None
+    return [each.key for each in problems.wrong if each.about.group or each.about.connector]
+
+
+def test_any_moment_is_as_it_was_shown(tmp_path: Path) -> None:
+    rng, scene, there = random.Random(3), Scene(tmp_path / "r"), dict[str, GroupDetail]()
+    for second in range(200):
+        name = f"group-{rng.randrange(12)}"
+        there.pop(name, None)
+        if rng.random() < 0.8:
+            there[name] = group(name, scene.now, partitions=rng.randrange(30), is_stuck=rng.random() < 0.3)
+        view = groups(*there.values())
+        if second % 50 > 40:
+            silent = (Fault("list", "broker 1", "no answer", BEGAN),)
+            view = replace(view, faults=silent, stale_coordinators=frozenset({1}))
+        scene.second(groups=view, connectors=connectors(has_failed=second % 30 > 20))
+    scene.close()
+    tape = Recording(tmp_path / "r")
+    assert len(tape.index.chapters) > 2
+    player = Player(tape)
+    for at, lived in rng.sample(scene.lived, 25):
+        player.seek(at)
+        problems = player.shown.problems()
+        assert told(player.shown.groups()) == told(lived.groups)
+        assert player.shown.connectors() == lived.connectors
+        assert problems is not None
+        assert (problems.problems, problems.not_known) == (lived.problems.problems, lived.problems.not_known)
+    kinds = {problem.kind for _, lived in scene.lived for problem in lived.problems.problems}
+    assert {Kind.GROUP_STUCK, Kind.TASK_FAILED} <= kinds
+
+
+def test_a_chapter_needs_nothing_before_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("ktui.adapters.recordings.player.WARM_S", 0.0)
+    scene = incident(tmp_path / "r")
+    tape = Recording(tmp_path / "r")
+    player, at = Player(tape), tape.index.chapters[1].at
+    player.seek(at)
+    lived = dict(scene.lived)[at]
+    assert (told(player.shown.groups()), player.shown.connectors()) == (told(lived.groups), lived.connectors)
+    assert wrong(player) == ["task-failed:warehouse"]
+
+
+@pytest.mark.parametrize(
+    "changed",
+    [{"parts": None}, {"parts": ()}, {"seen": None}, {"reason": "not permitted", "is_partial": True}],
+    ids=str,
+)
+def test_what_is_not_known_of_a_group_stays_so(changed: dict[str, object]) -> None:
+    detail = replace(group("g", BEGAN), **changed)  # type: ignore[arg-type]
+    again = read_group(json.loads(json.dumps(write_group(detail))))
+    assert told(groups(again)) == told(groups(detail))
+
+
+def test_what_the_profile_ignores_is_not_wrong_in_the_replay(tmp_path: Path) -> None:
+    scene = Scene(tmp_path / "r")
+    scene.judge.limits = OwnLimits(ignore=("group-stuck:nightly",))
+    scene.second(groups=groups(*(group(name, BEGAN, is_stuck=True) for name in ("nightly", "reports"))))
+    scene.close()
+    assert wrong(Player(Recording(tmp_path / "r"))) == ["group-stuck:reports"]
+
+
+def test_problems_of_groups_and_connectors_are_jumped_to_and_on_the_timeline(tmp_path: Path) -> None:
+    incident(tmp_path / "r")
+    player = Player(Recording(tmp_path / "r"))
+    assert player.look_for_problem()
+    assert (player.at - BEGAN, wrong(player)) == (20, ["group-stuck:reports"])
+    assert player.look_for_problem()
+    assert (player.at - BEGAN, wrong(player)) == (40, ["group-stuck:reports", "task-failed:warehouse"])
+    assert [story.entry(0).kind for story in player.timeline()] == [Happening.CONNECTOR_FAILED]
+    assert player.step()
+    assert (player.at - BEGAN, wrong(player)) == (60, ["task-failed:warehouse"])
+    assert player.step_back()
+    assert player.at - BEGAN == 40
+
+
+def test_no_setting_of_a_connector_is_written() -> None:
+    [sink] = connectors(has_failed=True).connectors or ()
+    config: dict[str, str | Secret] = {"connection.password": Secret("planted-1"), "harmless": "planted-2"}
+    writer, blobs = ShownWriter(), Blobs()
+    news = writer.take(ClusterPicture(connectors=ConnectorsView((replace(sink, config=config),))), blobs)
+    written = json.dumps([news, writer.whole(blobs)]).encode() + b"".join(blobs)
+    assert b"warehouse" in written
+    assert b"planted" not in written
+
+
+def test_only_what_is_new_is_written_and_only_what_is_looked_at_is_decoded(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    decoded: list[object] = []
+    monkeypatch.setattr(views, "read_group", lambda plain: (decoded.append(plain), read_group(plain))[1])
+    writer, state = ShownWriter(), ShownState()
+    quiet = [group(f"quiet-{number}", BEGAN) for number in range(20)]
+    for second in range(50):
+        blobs = Blobs()
+        state.take(
+            writer.take(ClusterPicture(groups=groups(*quiet, group("z", BEGAN + second))), blobs), blobs
+        )
+        assert len(blobs) == (1 if second else 42)
+    assert state.groups() is state.groups()
+    assert len(decoded) == 21
+
+
+def test_a_problem_of_a_later_ktui_is_not_taken_for_well() -> None:
+    problems = ProblemsView((Problem(Kind.DISK_FULL, About(broker=1), Severity.RED),))
+    blobs, state = Blobs(), ShownState()
+    written = ShownWriter().take(ClusterPicture(problems=problems), blobs)
+    state.take(written, [blob.replace(b"disk-full", b"on-fire") for blob in blobs])
+    played = state.problems()
+    assert played is not None
+    assert (played.problems, played.not_known, played.is_well) == ((), (UNREADABLE,), False)
+
+
+def test_a_recording_from_before_has_none_of_them() -> None:
+    player = Player(Recording(Path(recordings.__file__).with_name("demo.ktui")))
+    player.seek(player.tape.ends_at)
+    assert player.snapshot.brokers
+    assert (player.shown.groups(), player.shown.connectors()) == (EMPTY_GROUPS, NOT_ASKED)
+    assert player.shown.problems() is None
