@@ -49,6 +49,14 @@ class Opening:
 
 
 @frozen
+class CaughtUp:
+    """Skimming ends at this chapter: what it left out is taken from here."""
+
+    at: float
+    opening: Opening
+
+
+@frozen
 class Batch:
     """Events that were reduced together."""
 
@@ -96,7 +104,7 @@ class Broken:
     sentence: str
 
 
-Step = Opening | Batch | RatesMoment | ShownMoment | HealthRecorded | Broken
+Step = Opening | CaughtUp | Batch | RatesMoment | ShownMoment | HealthRecorded | Broken
 
 
 def write_opening(
@@ -162,15 +170,20 @@ class StepsWriter:
         return join(self._steps, self.blobs)
 
 
+def read_batch(at: float, written: Any, blobs: Sequence[bytes]) -> Batch:
+    """BadAnswer for an event that cannot be read."""
+    events = [read_event(each, blobs) for each in written]
+    known = tuple(event for event in events if event is not None)
+    return Batch(at, known, len(events) - len(known))
+
+
 def read_steps(payload: bytes) -> Iterator[Step]:
     """BadAnswer for a payload that cannot be read; steps of kinds that this program does not know are left out."""
     document, blobs = split(payload)
     try:
         for at, kind, written in document:
             if kind == "events":
-                events = [read_event(each, blobs) for each in written]
-                known = tuple(event for event in events if event is not None)
-                yield Batch(float(at), known, len(events) - len(known))
+                yield read_batch(float(at), written, blobs)
             elif kind == "rates":
                 yield RatesMoment(float(at), written, blobs)
             elif kind == "shown":

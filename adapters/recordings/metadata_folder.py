@@ -87,7 +87,7 @@ class MetadataFolder:
     def chapter_at(self, at: float) -> float:
         return self._moments[max(0, bisect_right(self._moments, at) - 1)]
 
-    def steps(self, chapter_at: float) -> Iterator[Step]:
+    def steps(self, chapter_at: float, in_full_at: float = 0.0) -> Iterator[Step]:
         number = max(0, bisect_right(self._moments, chapter_at) - 1)
         while number is not None and number < len(self._starts):
             lost_from = yield from self._from(self._starts[number])

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Final, NamedTuple
 
@@ -14,6 +15,7 @@ from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 from ktui.adapters.recordings.documents import (
     Batch,
     Broken,
+    CaughtUp,
     HealthRecorded,
     Opening,
     RatesMoment,
@@ -23,12 +25,15 @@ from ktui.adapters.recordings.documents import (
 )
 from ktui.adapters.recordings.rates_state import RatesState
 from ktui.adapters.recordings.shown.views import ShownState
+from ktui.adapters.recordings.skimming.skimmer import SKIPPED
 from ktui.adapters.recordings.tape import Tape
 from ktui.adapters.timeline.story import TimelineView
 from ktui.adapters.timeline.timeline import Timeline
 
 WARM_S: Final = 1_800.0
 """So much before the moment that is sought is played too: what happened then is on the timeline."""
+NEAR_S: Final = 120.0
+"""So much is played in full rather than skimmed, and looked through first for the change before."""
 HOLE_S: Final = 30.0
 """Where nothing was recorded for longer, playing goes on behind it."""
 
@@ -160,17 +165,18 @@ class Player:
                 return
         self._begin(self.tape.begins_at)
 
-    def seek(self, at: float) -> None:
-        """Go to any moment, forward or back."""
+    def seek(self, at: float, *, with_past: bool = True) -> None:
+        """Go to any moment, forward or back. `with_past`: whether the timeline shall have what happened before."""
         at = min(max(at, self.tape.begins_at), self.tape.ends_at)
-        chapter = self.tape.chapter_at(at - WARM_S)
-        if at < self.at or chapter > self._last_at:
-            self._begin(chapter)
+        own = self.tape.chapter_at(at)
+        first = self.tape.chapter_at(at - WARM_S) if with_past else own
+        if at < self.at or first > self._last_at or own > self._last_at + NEAR_S:
+            self._begin(first, own)
         self.play_until(at)
 
     def step_back(self) -> bool:
         """Go to the last change before this moment; whether there was one."""
-        end, looked_back_s = self.at, WARM_S
+        end, looked_back_s = self.at, NEAR_S
         changed_at = self._last_change(end - looked_back_s, end)
         while changed_at is None and end - looked_back_s > self.tape.begins_at:
             looked_back_s *= 2
@@ -200,8 +206,8 @@ class Player:
 
     # Steps
 
-    def _begin(self, chapter_at: float) -> None:
-        self._steps = self.tape.steps(chapter_at)
+    def _begin(self, chapter_at: float, in_full_at: float = 0.0) -> None:
+        self._steps = self.tape.steps(chapter_at, in_full_at)
         self._lost, self._last_at = None, chapter_at
         self._next = next(self._steps, None)
         while self._next is not None and not isinstance(self._next, Opening):
@@ -218,6 +224,8 @@ class Player:
         match step:
             case Opening():
                 self._open(step, None if is_first else before_at)
+            case CaughtUp(opening=opening):
+                self._catch_up(opening)
             case Batch(events=events):
                 self.unknown += step.unknown
                 self.reducer.apply(events)
@@ -263,13 +271,22 @@ class Player:
             self.reducer.timeline.connectors_changed(Stamp(SourceName.POLL, at), connectors)
             self.reducer.settle()
 
-    def _open(self, opening: Opening, last_at: float | None) -> None:
-        """Begin with a state; what was missed before it is told."""
-        self.reducer = Reducer.recalling(opening.memory, Timeline(clock=lambda: max(self.at, self._last_at)))
+    def _catch_up(self, opening: Opening) -> None:
+        memory = opening.memory
+        snapshot = self.reducer.apply([event for event in memory.events if isinstance(event, SKIPPED)])
+        self.reducer.snapshot = replace(snapshot, revision=memory.revision, taken_at=memory.taken_at)
+        self._take_views(opening)
+
+    def _take_views(self, opening: Opening) -> None:
         self._rates, self._view = opening.rates, None
         self.pulse, self._pulse_at = opening.pulse, opening.at
         self.shown = opening.shown
         self._tell_connectors(opening.at)
+
+    def _open(self, opening: Opening, last_at: float | None) -> None:
+        """Begin with a state; what was missed before it is told."""
+        self.reducer = Reducer.recalling(opening.memory, Timeline(clock=lambda: max(self.at, self._last_at)))
+        self._take_views(opening)
         if last_at is None and self._lost is None:
             return
         since = self.tape.begins_at if last_at is None else last_at

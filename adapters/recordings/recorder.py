@@ -26,6 +26,9 @@ FRAME_S: Final = 1.0
 """What was recorded is in the file after so long."""
 CHAPTER_LEAST_S: Final = 60.0
 CHAPTER_MOST_S: Final = 900.0
+SMALL_CHAPTER_S: Final = 240.0
+SMALL_STATE_BYTES: Final = 400_000
+"""Where states cost little, chapters are short: a jump plays its chapter from the beginning."""
 CHAPTER_STATES: Final = 2
 """A chapter is as long as so many of its states, so that states are no more than a third of a recording."""
 SYNC_S: Final = 15.0
@@ -130,7 +133,8 @@ class Recorder:
         file, age_s = self._file, now - self._chapter_at
         grown = file.chapter_bytes - file.state_bytes
         is_long = grown > CHAPTER_STATES * file.state_bytes or grown > file.limit_bytes / 8
-        return age_s >= CHAPTER_MOST_S or (age_s >= CHAPTER_LEAST_S and is_long)
+        most_s = SMALL_CHAPTER_S if file.state_bytes <= SMALL_STATE_BYTES else CHAPTER_MOST_S
+        return age_s >= most_s or (age_s >= CHAPTER_LEAST_S and is_long)
 
     def _begin_chapter(self, now: float, pulse: SourceHealth) -> None:
         reducer = self._reducer

@@ -11,9 +11,10 @@ from typing import Final
 
 from ktui.adapters.cluster.events import ClusterIdentified
 from ktui.adapters.common.errors import BadAnswer, BadSettings
-from ktui.adapters.recordings.documents import Broken, Opening, Step, read_opening, read_steps
+from ktui.adapters.recordings.documents import Broken, CaughtUp, Opening, Step, read_opening, read_steps
 from ktui.adapters.recordings.frames import FRAME_HEADER_BYTES, FrameKind, frame_header, payload_of
 from ktui.adapters.recordings.index import Chapter, find, map_file
+from ktui.adapters.recordings.skimming.skimmer import Skimmer
 
 MOST_RAW_BYTES: Final = 1 << 31
 
@@ -82,30 +83,39 @@ class Recording:
     def chapter_at(self, at: float) -> float:
         return self._moments[max(0, bisect_right(self._moments, at) - 1)]
 
-    def steps(self, chapter_at: float) -> Iterator[Step]:
-        yield from self.going_on(chapter_at, needs_opening=True)
+    def steps(self, chapter_at: float, in_full_at: float = 0.0) -> Iterator[Step]:
+        yield from self.going_on(chapter_at, in_full_at, needs_opening=True)
 
-    def going_on(self, chapter_at: float, *, needs_opening: bool) -> Generator[Step, None, bool]:
+    def going_on(
+        self, chapter_at: float, in_full_at: float, *, needs_opening: bool
+    ) -> Generator[Step, None, bool]:
         """The same, also for who has played what came before; returns whether something is lost at the end."""
         first = max(0, bisect_right(self._moments, chapter_at) - 1)
         chapters = self.index.chapters
         for number in range(first, len(chapters)):
             end = chapters[number + 1].offset if number + 1 < len(chapters) else self.index.end
             needs_opening = needs_opening or chapters[number].begins_anew
-            needs_opening = yield from self._chapter(chapters[number], end, needs_opening=needs_opening)
+            needs_opening = yield from self._chapter(
+                chapters[number], end, in_full_at, needs_opening=needs_opening
+            )
         return needs_opening
 
-    def _chapter(self, chapter: Chapter, end: int, *, needs_opening: bool) -> Generator[Step, None, bool]:
+    def _chapter(
+        self, chapter: Chapter, end: int, in_full_at: float, *, needs_opening: bool
+    ) -> Generator[Step, None, bool]:
         """Its steps; returns whether what follows needs to begin with a state, because something is lost."""
         header = frame_header(self._buffer, chapter.offset)
         if header is None:
             return True
-        if needs_opening:
+        if needs_opening or chapter.at == in_full_at:
             try:
-                yield self._opening(chapter, MOST_RAW_BYTES)
+                opening = self._opening(chapter, MOST_RAW_BYTES)
             except (BadAnswer, zlib.error) as error:
                 yield self._broken(chapter.offset, chapter.at, f"its state cannot be read ({error})")
                 return True
+            yield opening if needs_opening else CaughtUp(chapter.at, opening)
+        skimmer = Skimmer()
+        read = skimmer.steps if chapter.at < in_full_at else read_steps
         place, stream, at = (
             chapter.offset + FRAME_HEADER_BYTES + header.size,
             zlib.decompressobj(),
@@ -118,11 +128,12 @@ class Recording:
                 yield self._broken(place, at, "a frame is damaged")
                 return True
             try:
-                yield from read_steps(stream.decompress(payload, MOST_RAW_BYTES))
+                yield from read(stream.decompress(payload, MOST_RAW_BYTES))
             except (BadAnswer, zlib.error) as error:
                 yield self._broken(place, at, str(error))
                 return True
             at, place = header.at, place + FRAME_HEADER_BYTES + header.size
+        yield from skimmer.rest()
         return False
 
     def _opening(self, chapter: Chapter, most: int) -> Opening:

@@ -32,8 +32,9 @@ class Tape(Protocol):
     def chapter_at(self, at: float) -> float:
         """The beginning of the last chapter that begins at this moment or before; of the first, when none does."""
 
-    def steps(self, chapter_at: float) -> Iterator[Step]:
+    def steps(self, chapter_at: float, in_full_at: float = 0.0) -> Iterator[Step]:
         """From a chapter that begins at this moment, an `Opening` first, to the end of everything.
 
+        `in_full_at`: a later chapter; before it a tape may give only what the timeline needs, and then `CaughtUp`.
         AdapterError when not even an opening can be read.
         """

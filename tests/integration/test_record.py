@@ -2,10 +2,8 @@
 
 from __future__ import annotations
 
-import os
 import random
 import signal
-import sys
 import time
 import zlib
 from collections import deque
@@ -14,7 +12,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any, Final
 
-import psutil
 import pytest
 from confluent_kafka import Producer
 from confluent_kafka.admin import (
@@ -49,8 +46,6 @@ pytestmark = pytest.mark.integration
 LOOK_S: Final = 0.1
 PLANTED: Final = "planted-7f3a"
 CI_S: Final = 120.0
-MINUTES: Final = float(os.environ.get("KTUI_TEST_RECORD_MINUTES", "60"))
-"""How long faults go on in test-all: some faults of ours showed after half an hour only."""
 
 
 def target_of(sandbox: Sandbox, *, live_log: bool = False) -> Target:
@@ -240,23 +235,6 @@ def test_two_minutes_of_harm_are_in_the_recording(healed: Sandbox, from_the_star
         until(lambda: seconds_of(from_the_start.path) >= CI_S)
         until_same(from_the_start, live)
         ends_as_it_was_live(from_the_start, live)
-
-
-@pytest.mark.matrix
-@pytest.mark.timeout(int(60 * MINUTES + 600))
-def test_a_long_run_of_faults_is_in_the_recording(healed: Sandbox, tmp_path: Path) -> None:
-    path = tmp_path / "long.ktui"
-    with Lived(target_of(healed)) as live, recording(healed, path) as recorder:
-        live.wait(is_whole, PATIENCE_S)
-        harm_for(60 * MINUTES, healed, live, recorder)
-        memory = psutil.Process(recorder.process.pid).memory_info().rss
-        ends_as_it_was_live(recorder, live)
-    seconds, size = seconds_of(path), path.stat().st_size
-    assert seconds > 60 * MINUTES - PATIENCE_S
-    sys.stderr.write(
-        f"{seconds:.0f} s, {size:,} bytes, {size / seconds:.0f} a second, {memory >> 20} MiB resident\n"
-    )
-    assert size / seconds < 5_000
 
 
 def harm_for(seconds: float, sandbox: Sandbox, live: Live, recorder: Recorder) -> None:

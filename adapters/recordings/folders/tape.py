@@ -78,7 +78,7 @@ class FolderTape:
                 return recording.chapter_at(at)
         return self.begins_at
 
-    def steps(self, chapter_at: float) -> Iterator[Step]:
+    def steps(self, chapter_at: float, in_full_at: float = 0.0) -> Iterator[Step]:
         goes_on_at: float | None = None
         """Where the file before ended whole: the next one begins at that very moment, unless something is missing."""
         for number in range(self._number_at(chapter_at), len(self._paths)):
@@ -88,7 +88,7 @@ class FolderTape:
                 yield Broken(self._moments[number], f"{self._paths[number].name} cannot be read")
                 continue
             is_lost = yield from recording.going_on(
-                chapter_at, needs_opening=goes_on_at != recording.begins_at
+                chapter_at, in_full_at, needs_opening=goes_on_at != recording.begins_at
             )
             goes_on_at = None if is_lost else recording.ends_at
 

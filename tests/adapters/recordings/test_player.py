@@ -250,7 +250,7 @@ def test_a_moment_far_on_is_reached_without_all_that_is_between(
     recording = Recording(path)
     player, begun = Player(recording), []
     steps = recording.steps
-    recording.steps = lambda at: (begun.append(at), steps(at))[1]  # type: ignore[method-assign]
+    recording.steps = lambda at, full: (begun.append(at), steps(at, full))[1]  # type: ignore[method-assign,assignment,misc]
     player.seek(recording.ends_at)
     player.seek(recording.ends_at - 5)
     assert len(begun) == 2

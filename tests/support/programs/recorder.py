@@ -10,6 +10,8 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.recordings.folders.tape import tape_of
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.sandbox.cluster import Sandbox
@@ -40,7 +42,13 @@ class Recorder:
 
     def has(self, fact: Callable[[ClusterSnapshot], bool]) -> bool:
         """Whether its file ends with a picture like that."""
-        return self.path.exists() and self.path.stat().st_size > 1_000 and fact(end_of(self.path).snapshot)
+        return self.shows(lambda player: fact(player.snapshot))
+
+    def shows(self, fact: Callable[[Player], object]) -> bool:
+        try:
+            return bool(fact(end_of(self.path, with_past=False)))
+        except BadSettings:  # nothing is written yet
+            return False
 
 
 @contextmanager
@@ -52,8 +60,8 @@ def recording(sandbox: Sandbox, path: Path, *more: str) -> Iterator[Recorder]:
         recorder.end(signal.SIGKILL)
 
 
-def end_of(path: Path) -> Player:
-    """The last that was recorded."""
-    player = Player(Recording(path))
-    player.seek(player.tape.ends_at)
+def end_of(path: Path, *, with_past: bool = True) -> Player:
+    """The last that was recorded, in a file or a folder."""
+    player = Player(tape_of(path) if path.is_dir() else Recording(path))
+    player.seek(player.tape.ends_at, with_past=with_past)
     return player

@@ -1,0 +1,230 @@
+"""An hour of faults with traffic, groups and connectors, recorded into a folder by a recorder that is killed."""
+
+from __future__ import annotations
+
+import os
+import random
+import signal
+import time
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack, suppress
+from dataclasses import replace
+from pathlib import Path
+from typing import Any, Final
+
+import psutil
+import pytest
+from confluent_kafka.admin import AdminClient, NewTopic
+
+from ktui.adapters.common.web_address import parse_web_addresses
+from ktui.adapters.connectors.model import ConnectorsView
+from ktui.adapters.groups.view import GroupsView
+from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
+from ktui.adapters.recordings.folders.files import files_in
+from ktui.adapters.recordings.folders.tape import tape_of
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.connect.practice import FAILING_SINK, TOPIC
+from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from ktui.adapters.sandbox.traffic import Traffic
+from tests.integration.connect_worker import WithConnect
+from tests.integration.real import Real
+from tests.integration.test_record import PLANTED, essence, target_of, unpacked
+from tests.support.figures import Report
+from tests.support.live import Live, is_whole
+from tests.support.patience import PATIENCE_S
+from tests.support.programs.recorder import Recorder, end_of, recording
+
+pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+
+MINUTES: Final = float(os.environ.get("KTUI_TEST_RECORD_MINUTES", "60"))
+"""How long faults go on in test-all: some faults of ours showed after half an hour only."""
+MOST_BYTES_AN_HOUR: Final = 150_000_000
+OPENS_S: Final = 1.0
+LOST_S: Final = 2.0
+"""A frame is written once a second."""
+QUIET_S: Final = 20.0
+LOOK_S: Final = 1.0
+NODES: Final = ("broker-1", "broker-2", "broker-3")
+LEAKY: Final = "leaky"
+
+
+@pytest.fixture(
+    params=[pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in Mode]
+)
+def busy(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[WithConnect]:
+    """Three brokers, a worker, writers, and groups of which one keeps up, one is slow and one is stuck."""
+    spec = SandboxSpec(request.param, tmp_path / "cluster", len(NODES), 1, connect_workers=1)
+    sandbox = Sandbox(spec, is_guarded=True)
+    with ExitStack() as stack:
+        stack.callback(sandbox.down, deletes_data=True)
+        sandbox.up()
+        traffic = Traffic(sandbox.bootstrap_servers, len(NODES))
+        stack.callback(traffic.stop)
+        traffic.start()
+        yield WithConnect(sandbox, spec, Real.of(sandbox, tmp_path / "state"))
+
+
+def until(fact: Callable[[], object], what: str) -> None:
+    limit = time.monotonic() + 3 * PATIENCE_S
+    while not fact():
+        assert time.monotonic() < limit, what
+        time.sleep(LOOK_S)
+
+
+def seen_by_both(groups: GroupsView, connectors: ConnectorsView, problems: ProblemsView) -> dict[str, Any]:
+    """What two who look at about the same time agree on; who looks for longer knows more of groups."""
+    return {
+        "groups": [(group.name, group.type) for group in groups.listed],
+        "connectors": {each.key: each.places for each in connectors.connectors or ()},
+        "wrong": {(each.key, each.severity) for each in problems.wrong if each.about.group is None},
+    }
+
+
+def shown_by(player: Player) -> dict[str, Any]:
+    shown = player.shown
+    return {**essence(player.snapshot), **seen_by_both(shown.groups(), shown.connectors(), wrong_in(player))}
+
+
+def wrong_in(player: Player) -> ProblemsView:
+    return player.shown.problems() or NOT_LOOKED
+
+
+class Run:
+    """Harms the cluster, and takes down what the recording said at some moments."""
+
+    def __init__(self, busy: WithConnect, live: Live, recorder: Recorder) -> None:
+        self.busy, self.live, self.recorder = busy, live, recorder
+        self.moments: list[tuple[float, dict[str, Any]]] = []
+        self.faults = 0
+        self._rng = random.Random(5)
+        self._admin = AdminClient({"bootstrap.servers": busy.sandbox.bootstrap_servers, "log_level": 0})
+
+    def until_recorded(self, what: str, fact: Callable[[Player], object]) -> None:
+        def is_so(player: Player) -> bool:
+            if is_found := bool(fact(player)):
+                self.moments.append((player.at, shown_by(player)))
+            return is_found
+
+        until(lambda: self.recorder.shows(is_so), f"not recorded: {what}")
+
+    def until_same_as_live(self) -> None:
+        def lived() -> dict[str, Any]:
+            now = self.live.feed.picture
+            return {**essence(now.snapshot), **seen_by_both(now.groups, now.connectors, now.problems)}
+
+        try:
+            self.until_recorded("what is live", lambda player: shown_by(player) == lived())
+        except AssertionError:
+            assert shown_by(end_of(self.recorder.path)) == lived(), self.recorder.said.read_text()
+
+    def harm(self) -> None:
+        """One node, mostly a broker; then until all is well again."""
+        sandbox, rng = self.busy.sandbox, self._rng
+        others = [node.name for node in sandbox.status().nodes if node.name not in NODES]
+        node = rng.choice((*NODES, *NODES, *others))
+        fault, cure = rng.choice(((Fault.KILL, Fault.RESTART), (Fault.HANG, Fault.RESUME)))
+        sandbox.fault(fault, node)
+        if node in NODES:
+            keys = {f"broker-{state}:{node[-1]}" for state in ("missing", "fenced")}
+            self.until_recorded(f"{node} is away", lambda player: keys & wrong_in(player).by_key.keys())
+        time.sleep(rng.uniform(1, 12))
+        sandbox.fault(cure, node)
+        self.faults += 1
+        with suppress(OSError):  # the worker may be rebalancing
+            self.busy.ask(f"/connectors/{FAILING_SINK}/restart?includeTasks=true", method="POST")
+        for done in self._admin.create_topics([NewTopic(f"long-{self.faults}", 3, 3)]).values():
+            done.exception(PATIENCE_S)
+        self.live.wait(lambda s: is_whole(s) and not s.topics.health.under_replicated, 3 * PATIENCE_S)
+        self.until_same_as_live()
+        time.sleep(QUIET_S)
+
+    def harm_until(self, end: float) -> None:
+        while time.monotonic() < end:
+            self.harm()
+
+    def kill_recorder(self) -> float:
+        """Returns how many seconds before that the recording ends."""
+        flushed_at, killed_at = tape_of(self.recorder.path).ends_at, time.time()
+        self.recorder.end(signal.SIGKILL)
+        tape = tape_of(self.recorder.path)
+        assert (tape.ends_at >= flushed_at, tape.damage) == (True, None)
+        return killed_at - tape.ends_at
+
+
+def plant_a_leak(busy: WithConnect) -> None:
+    """A connector whose task fails with its password in the trace."""
+    config = {
+        "connector.class": "FileStreamSinkConnector",
+        "topics": TOPIC,
+        "file": f"/nonexistent/{PLANTED}-password",
+        "connection.password": f"{PLANTED}-password",
+        "harmless.name": f"{PLANTED}-other",
+    }
+
+    def is_made() -> bool:
+        with suppress(OSError):
+            return bool(busy.ask(f"/connectors/{LEAKY}/config", config, "PUT"))
+        return False
+
+    until(is_made, "the connector is made")
+    busy.wait_for(LEAKY, "RUNNING", "FAILED")
+    assert PLANTED in busy.ask(f"/connectors/{LEAKY}/status")["tasks"][0]["trace"]
+
+
+def has_stuck_group(player: Player) -> bool:
+    """With its lag and its member."""
+    detail = player.shown.groups().details.get("reports")
+    is_read = detail is not None and detail.seen is not None and bool(detail.seen.members and detail.parts)
+    return is_read and any(each.about.group == "reports" for each in wrong_in(player).problems)
+
+
+def opened(folder: Path, at: float) -> tuple[dict[str, Any], float, float]:
+    """From the closed folder to all that the screens show; with the seconds of the processor and of the clock."""
+    began = time.thread_time(), time.monotonic()
+    player = Player(tape_of(folder))
+    player.seek(at)
+    player.rates()
+    shown = shown_by(player)
+    return shown, time.thread_time() - began[0], time.monotonic() - began[1]
+
+
+@pytest.mark.timeout(int(60 * MINUTES + 1_500))
+def test_a_long_run_of_faults_is_in_the_recording(busy: WithConnect, tmp_path: Path, report: Report) -> None:
+    folder, sandbox = tmp_path / "recordings", busy.sandbox
+    folder.mkdir()
+    plant_a_leak(busy)
+    of = replace(target_of(sandbox), connect=parse_web_addresses((busy.url,), "a worker"))
+    with Live(of) as live, ExitStack() as stack:
+        run = Run(busy, live, stack.enter_context(recording(sandbox, folder, *busy.at)))
+        run.until_recorded("the task that failed", lambda p: f"task-failed:{LEAKY}" in wrong_in(p).by_key)
+        began = time.monotonic()
+        run.until_recorded("the group that is stuck", has_stuck_group)
+        run.harm_until(began + 0.8 * 60 * MINUTES)
+        memory = psutil.Process(run.recorder.process.pid).memory_info().rss
+        lost_s = run.kill_recorder()
+        run.recorder = stack.enter_context(recording(sandbox, folder, *busy.at))
+        run.harm_until(began + 60 * MINUTES + LOST_S)
+        run.until_same_as_live()
+        lost_s = max(lost_s, run.kill_recorder())
+    sandbox.down()
+    tape, [own] = tape_of(folder), folder.iterdir()
+    files = [each.path for each in files_in(own)]
+    seconds, size = tape.ends_at - tape.begins_at, sum(path.stat().st_size for path in files)
+    moments = [*(tape.begins_at + seconds * step / 60 for step in range(61)), *(at for at, _ in run.moments)]
+    found = {at: opened(folder, at) for at in moments}
+    processor_s, clock_s = (max(each[which] for each in found.values()) for which in (1, 2))
+    report(
+        "recorded", f"{seconds:.0f} s, {run.faults} faults, {len(files)} files, {memory >> 20} MiB resident"
+    )
+    report("its size", f"{size:,} bytes", f"{MOST_BYTES_AN_HOUR * seconds / 3600:,.0f}")
+    report(f"slowest of {len(found)} moments, processor", f"{processor_s:.2f} s", f"{OPENS_S} s")
+    report("the same by the clock", f"{clock_s:.2f} s at load {os.getloadavg()[0]:.1f}")
+    report("lost by kill -9", f"{lost_s:.1f} s")
+    assert seconds >= 60 * MINUTES - LOST_S
+    assert size < MOST_BYTES_AN_HOUR * seconds / 3600
+    assert all(found[at][0] == shown for at, shown in run.moments)
+    assert processor_s < OPENS_S
+    told = b"".join(map(unpacked, files))
+    assert b"/nonexistent/***" in told
+    assert PLANTED.encode() not in told
