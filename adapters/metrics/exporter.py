@@ -1,0 +1,99 @@
+"""Keeps the offsets and all groups of a running cluster fresh, and a page of them ready."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Sequence
+from functools import partial
+from typing import Final
+
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.groups.ends import LeaderRanges, joined
+from ktui.adapters.groups.view import GroupsView, Wanted
+from ktui.adapters.groups.watcher import GROUPS_S
+from ktui.adapters.live.connect import Cluster
+from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.metrics.groups import write_groups
+from ktui.adapters.metrics.ranges import KEPT_S, RangeSweep
+from ktui.adapters.metrics.text import Family, Page, PageWriter
+from ktui.adapters.metrics.topics import write_brokers, write_topics
+
+MOST_PARTITIONS: Final = 10_000
+"""Of the topics, or of all groups together; above it a page has sums."""
+SUMS_ONLY: Final = Family("ktui_sums_only", "1 if samples are of topics, and not of each partition.")
+GROUP_PARTITIONS_PER_S: Final = 2_000
+"""With more than 10,000 groups are asked for less often."""
+LEAST_PAUSE_S: Final = 1.0
+RESTS: Final = 20
+"""So many times as long as a page took to write."""
+_LOOK_S: Final = 0.5
+
+
+class Exporter:
+    def __init__(self, cluster: Cluster, *, each_partition: bool = False) -> None:
+        self._cluster = cluster
+        self._each_partition = each_partition
+        self._was_large = False
+        """It stays so: a cluster near the limit would change all its series back and forth."""
+        state = cluster.poll.state
+        self._sweep = RangeSweep(cluster.pool, lambda: cluster.pictures.snapshot().topics, state.must_wait_s)
+        self.page: Page = {}
+
+    @property
+    def not_known(self) -> Sequence[str]:
+        """Beside what the list of problems names."""
+        return ("offsets",) if self._sweep.silent else ()
+
+    async def run(self) -> None:
+        """Until it is cancelled."""
+        async with asyncio.TaskGroup() as tasks:
+            for work in (self._sweep.run, self._look_at_groups, self._write_pages):
+                tasks.create_task(work())
+
+    async def _look_at_groups(self) -> None:
+        """As if all were on a screen: then their members and the age of what they have not read are asked for."""
+        groups, names = self._cluster.groups, None
+        while True:
+            if groups.view.by_name is not names:
+                names = groups.view.by_name
+                groups.look_at(Wanted(has_list=True, groups=frozenset(names)))
+            groups.pace = max(1.0, _partitions_of(groups.view) / GROUP_PARTITIONS_PER_S / GROUPS_S)
+            await asyncio.sleep(_LOOK_S)
+
+    async def _write_pages(self) -> None:
+        while True:
+            picture = self._cluster.pictures.picture
+            count = max(picture.snapshot.topics.partition_count, _partitions_of(picture.groups))
+            self._was_large |= count > MOST_PARTITIONS
+            read_after = time.time() - 2 * GROUPS_S * self._cluster.groups.pace - KEPT_S
+            each = self._each_partition or not self._was_large
+            work = partial(_timed_page, picture, self._sweep.answers, read_after, each_partition=each)
+            if isinstance(made := await daemon_thread.start(work, "ktui-metrics"), Exception):
+                raise made
+            self.page, took_s = made
+            await asyncio.sleep(max(LEAST_PAUSE_S, RESTS * took_s))
+
+
+def page_of(
+    picture: ClusterPicture, ranges: LeaderRanges, read_after: float, *, each_partition: bool
+) -> Page:
+    """Pure. `read_after`: groups that were read before that are left out."""
+    writer, snapshot = PageWriter(each_partition=each_partition), picture.snapshot
+    writer.add(SUMS_ONLY, "", int(not each_partition))
+    write_brokers(writer, snapshot)
+    write_topics(writer, snapshot, ranges)
+    write_groups(writer, picture.groups, snapshot.topics, ranges.starts, read_after)
+    return writer.page()
+
+
+def _timed_page(
+    picture: ClusterPicture, answers: Sequence[LeaderRanges], read_after: float, *, each_partition: bool
+) -> tuple[Page, float]:
+    began = time.thread_time()
+    page = page_of(picture, joined(answers), read_after, each_partition=each_partition)
+    return page, time.thread_time() - began
+
+
+def _partitions_of(view: GroupsView) -> int:
+    return sum(len(detail.parts or ()) for detail in view.details.values())

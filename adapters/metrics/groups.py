@@ -1,0 +1,140 @@
+"""The samples of consumer groups. Lag is the end less the committed offset, as Kafka's own tools have it."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from functools import partial
+from itertools import groupby
+from operator import attrgetter
+from typing import Final
+
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.groups.model import MOVING_STATES, GroupDetail, GroupPart, GroupType, Member, PartKey
+from ktui.adapters.groups.view import GroupsView
+from ktui.adapters.metrics.text import Family, PageWriter, labels
+
+MEMBERS: Final = Family("kafka_consumergroup_members", "Members of a group.")
+OFFSET: Final = Family("kafka_consumergroup_current_offset", "Committed offset; -1: none yet.")
+LAG: Final = Family("kafka_consumergroup_lag", "End less the committed offset; -1: none is committed yet.")
+OFFSET_SUM: Final = Family("kafka_consumergroup_current_offset_sum", "Committed offsets of a topic together.")
+LAG_SUM: Final = Family("kafka_consumergroup_lag_sum", "Lag of a topic's partitions together.")
+
+_named = partial(Family, names_cluster=True)
+_GROUP: Final = "kafka_consumergroup_group"
+GROUP_OFFSET: Final = _named(f"{_GROUP}_offset", "Committed offset.")
+GROUP_LAG: Final = _named(f"{_GROUP}_lag", "End less the committed offset.")
+SECONDS: Final = _named(f"{_GROUP}_lag_seconds", "Age of the first record that is not read.", max)
+LOST: Final = _named(f"{_GROUP}_messages_lost", "Records that were deleted before they were read.")
+MARGIN: Final = _named(f"{_GROUP}_retention_margin", "Committed offset less the first that is kept.", min)
+RATIO: Final = _named(f"{_GROUP}_lag_retention_ratio", "Lag in percent of the records that are kept.", max)
+TOPIC_LAG: Final = _named(f"{_GROUP}_topic_sum_lag", "Lag of a topic's partitions together.")
+SUM_LAG: Final = _named(f"{_GROUP}_sum_lag", "Lag of all partitions together.")
+MOST_LAG: Final = _named(f"{_GROUP}_max_lag", "Largest lag of a partition.", max)
+MOST_SECONDS: Final = _named(f"{_GROUP}_max_lag_seconds", "Age of the oldest record that is not read.", max)
+
+_NONE_YET: Final = -1
+_NOBODY: Final = labels(member_host="unknown", consumer_id="unknown", client_id="unknown")
+
+
+def write_groups(
+    writer: PageWriter, view: GroupsView, topics: TopicMap, starts: Mapping[PartKey, int], read_after: float
+) -> None:
+    """Those without members too. `read_after`: what was read before that is not known any more."""
+    for listed in view.listed:
+        detail = view.details.get(listed.name)
+        if detail is None or (detail.read_at or 0.0) < read_after:
+            continue
+        if detail.seen is not None:
+            writer.add(MEMBERS, labels(consumergroup=detail.name), len(detail.seen.members))
+        _Group(writer, detail, starts, is_shared=listed.type is GroupType.SHARE).write(topics)
+
+
+class _Group:
+    def __init__(
+        self, writer: PageWriter, detail: GroupDetail, starts: Mapping[PartKey, int], *, is_shared: bool
+    ) -> None:
+        self._writer = writer
+        self._detail = detail
+        self._starts = starts
+        self._is_shared = is_shared
+        self._members: dict[str, str] = {}
+
+    def write(self, topics: TopicMap) -> None:
+        detail, read = self._detail, list[GroupPart]()
+        held = _held(detail)
+        for name, some in groupby(detail.parts or (), attrgetter("topic")):
+            topic, parts = topics.get(name), list(some)
+            if topic is None or topic.is_deleting or parts[0].is_hidden:
+                continue
+            committed = [part for part in parts if part.committed is not None]
+            self._as_kafka_exporter(name, parts, committed)
+            if not held or name in held:
+                self._as_lag_exporter(name, committed)
+                read += committed
+        if not detail.is_partial:
+            group, lags = labels(group=detail.name), list(map(self._lag, read))
+            self._writer.add_folded(SUM_LAG, group, lags)
+            self._writer.add_folded(MOST_LAG, group, lags)
+            self._writer.add_folded(MOST_SECONDS, group, list(map(_seconds, read)))
+
+    def _as_kafka_exporter(
+        self, topic: str, parts: Sequence[GroupPart], committed: Sequence[GroupPart]
+    ) -> None:
+        writer, named = self._writer, labels(consumergroup=self._detail.name, topic=topic)
+        offsets, lags = [part.committed for part in committed], list(map(self._lag, committed))
+        writer.add_folded(OFFSET_SUM, named, offsets)
+        writer.add_folded(LAG_SUM, named, lags)
+        own = [f'partition="{part.index}"' for part in committed]
+        if writer.each_partition and self._detail.reason is None:
+            own += (f'partition="{part.index}"' for part in parts if part.committed is None)
+            offsets, lags = (some + [_NONE_YET] * (len(own) - len(some)) for some in (offsets, lags))
+        writer.add_partitions(OFFSET, named, own, offsets)
+        writer.add_partitions(LAG, named, own, lags)
+
+    def _as_lag_exporter(self, topic: str, parts: Sequence[GroupPart]) -> None:
+        writer, named = self._writer, labels(group=self._detail.name, topic=topic)
+        lags = list(map(self._lag, parts))
+        own = [f'partition="{part.index}"' for part in parts] if writer.each_partition else []
+        owned = [f"{one},{self._owner(part.member)}" for one, part in zip(own, parts, strict=False)]
+        writer.add_folded(TOPIC_LAG, named, lags)
+        writer.add_partitions(GROUP_OFFSET, named, owned, [part.committed for part in parts])
+        writer.add_partitions(GROUP_LAG, named, owned, lags)
+        writer.add_partitions(SECONDS, named, owned, list(map(_seconds, parts)))
+        writer.add_partitions(LOST, named, own, [part.lost for part in parts])
+        kept = list(map(self._retention, parts))
+        writer.add_partitions(MARGIN, named, own, [margin for margin, _ in kept])
+        writer.add_partitions(RATIO, named, own, [ratio for _, ratio in kept])
+
+    def _lag(self, part: GroupPart) -> int | None:
+        """The members of a share group finish records in any order: its coordinator counts."""
+        if part.lag is None or part.committed is None or part.end is None or self._is_shared:
+            return part.lag
+        return part.end - part.committed
+
+    def _retention(self, part: GroupPart) -> tuple[int | None, float | None]:
+        start = self._starts.get((part.topic, part.index), part.start)
+        if start is None or part.committed is None or part.end is None or part.lag is None:
+            return None, None
+        # The start may have been asked for later than the offset: only what is sure to be lost is beyond it.
+        read_to = part.committed if part.lost else max(part.committed, start)
+        return read_to - start, round(100 * max(0, part.end - read_to) / max(1, part.end - start), 1)
+
+    def _owner(self, member: Member | None) -> str:
+        if member is None:
+            return _NOBODY
+        if member.id not in self._members:
+            told = labels(member_host=member.host, consumer_id=member.id, client_id=member.client_id)
+            self._members[member.id] = told
+        return self._members[member.id]
+
+
+def _seconds(part: GroupPart) -> float | None:
+    return part.behind_s and round(part.behind_s, 1)
+
+
+def _held(detail: GroupDetail) -> frozenset[str]:
+    """The topics that its members read, where that is known: on one that it left its lag would grow for ever."""
+    seen = detail.seen
+    if seen is None or seen.state in MOVING_STATES or any(one.assigned is None for one in seen.members):
+        return frozenset()
+    return frozenset(topic for member in seen.members for topic in member.assigned or ())

@@ -1,0 +1,86 @@
+"""Where every partition begins and ends, asked of each leader by itself: a slow one delays only its own."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable, Mapping
+from typing import Final, NamedTuple
+
+from ktui.adapters.cluster.partitions import led_by
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.steps import StepPace, Steps, in_steps
+from ktui.adapters.groups.ends import LeaderRanges, Parts, ranges_of_all
+from ktui.adapters.rates.sampling.offsets_line import OffsetsLinks
+
+PERIOD_S: Final = 5.0
+PARTITIONS_PER_S: Final = 5_000
+"""With more than 25,000 the period is longer."""
+KEPT_S: Final = 60.0
+"""Beyond the period, of a leader that does not answer."""
+_LOOK_S: Final = 0.2
+
+
+class _Told(NamedTuple):
+    ranges: LeaderRanges
+    at: float
+
+
+class RangeSweep:
+    """`must_wait_s`: until the user's limit of traffic allows more."""
+
+    def __init__(
+        self, pool: OffsetsLinks, topics: Callable[[], TopicMap], must_wait_s: Callable[[], float]
+    ) -> None:
+        self._pool = pool
+        self._topics = topics
+        self._must_wait_s = must_wait_s
+        self._told: dict[int, _Told] = {}
+        self._period_s = PERIOD_S
+        self.silent: set[int] = set()
+        """Leaders that did not answer the last time."""
+
+    @property
+    def answers(self) -> tuple[LeaderRanges, ...]:
+        """Oldest first: a partition may have had another leader a moment ago."""
+        oldest = time.monotonic() - self._period_s - KEPT_S
+        return tuple(
+            told.ranges for told in sorted(self._told.values(), key=lambda told: told.at) if told.at > oldest
+        )
+
+    async def run(self) -> None:
+        """Until it is cancelled."""
+        asking: dict[int, asyncio.Task[None]] = {}
+        async with asyncio.TaskGroup() as tasks:
+            while True:
+                began, topics = time.monotonic(), self._topics()
+                leaders = await in_steps(_by_leader(topics))
+                self._told = {leader: told for leader, told in self._told.items() if leader in leaders}
+                self.silent &= leaders.keys()
+                asking = {leader: task for leader, task in asking.items() if not task.done()}
+                for leader in leaders.keys() - asking.keys():
+                    asking[leader] = tasks.create_task(self._ask(leader, leaders[leader]))
+                self._period_s = max(PERIOD_S, topics.partition_count / PARTITIONS_PER_S)
+                await asyncio.sleep(began + self._period_s - time.monotonic() if leaders else _LOOK_S)
+                await asyncio.sleep(self._must_wait_s())
+
+    async def _ask(self, leader: int, parts: Parts) -> None:
+        try:
+            self._told[leader] = _Told(await ranges_of_all(self._pool, leader, parts), time.monotonic())
+        except AdapterError:
+            self.silent.add(leader)
+        else:
+            self.silent.discard(leader)
+
+
+def _by_leader(topics: TopicMap) -> Steps[Mapping[int, Parts]]:
+    found: dict[int, Parts] = {}
+    pace = StepPace()
+    for topic in topics:
+        for leader, indexes in led_by(topic.table):
+            found.setdefault(leader, {})[topic.name] = list(indexes)
+        if pace.is_over():
+            yield
+            pace.restart()
+    return found

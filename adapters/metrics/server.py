@@ -1,0 +1,121 @@
+"""Hands out pages that are ready: `/metrics` of all clusters, `/metrics/NAME` of one. On threads of its own."""
+
+from __future__ import annotations
+
+import logging
+import socket
+import socketserver
+import sys
+import threading
+import zlib
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from http import HTTPStatus
+from http.server import BaseHTTPRequestHandler
+from typing import Any, Final
+from urllib.parse import quote, unquote
+
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.metrics.text import CONTENT_TYPE, Page, answer
+
+log = logging.getLogger(__name__)
+
+PATH: Final = "/metrics"
+SILENT_S: Final = 20.0
+"""Who neither asks nor reads for so long is left."""
+MOST_CONNECTIONS: Final = 64
+_GZIP: Final = 16 + zlib.MAX_WBITS
+_POLL_S: Final = 0.1
+
+Pages = Mapping[str, Callable[[], Page]]
+"""What gives the newest page of each cluster, on any thread."""
+
+
+class MetricsServer(socketserver.ThreadingTCPServer):
+    """Listens from the moment at which it is made. BadSettings."""
+
+    allow_reuse_address = True
+    daemon_threads = True
+    request_queue_size = MOST_CONNECTIONS
+
+    def __init__(self, address: Address, pages: Pages) -> None:
+        self.address_family = socket.AF_INET6 if ":" in address.host else socket.AF_INET
+        self.pages = pages
+        self._places = threading.BoundedSemaphore(MOST_CONNECTIONS)
+        try:
+            super().__init__((address.host, address.port), _Handler)
+        except (OSError, TypeError) as error:
+            reason = (getattr(error, "strerror", None) or str(error)).lower()
+            raise BadSettings(
+                f"nothing can listen at {address}: {reason}; --listen names another place"
+            ) from None
+
+    def start(self) -> None:
+        threading.Thread(target=self.serve_forever, args=(_POLL_S,), name="ktui-http", daemon=True).start()
+
+    def verify_request(self, request: Any, client_address: Any) -> bool:
+        return self._places.acquire(blocking=False)
+
+    def process_request_thread(self, request: Any, client_address: Any) -> None:
+        try:
+            super().process_request_thread(request, client_address)
+        finally:
+            self._places.release()
+
+    def handle_error(self, request: Any, client_address: Any) -> None:
+        if not isinstance(sys.exception(), OSError):
+            log.exception("a request for metrics failed")
+
+
+class _Handler(BaseHTTPRequestHandler):
+    """One answer a connection, in chunks: one that is cut off is not taken for whole."""
+
+    server: MetricsServer
+    protocol_version = "HTTP/1.1"
+    timeout = SILENT_S
+    disable_nagle_algorithm = True
+
+    def do_GET(self) -> None:
+        path, pages = self.path.partition("?")[0].rstrip("/"), self.server.pages
+        name = unquote(path.removeprefix(f"{PATH}/"))
+        if path == PATH:
+            self._send(HTTPStatus.OK, answer({name: page() for name, page in pages.items()}))
+        elif path.startswith(f"{PATH}/") and name in pages:
+            self._send(HTTPStatus.OK, answer({name: pages[name]()}))
+        else:
+            paths = [PATH, *(f"{PATH}/{quote(name, safe=':', errors='replace')}" for name in pages)]
+            listing = "ktui watch has:\n" + "".join(f"{one}\n" for one in paths)
+            self._send(HTTPStatus.NOT_FOUND if path else HTTPStatus.OK, [listing.encode()])
+
+    do_HEAD = do_GET
+
+    def _send(self, status: HTTPStatus, pieces: Iterable[bytes]) -> None:
+        in_chunks = self.request_version == "HTTP/1.1"
+        self.send_response(status)
+        self.send_header("Content-Type", CONTENT_TYPE)
+        self.send_header("Connection", "close")
+        if "gzip" in self.headers.get("Accept-Encoding", "").replace(",", " ").split():
+            self.send_header("Content-Encoding", "gzip")
+            pieces = _packed(pieces)
+        if in_chunks:
+            self.send_header("Transfer-Encoding", "chunked")
+        self.end_headers()
+        if self.command == "HEAD":
+            return
+        for piece in filter(None, pieces):
+            for part in (b"%x\r\n" % len(piece), piece, b"\r\n") if in_chunks else (piece,):
+                self.wfile.write(part)
+        if in_chunks:
+            self.wfile.write(b"0\r\n\r\n")
+
+    def version_string(self) -> str:
+        return "ktui"
+
+    def log_message(self, format: str, *args: Any) -> None:
+        """Prometheus asks every few seconds."""
+
+
+def _packed(pieces: Iterable[bytes]) -> Iterator[bytes]:
+    packer = zlib.compressobj(1, wbits=_GZIP)
+    yield from map(packer.compress, pieces)
+    yield packer.flush()

@@ -1,0 +1,86 @@
+"""The samples of brokers, topics and partitions."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.replica_sets import replicas_of
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.groups.ends import LeaderRanges
+from ktui.adapters.metrics.text import Family, PageWriter, labels
+
+BROKERS: Final = Family("kafka_brokers", "Brokers that are up.")
+BROKER: Final = Family("kafka_broker_info", "1 for each broker that is up.")
+DISK_SIZE: Final = Family("ktui_log_directory_size_bytes", "Size of the volume of a log directory.")
+DISK_FREE: Final = Family("ktui_log_directory_free_bytes", "What is free of it.")
+TOPIC_SIZE: Final = Family("ktui_topic_size_bytes", "Bytes of a topic on its leaders.")
+PARTITIONS: Final = Family("kafka_topic_partitions", "Partitions of a topic.")
+END: Final = Family("kafka_topic_partition_current_offset", "Offset of the next record.")
+START: Final = Family("kafka_topic_partition_oldest_offset", "First offset that is kept.")
+LEADER: Final = Family("kafka_topic_partition_leader", "Id of the leader; -1: there is none.", fold=None)
+REPLICAS: Final = Family("kafka_topic_partition_replicas", "Replicas.")
+IN_SYNC: Final = Family("kafka_topic_partition_in_sync_replica", "Replicas in sync.")
+PREFERRED: Final = Family("kafka_topic_partition_leader_is_preferred", "1 if the first replica leads.")
+SHORT: Final = Family("kafka_topic_partition_under_replicated_partition", "1 if a replica is not in sync.")
+OFFLINE: Final = Family("ktui_partition_offline", "1 if it has no leader.")
+UNDER_MIN: Final = Family("kafka_cluster_partition_underminisr", "1 if below min.insync.replicas.")
+AT_MIN: Final = Family("kafka_cluster_partition_atminisr", "1 if exactly at min.insync.replicas.")
+LATEST: Final = Family("kafka_partition_latest_offset", END.help, names_cluster=True)
+EARLIEST: Final = Family("kafka_partition_earliest_offset", START.help, names_cluster=True)
+
+
+def write_brokers(writer: PageWriter, snapshot: ClusterSnapshot) -> None:
+    if not snapshot.brokers_loaded:
+        return
+    up = [broker for broker in snapshot.brokers if broker.state is BrokerState.UP]
+    writer.add(BROKERS, "", len(up))
+    for broker in up:
+        if broker.host is not None and broker.port is not None:
+            writer.add(BROKER, labels(address=Address(broker.host, broker.port), id=broker.id), 1)
+        for directory in snapshot.sizes.directories.get(broker.id, ()):
+            where = labels(broker=broker.id, path=directory.path)
+            writer.add(DISK_SIZE, where, directory.total_bytes)
+            writer.add(DISK_FREE, where, directory.usable_bytes)
+
+
+def write_topics(writer: PageWriter, snapshot: ClusterSnapshot, ranges: LeaderRanges) -> None:
+    own: list[str] = []
+    for topic in snapshot.topics:
+        if topic.is_deleting:
+            continue
+        named, count = labels(topic=topic.name), topic.partition_count
+        own += (labels(partition=index) for index in range(len(own), count))
+        writer.add(PARTITIONS, named, count)
+        writer.add(TOPIC_SIZE, named, snapshot.sizes.by_topic.get(topic.name))
+        keys = [(topic.name, index) for index in range(count)]
+        ends = [None if told is None else told[0] for told in map(ranges.ends.get, keys)]
+        starts = list(map(ranges.starts.get, keys))
+        for family, offsets in ((END, ends), (START, starts), (LATEST, ends), (EARLIEST, starts)):
+            writer.add_partitions(family, named, own[:count], offsets)
+        if not topic.health.not_loaded:
+            for family, values in _states(topic).items():
+                writer.add_partitions(family, named, own[:count], values)
+
+
+def _states(topic: Topic) -> dict[Family, list[int]]:
+    leaders = column(topic.table, Column.LEADER).tolist()
+    replicas = list(map(replicas_of, column(topic.table, Column.REPLICAS)))
+    counts = list(map(len, replicas))
+    in_sync = [len(replicas_of(number)) for number in column(topic.table, Column.ISR)]
+    states = {
+        LEADER: leaders,
+        OFFLINE: [int(leader < 0) for leader in leaders],
+        REPLICAS: counts,
+        IN_SYNC: in_sync,
+        PREFERRED: [int(held[:1] == (leader,)) for leader, held in zip(leaders, replicas, strict=True)],
+        SHORT: [int(synced < count) for synced, count in zip(in_sync, counts, strict=True)],
+    }
+    if (least := topic.settings.min_isr) is not None:
+        needed = [least if topic.settings.is_strict else min(least, count) for count in counts]
+        pairs = list(zip(in_sync, needed, strict=True))
+        states[UNDER_MIN] = [int(synced < wanted) for synced, wanted in pairs]
+        states[AT_MIN] = [int(synced == wanted) for synced, wanted in pairs]
+    return states

@@ -1,0 +1,173 @@
+"""The samples of a picture, and how they are served."""
+
+from __future__ import annotations
+
+import gzip
+import http.client
+from collections.abc import Iterator, Mapping
+from contextlib import closing
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.groups.ends import LeaderRanges
+from ktui.adapters.groups.model import GroupDetail, GroupType
+from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.metrics.exporter import page_of
+from ktui.adapters.metrics.server import MetricsServer
+from ktui.adapters.metrics.text import Page, answer
+from tests.support.programs.watch_process import HOST, samples
+from tests.tui.builders import NOW, kraft, partition, topic
+from tests.tui.made_up_groups import READER, detail, listed, part, view
+
+ORDERS = topic("orders", [partition(0, (1, 2, 3)), partition(1, (2, 3, 1), (3, 1))])
+CLUSTER = kraft([ORDERS, topic("old", [partition(0, (2,), ())])])
+RANGES = LeaderRanges(
+    {("orders", 0): (100, 0), ("orders", 1): (50, 0)}, {("orders", 0): 20, ("orders", 1): 0}
+)
+BILLING = detail("billing", part(0, 60, 100, behind_s=12.34), part(1, 50, 50))
+OF_BILLING = 'consumergroup="billing",topic="orders"'
+NAMED = 'cluster_name="c",group="billing"'
+
+
+def page(
+    *groups: GroupDetail,
+    each: bool = True,
+    of: ClusterSnapshot = CLUSTER,
+    kind: GroupType = GroupType.CLASSIC,
+) -> Page:
+    known = view(*(listed(one.name, type=kind) for one in groups), details={one.name: one for one in groups})
+    return page_of(ClusterPicture(of, groups=known), RANGES, NOW - 1, each_partition=each)
+
+
+def read(one: Page) -> Mapping[str, float]:
+    return samples(b"".join(answer({"c": one})).decode())
+
+
+def test_partitions_by_the_names_of_kafka_exporter() -> None:
+    found, second = read(page()), '{topic="orders",partition="1"}'
+    assert {series.removesuffix(second): value for series, value in found.items() if second in series} == {
+        "kafka_topic_partition_current_offset": 50,
+        "kafka_topic_partition_oldest_offset": 0,
+        "kafka_topic_partition_leader": 3,
+        "kafka_topic_partition_replicas": 3,
+        "kafka_topic_partition_in_sync_replica": 2,
+        "kafka_topic_partition_leader_is_preferred": 0,
+        "kafka_topic_partition_under_replicated_partition": 1,
+        "kafka_cluster_partition_underminisr": 0,
+        "kafka_cluster_partition_atminisr": 1,
+        "ktui_partition_offline": 0,
+    }
+    assert (found["kafka_brokers"], found['kafka_broker_info{address="10.0.0.11:9092",id="1"}']) == (3, 1)
+    assert found['kafka_topic_partition_leader{topic="old",partition="0"}'] == -1
+    assert 'kafka_topic_partition_current_offset{topic="old",partition="0"}' not in found
+
+
+def test_lag_in_records_and_in_seconds() -> None:
+    found = read(page(BILLING))
+    first = f'{NAMED},topic="orders",partition="0"'
+    owned = f'{first},member_host="10.0.0.7",consumer_id="m-1",client_id="billing-1"'
+    wanted = {
+        f'kafka_consumergroup_lag{{{OF_BILLING},partition="0"}}': 40,
+        f"kafka_consumergroup_lag_sum{{{OF_BILLING}}}": 40,
+        f"kafka_consumergroup_current_offset_sum{{{OF_BILLING}}}": 110,
+        'kafka_consumergroup_members{consumergroup="billing"}': 1,
+        f"kafka_consumergroup_group_lag_seconds{{{owned}}}": 12.3,
+        f"kafka_consumergroup_group_max_lag_seconds{{{NAMED}}}": 12.3,
+        f"kafka_consumergroup_group_retention_margin{{{first}}}": 40,
+        f"kafka_consumergroup_group_lag_retention_ratio{{{first}}}": 50,
+    }
+    assert {series: found.get(series) for series in wanted} == wanted
+
+
+def test_sums_have_the_same_names_so_that_the_same_queries_work() -> None:
+    found = read(page(BILLING, each=False))
+    assert found[f"kafka_consumergroup_lag{{{OF_BILLING}}}"] == 40
+    assert found['kafka_topic_partition_current_offset{topic="orders"}'] == 150
+    assert found['kafka_topic_partition_under_replicated_partition{topic="orders"}'] == 1
+    assert not [series for series in found if "partition=" in series or "partition_leader{" in series]
+
+
+def test_a_sum_is_left_out_where_a_part_of_it_is_not_known() -> None:
+    found = read(page(detail("billing", part(0, 60, 100), part(1, 50, None))))
+    assert [series for series in found if series.startswith("kafka_consumergroup_lag")] == [
+        f'kafka_consumergroup_lag{{{OF_BILLING},partition="0"}}'
+    ]
+    assert not [series for series in found if "sum_lag" in series or "lag_seconds" in series]
+
+
+def test_what_was_never_committed_is_minus_one_for_kafka_exporter_only_and_in_no_sum() -> None:
+    new = detail("billing", part(0, 60, 100), part(1, None, 50))
+    found = read(page(new))
+    assert [series for series, value in found.items() if value == -1 and "billing" in series] == [
+        f'kafka_consumergroup_{name}{{{OF_BILLING},partition="1"}}' for name in ("current_offset", "lag")
+    ]
+    assert read(page(new, each=False))[f"kafka_consumergroup_lag{{{OF_BILLING}}}"] == 40
+
+
+def test_a_topic_that_the_members_have_left_does_not_make_their_group_late() -> None:
+    left = part(0, 0, 900, topic="old", member=None, behind_s=9e6)
+    found = read(page(detail("billing", left, *(BILLING.parts or ()), members=(READER,))))
+    assert found[f"kafka_consumergroup_group_max_lag_seconds{{{NAMED}}}"] == 12.3
+    assert found['kafka_consumergroup_lag_sum{consumergroup="billing",topic="old"}'] == 900
+    assert (
+        read(page(detail("billing", left, members=())))[f"kafka_consumergroup_group_sum_lag{{{NAMED}}}"]
+        == 900
+    )
+
+
+def test_the_coordinator_counts_the_lag_of_a_share_group() -> None:
+    found = read(page(detail("billing", part(0, 60, 100, lag=7)), kind=GroupType.SHARE))
+    assert found[f"kafka_consumergroup_lag_sum{{{OF_BILLING}}}"] == 7
+
+
+def test_nothing_is_told_of_a_deleted_topic_or_of_a_group_that_was_read_long_ago() -> None:
+    assert not [series for series in read(page(BILLING, of=kraft([]))) if "orders" in series]
+    assert not [series for series in read(page(replace(BILLING, read_at=NOW - 2))) if "billing" in series]
+
+
+def test_several_clusters_are_named_and_no_name_of_a_group_can_make_a_line() -> None:
+    one = page(replace(BILLING, name='a"\\\nkafka_consumergroup_members{'))
+    text = b"".join(answer({"c": one, "d": one})).decode()
+    lines = [line for line in text.splitlines() if not line.startswith("#")]
+    assert len(lines) == len(samples(text)) == 2 * len(read(one))
+    assert {line.count("cluster_name=") for line in lines} == {1}
+    assert r'members{cluster_name="d",consumergroup="a\"\\\nkafka_consumergroup_members{"} 1' in text
+    assert text.count("# TYPE kafka_brokers gauge\n") == 1
+
+
+@pytest.fixture
+def port() -> Iterator[int]:
+    with MetricsServer(Address(HOST, 0), {"prod eu": page, "test": lambda: page(BILLING)}) as server:
+        server.start()
+        yield server.server_address[1]
+        server.shutdown()
+
+
+def get(port: int, path: str, **headers: str) -> tuple[int, bytes]:
+    with closing(http.client.HTTPConnection(HOST, port)) as connection:
+        connection.request(
+            "GET", path, headers={name.replace("_", "-"): text for name, text in headers.items()}
+        )
+        told = connection.getresponse()
+        return told.status, told.read()
+
+
+def test_each_cluster_has_its_own_page_while_somebody_connects_and_says_nothing(port: int) -> None:
+    with closing(http.client.HTTPConnection(HOST, port)) as silent:
+        silent.connect()
+        assert b'\nkafka_brokers{cluster_name="prod eu"} 3\n' in get(port, "/metrics")[1]
+        assert b"\nkafka_brokers 3\n" in get(port, "/metrics/prod%20eu")[1]
+        assert gzip.decompress(get(port, "/metrics", Accept_Encoding="gzip")[1]) == get(port, "/metrics")[1]
+        assert get(port, "/metrics/x") == (
+            404,
+            b"ktui watch has:\n/metrics\n/metrics/prod%20eu\n/metrics/test\n",
+        )
+
+
+def test_a_port_that_is_taken(port: int) -> None:
+    with pytest.raises(BadSettings, match=f"nothing can listen at {HOST}:{port}: address already in use"):
+        MetricsServer(Address(HOST, port), {})

@@ -1,0 +1,173 @@
+"""`ktui watch` as a process of its own, and a webhook that notes what it is sent. All on 127.0.0.1."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import signal
+import socket
+import subprocess
+import sys
+import threading
+import time
+import urllib.request
+from collections.abc import Mapping
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+from typing import Any, Final, NamedTuple, Self
+
+from tests.support.clients.independent import wait_until
+from tests.support.patience import PATIENCE_S
+
+ROOT: Final = Path(__file__).resolve().parents[3]
+HOST: Final = "127.0.0.1"
+_SAMPLE: Final = re.compile(r"^([a-z_]+(?:\{.*\})?) (\S+)$", re.MULTILINE)
+_DIRECT: Final = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def free_port() -> int:
+    with socket.create_server((HOST, 0)) as listener:
+        return int(listener.getsockname()[1])
+
+
+def fetch(port: int, path: str) -> str:
+    with _DIRECT.open(f"http://{HOST}:{port}{path}", timeout=PATIENCE_S) as answer:
+        return str(answer.read().decode())
+
+
+def answers(port: int, path: str) -> bool:
+    try:
+        fetch(port, path)
+    except OSError as error:
+        getattr(error, "close", lambda: None)()
+        return False
+    return True
+
+
+def samples(text: str) -> Mapping[str, float]:
+    """By name and labels, as they are written."""
+    return {series: float(value) for series, value in _SAMPLE.findall(text)}
+
+
+class WatchProcess:
+    """`home` has its configuration, its state and what it printed."""
+
+    def __init__(self, home: Path, *words: str, config: str = "") -> None:
+        self.home, self.port, self._words = home, free_port(), words
+        self._process: subprocess.Popen[bytes] | None = None
+        (home / "ktui").mkdir(parents=True, exist_ok=True)
+        self.config = home / "ktui" / "config.toml"
+        self.config.write_text(config)
+
+    def __enter__(self) -> Self:
+        try:
+            self.start()
+        except BaseException:
+            self.end(signal.SIGKILL)
+            raise
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.end(signal.SIGKILL)
+
+    def start(self) -> None:
+        own = {"XDG_CONFIG_HOME": str(self.home), "XDG_STATE_HOME": str(self.home / "state")}
+        command = [sys.executable, "-m", "ktui", "watch", "--listen", f"{HOST}:{self.port}", *self._words]
+        with (self.home / "printed").open("ab") as printed:
+            process = self._process = subprocess.Popen(
+                command,
+                env={**os.environ, **own, "PYTHONPATH": str(ROOT / "src")},
+                stdin=subprocess.DEVNULL,
+                stdout=printed,
+                stderr=printed,
+            )
+        wait_until(lambda: process.poll() is not None or answers(self.port, "/"), PATIENCE_S, "it listens")
+        assert process.poll() is None, self.printed
+
+    @property
+    def pid(self) -> int:
+        assert self._process is not None
+        return self._process.pid
+
+    def end(self, number: int) -> int | None:
+        """Its exit code."""
+        if self._process is None:
+            return None
+        self._process.send_signal(number)
+        return self._process.wait(PATIENCE_S)
+
+    def kill_and_start(self) -> None:
+        self.end(signal.SIGKILL)
+        self.start()
+
+    @property
+    def printed(self) -> str:
+        return (self.home / "printed").read_text()
+
+    def samples(self, path: str = "/metrics") -> Mapping[str, float]:
+        return samples(fetch(self.port, path))
+
+    def wait_for(self, wanted: Mapping[str, float | None], path: str = "/metrics") -> None:
+        """None: there is no such sample."""
+
+        def differing() -> Mapping[str, float | None]:
+            now = self.samples(path)
+            return {series: now.get(series) for series, value in wanted.items() if now.get(series) != value}
+
+        try:
+            wait_until(lambda: not differing(), PATIENCE_S, "the samples")
+        except AssertionError:
+            raise AssertionError(f"these differ: {differing()}\n{self.printed}") from None
+
+
+class Posted(NamedTuple):
+    at: float
+    path: str
+    headers: Mapping[str, str]
+    document: Any
+
+
+class Webhook:
+    """Answers with `status`; notes only what it has taken."""
+
+    def __init__(self) -> None:
+        self.posted: list[Posted] = []
+        self.status = 200
+        hook = self
+
+        class Handler(BaseHTTPRequestHandler):
+            def do_POST(self) -> None:
+                document, status = (
+                    json.loads(self.rfile.read(int(self.headers["Content-Length"]))),
+                    hook.status,
+                )
+                if status == 200:
+                    hook.posted.append(Posted(time.time(), self.path, dict(self.headers), document))
+                self.send_response(status)
+                self.send_header("Location", "/elsewhere")
+                self.end_headers()
+
+            def log_message(self, format: str, *args: Any) -> None:
+                pass
+
+        self._server = ThreadingHTTPServer((HOST, 0), Handler)
+        self.place = f"{HOST}:{self._server.server_address[1]}"
+        self.url = f"http://{self.place}/hook"
+
+    def __enter__(self) -> Self:
+        threading.Thread(target=self._server.serve_forever, args=(0.01,), daemon=True).start()
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._server.shutdown()
+        self._server.server_close()
+
+    @property
+    def told(self) -> list[tuple[str, str]]:
+        """Status and key of each alert."""
+        return [
+            (alert["status"], alert["labels"]["key"])
+            for posted in list(self.posted)
+            for alert in posted.document["alerts"]
+        ]
