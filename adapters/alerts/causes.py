@@ -1,0 +1,165 @@
+"""From a picture to what is worth an alert, and to what is well again. Pure."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping
+from typing import Final
+
+from ktui.adapters.alerts.model import BLIND, Sighting
+from ktui.adapters.cluster.disks import copies, growth
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.groups.judgement import UNKNOWN_PATIENCE_S
+from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.groups.view import GroupsView
+from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.problems.model import Kind, Problem, Severity, key_of
+from ktui.adapters.timeline.kinds import Kind as Step
+
+Annotate = Callable[[Problem], Mapping[str, str]]
+"""From a problem to its words."""
+
+HOLDS_S: Final[Mapping[Kind, float]] = {
+    Kind.CLUSTER_UNREACHABLE: 30,
+    Kind.NO_CONTROLLER: 30,
+    Kind.ZOOKEEPER_UNREACHABLE: 30,
+    Kind.PARTITIONS_OFFLINE: 30,
+    Kind.UNDER_MIN_ISR: 30,
+    Kind.LOG_DIRECTORY_FAILED: 30,
+    Kind.BROKER_MISSING: 60,
+    Kind.BROKER_FENCED: 60,
+    Kind.CONTROLLER_MISSING: 60,
+    Kind.CONNECTOR_FAILED: 60,
+    Kind.TASK_FAILED: 60,
+    Kind.UNDER_REPLICATED: 300,
+    Kind.DISK_FULL: 300,
+    Kind.GROUP_STUCK: 300,
+    Kind.GROUP_LOSING_RECORDS: 300,
+    Kind.GROUP_BEHIND: 300,
+    Kind.OPEN_TRANSACTION: 300,
+    Kind.THROTTLE_LEFT: 900,
+    Kind.MOVE_STUCK: 900,
+    Kind.CERTIFICATE_ENDS: 3_600,
+}
+"""How long each must last before anybody is told; the other kinds are notes, and never told."""
+BLIND_HOLD_S: Final = 30.0
+PARTLY_BLIND_HOLD_S: Final = 300.0
+NO_ANSWER_YET: Final = "no answer yet"
+PARTS: Final = ("topics", "groups", "connectors")
+"""Of which it is an alert that they cannot be seen."""
+
+_OF_BROKERS: Final = (Kind.BROKER_MISSING, Kind.BROKER_FENCED)
+_OF_DISKS: Final = (Kind.LOG_DIRECTORY_FAILED, Kind.DISK_FULL)
+_OF_GROUPS: Final = (Kind.GROUP_STUCK, Kind.GROUP_LOSING_RECORDS, Kind.GROUP_BEHIND, Kind.OPEN_TRANSACTION)
+_OF_CONNECTORS: Final = (Kind.CONNECTOR_FAILED, Kind.TASK_FAILED)
+_OF_CONTROLLERS: Final = (Kind.NO_CONTROLLER, Kind.CONTROLLER_MISSING)
+_OF_PARTITIONS: Final[Mapping[str, PartitionClass]] = {
+    Kind.PARTITIONS_OFFLINE: PartitionClass.OFFLINE,
+    Kind.UNDER_MIN_ISR: PartitionClass.UNDER_MIN_ISR,
+    Kind.UNDER_REPLICATED: PartitionClass.UNDER_REPLICATED,
+}
+_LISTED_LATE: Final = frozenset({Kind.GROUP_STUCK, Kind.OPEN_TRANSACTION, Kind.MOVE_STUCK, *_OF_CONNECTORS})
+_SPARE_S: Final = 120.0
+_FOUND_WITHIN_S: Final[Mapping[str, float]] = {
+    Kind.DISK_FULL: growth.LEAST_S + growth.STEP_S + _SPARE_S,
+    Kind.MOVE_STUCK: copies.STUCK_S + _SPARE_S,
+    Kind.THROTTLE_LEFT: _SPARE_S,
+    Kind.CERTIFICATE_ENDS: _SPARE_S,
+}
+"""A watcher that has just begun needs so long to find these again."""
+
+
+def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]:
+    """Those that another one explains too: they are not well, and nobody is told of them."""
+    leaving = {
+        story.broker
+        for story in picture.timeline
+        if story.is_open and story.head is not None and story.head.kind is Step.BROKER_SHUTTING_DOWN
+    }
+    for problem in picture.problems.problems:
+        if problem.colours and problem.kind in HOLDS_S:
+            about, is_away = problem.about, problem.kind in _OF_BROKERS
+            yield Sighting(
+                # One that starts and dies again is missing and fenced by turns.
+                key_of(Kind.BROKER_MISSING, about) if is_away else problem.key,
+                problem.key,
+                str(problem.kind),
+                problem.severity,
+                HOLDS_S[problem.kind],
+                annotate(problem) if problem.counts else {},
+                about.group or about.topic if about.broker is None else str(about.broker),
+                problem.since,
+                problem.since if problem.kind in _LISTED_LATE else None,
+                is_explained=not problem.counts,
+                is_planned=is_away and about.broker in leaving,
+            )
+
+
+def blind(reason: str) -> Sighting:
+    """Nothing of the cluster can be seen, and the list does not say why."""
+    words = {"summary": "ktui watch cannot see the cluster", "description": reason}
+    return Sighting(BLIND, BLIND, BLIND, Severity.RED, BLIND_HOLD_S, words)
+
+
+def partly_blind(picture: ClusterPicture) -> Iterator[Sighting]:
+    """A broker that is away explains why its groups cannot be seen."""
+    is_explained = bool(picture.problems.of(Kind.CLUSTER_UNREACHABLE, *_OF_BROKERS))
+    for part in PARTS:
+        if part in picture.problems.not_known:
+            key = f"{BLIND}:{part}"
+            words = {
+                "summary": f"ktui watch cannot see all {part}",
+                "description": _why_not_seen(part, picture),
+            }
+            yield Sighting(
+                key, key, BLIND, Severity.AMBER, PARTLY_BLIND_HOLD_S, words, is_explained=is_explained
+            )
+
+
+def _why_not_seen(part: str, picture: ClusterPicture) -> str:
+    groups, snapshot = picture.groups, picture.snapshot
+    reasons: Mapping[str, list[str | None]] = {
+        "topics": [fault.reason for fault in snapshot.faults if fault.what.startswith("topic")],
+        "groups": [*(one.reason for one in groups.faults), *(one.reason for one in groups.details.values())],
+        "connectors": [picture.connectors.reason],
+    }
+    return next(filter(None, reasons[part]), NO_ANSWER_YET)
+
+
+def is_seen_well(kind: str, subject: str | None, picture: ClusterPicture, watched_s: float) -> bool:
+    """Whether what is not listed is over: it may as well not be known. `watched_s`: since the cluster answers."""
+    snapshot, not_known = picture.snapshot, picture.problems.not_known
+    if kind == BLIND:
+        return True
+    if watched_s < _FOUND_WITHIN_S.get(kind, 0.0) or not snapshot.brokers_loaded:
+        return False
+    if kind in _OF_GROUPS:
+        return _is_group_seen(subject or "", picture.groups, watched_s)
+    if kind in _OF_CONNECTORS:
+        return "connectors" not in not_known
+    if kind in _OF_CONTROLLERS:
+        return snapshot.controller is not None
+    if kind == Kind.CLUSTER_UNREACHABLE:
+        return True
+    return "topics" not in not_known and _is_well_there(kind, subject, snapshot)
+
+
+def _is_well_there(kind: str, subject: str | None, snapshot: ClusterSnapshot) -> bool:
+    if kind in _OF_PARTITIONS:
+        # What a broker took along when it went is listed with that broker, and not with its topic any more.
+        topic = None if subject is None else snapshot.topics.get(subject)
+        return topic is None or not topic.health.of_class(_OF_PARTITIONS[kind])
+    broker = next((one for one in snapshot.brokers if str(one.id) == subject), None)
+    if kind in _OF_DISKS and broker is not None and broker.id in snapshot.shares:
+        return broker.state is BrokerState.UP and broker.id in snapshot.sizes.directories
+    return True
+
+
+def _is_group_seen(name: str, groups: GroupsView, watched_s: float) -> bool:
+    listed, detail = groups.by_name.get(name), groups.details.get(name)
+    if listed is None:
+        return groups.is_listed and not groups.stale_coordinators
+    if detail is None or detail.parts is None or listed.coordinator in groups.stale_coordinators:
+        return False
+    is_read = not detail.is_partial and all(part.end is not None for part in detail.parts)
+    return detail.status is LagStatus.OK or (is_read and watched_s >= UNKNOWN_PATIENCE_S + _SPARE_S)

@@ -1,0 +1,125 @@
+"""Brings one receiver what it has not heard yet, until it has taken it. One that hangs delays no other."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import time
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import partial
+from math import inf
+from typing import Final
+
+from ktui.adapters.alerts.book import AlertBook, Entry
+from ktui.adapters.alerts.documents import fingerprint
+from ktui.adapters.alerts.model import Alert
+from ktui.adapters.alerts.receivers import AlertRefused, NotDelivered, Receiver
+from ktui.adapters.common import daemon_thread
+
+REPEAT_S: Final = 60.0
+"""An Alertmanager that was restarted knows nothing."""
+FIRST_PAUSE_S: Final = 1.0
+LONGEST_PAUSE_S: Final = 30.0
+LONGEST_REFUSED_S: Final = 300.0
+"""It may refuse a login, and count that."""
+MOST_REFUSED: Final = 3
+"""In one round: an alert that it does not take holds up no other, and a wrong token is not tried for each."""
+LAST_S: Final = 3.0
+"""What is on its way when the watcher is ended may take so long: it would be told again."""
+
+
+class Courier:
+    """`keep` writes the book down; `say` takes a sentence for the watcher's log."""
+
+    def __init__(
+        self, receiver: Receiver, book: AlertBook, keep: Callable[[], None], say: Callable[[str], None]
+    ) -> None:
+        self.receiver = receiver
+        self._book = book
+        self._keep = keep
+        self._say = say
+        self._woken = asyncio.Event()
+        self._all_told_at = -inf
+        self._failure: str | None = None
+
+    @property
+    def owed(self) -> list[Entry]:
+        return [entry for entry in self._book.entries if entry.is_owed_to(self.receiver.id)]
+
+    def wake(self) -> None:
+        """There is news."""
+        self._woken.set()
+
+    async def run(self) -> None:
+        """Until it is cancelled."""
+        pause_s = FIRST_PAUSE_S
+        while True:
+            self._woken.clear()
+            try:
+                await self.deliver()
+            except NotDelivered as error:
+                self._note(str(error))
+                longest_s = LONGEST_REFUSED_S if isinstance(error, AlertRefused) else LONGEST_PAUSE_S
+                wait_s, pause_s = pause_s, min(2 * pause_s, longest_s)
+            else:
+                self._note(None)
+                wait_s, pause_s = REPEAT_S, FIRST_PAUSE_S
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(wait_s):
+                    await self._woken.wait()
+
+    async def deliver(self) -> None:
+        """One round. NotDelivered."""
+        if not self.receiver.wants_all:
+            await self._each_change()
+        elif self.owed or time.monotonic() - self._all_told_at >= REPEAT_S:
+            owed, self._all_told_at = set(self.owed), -inf
+            entries = [one for one in self._book.entries if one.alert.ends_at is None or one in owed]
+            began = time.monotonic()
+            await self._send([(entry, entry.alert) for entry in entries])
+            self._all_told_at = began
+
+    async def _each_change(self) -> None:
+        """Of an alert that came and went while the receiver was away it hears both."""
+        refused: dict[str, AlertRefused] = {}
+        for entry in self.owed:
+            if len(refused) < MOST_REFUSED and fingerprint(entry.alert) not in refused:
+                try:
+                    if self.receiver.id not in entry.knows_start:
+                        await self._send([(entry, replace(entry.alert, ends_at=None))])
+                    if entry.alert.ends_at is not None:
+                        await self._send([(entry, entry.alert)])
+                except AlertRefused as error:
+                    refused[fingerprint(entry.alert)] = error
+        if refused:
+            raise next(iter(refused.values()))
+
+    async def _send(self, told: Sequence[tuple[Entry, Alert]]) -> None:
+        if not told:
+            return
+        sending = daemon_thread.start(partial(self.receiver.send, [alert for _, alert in told]), "ktui-alert")
+        try:
+            await asyncio.wait([sending])
+        finally:
+            if not sending.done():
+                await asyncio.wait([sending], timeout=LAST_S)
+            if sending.done() and sending.result() is None:
+                self._mark(told)
+        if isinstance(error := sending.result(), Exception):
+            raise error if isinstance(error, NotDelivered) else NotDelivered(type(error).__name__)
+
+    def _mark(self, told: Sequence[tuple[Entry, Alert]]) -> None:
+        for entry, alert in told:
+            knows = entry.knows_start if alert.ends_at is None else entry.knows_end
+            self._book.is_changed |= self.receiver.id not in knows
+            knows.add(self.receiver.id)
+        self._keep()
+
+    def _note(self, failure: str | None) -> None:
+        if failure != self._failure:
+            name = self.receiver.name
+            self._say(
+                f"{name} takes no alerts: {failure}; they wait" if failure else f"{name} takes alerts again"
+            )
+        self._failure = failure

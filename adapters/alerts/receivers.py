@@ -1,0 +1,130 @@
+"""Who is told: an Alertmanager, a webhook or a command. An address may hold a token: only its host is ever shown."""
+
+from __future__ import annotations
+
+import contextlib
+import hashlib
+import http.client
+import json
+import os
+import shlex
+import shutil
+import signal
+import ssl
+import subprocess
+import time
+import urllib.error
+import urllib.request
+from abc import ABC, abstractmethod
+from collections.abc import Sequence
+from typing import Final
+from urllib.parse import urlsplit
+
+from ktui import __version__
+from ktui.adapters.alerts.documents import alert_document, alertmanager_list, webhook_document
+from ktui.adapters.alerts.model import Alert
+from ktui.adapters.common.errors import AdapterError, BadSettings
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.routes.web import NoRedirects, opener
+from ktui.adapters.routes.web_server import reason_of
+
+ANSWER_S: Final = 10.0
+COMMAND_S: Final = 30.0
+ALERTMANAGER_PATH: Final = "/api/v2/alerts"
+
+
+class NotDelivered(AdapterError):
+    """It could not be reached, or did not answer."""
+
+
+class AlertRefused(NotDelivered):
+    """It answered, and did not take this one."""
+
+
+class Receiver(ABC):
+    wants_all: bool = False
+    """Whether it gets all that last, again and again; the others get each change once."""
+
+    def __init__(self, name: str, whole: str) -> None:
+        self.name = name
+        self.id = hashlib.sha256(whole.encode(errors="replace")).hexdigest()[:12]
+        """By which it is remembered over a restart."""
+
+    @abstractmethod
+    def send(self, alerts: Sequence[Alert]) -> None:
+        """Blocks until it has taken them. NotDelivered."""
+
+
+class WebReceiver(Receiver):
+    """BadSettings, whose sentence begins with `what`."""
+
+    def __init__(self, address: Secret, what: str) -> None:
+        text = address.reveal().strip()
+        wrong = f"{what}: give an address such as http://alertmanager:9093{ALERTMANAGER_PATH}"
+        if not (text.isascii() and text.isprintable()) or " " in text:
+            raise BadSettings(f"{wrong}, in ASCII and without blanks")
+        self._login = parse_web_address(text, wrong).login
+        parts = urlsplit(text)
+        host = parts.netloc.rpartition("@")[2]
+        self._url = Secret(parts._replace(netloc=host, fragment="").geturl())
+        self.wants_all = parts.path.rstrip("/").endswith(ALERTMANAGER_PATH)
+        super().__init__(f"{'Alertmanager' if self.wants_all else 'webhook'} {host}", self._url.reveal())
+
+    def send(self, alerts: Sequence[Alert]) -> None:
+        if self.wants_all:
+            self._post(alertmanager_list(alerts, time.time()))
+        for alert in () if self.wants_all else alerts:
+            self._post(webhook_document(alert))
+
+    def _post(self, document: object) -> None:
+        headers = {"Content-Type": "application/json", "User-Agent": f"ktui/{__version__}"}
+        if self._login is not None:
+            headers["Authorization"] = f"Basic {self._login.reveal()}"
+        request = urllib.request.Request(self._url.reveal(), json.dumps(document).encode(), headers)
+        try:
+            opener(None, NoRedirects).open(request, timeout=ANSWER_S).close()
+        except urllib.error.HTTPError as error:
+            error.close()
+            told = f"it answered {error.code} {http.client.responses.get(error.code, '')}".strip()
+            raise (AlertRefused if error.code < 500 else NotDelivered)(told) from None
+        except (OSError, http.client.HTTPException, UnicodeError) as error:
+            cause = error.reason if isinstance(error, urllib.error.URLError) else error
+            if isinstance(cause, ssl.SSLCertVerificationError):
+                told = f"its certificate is not trusted ({cause.verify_message}); SSL_CERT_FILE names authorities"
+                raise NotDelivered(told) from None
+            raise NotDelivered(reason_of(cause)) from None
+
+
+class CommandReceiver(Receiver):
+    """Started without a shell for each alert, which it reads as one line of JSON. BadSettings."""
+
+    def __init__(self, command: str, what: str) -> None:
+        try:
+            self._words = shlex.split(command)
+        except ValueError:
+            raise BadSettings(f"{what}: a quote in the command is not closed") from None
+        if not self._words:
+            raise BadSettings(f"{what}: it is empty; name a program")
+        if shutil.which(self._words[0]) is None:
+            raise BadSettings(f"{what}: {self._words[0]} is no program here; it is started without a shell")
+        super().__init__(f"command {self._words[0]}", command)
+
+    def send(self, alerts: Sequence[Alert]) -> None:
+        for alert in alerts:
+            self._run(json.dumps(alert_document(alert)).encode() + b"\n")
+
+    def _run(self, line: bytes) -> None:
+        try:
+            process = subprocess.Popen(self._words, stdin=subprocess.PIPE, start_new_session=True)
+        except OSError as error:
+            raise NotDelivered(f"it cannot be started: {reason_of(error)}") from None
+        with process:
+            try:
+                process.communicate(line, timeout=COMMAND_S)
+            except subprocess.TimeoutExpired:
+                with contextlib.suppress(OSError):
+                    os.killpg(process.pid, signal.SIGKILL)
+                raise NotDelivered(f"it did not end within {COMMAND_S:g} s") from None
+        if process.returncode != 0:
+            raise AlertRefused(f"it ended with {process.returncode}")

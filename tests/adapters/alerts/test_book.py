@@ -1,0 +1,110 @@
+"""Hold and heal, second by second."""
+
+from __future__ import annotations
+
+import json
+import random
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.alerts.book import OWED_S, AlertBook
+from ktui.adapters.alerts.model import Sighting
+from ktui.adapters.problems.model import Severity
+
+BEGIN = 1_000_000
+GONE = Sighting(
+    "broker-missing:3", "broker-missing:3", "broker-missing", Severity.AMBER, 60, {"summary": "gone"}
+)
+RED = replace(GONE, severity=Severity.RED)
+EXPLAINED = replace(GONE, is_explained=True)
+WELL, UNKNOWN, RESTART = "well", "unknown", "restart"
+
+
+def told(*course: tuple[Sighting | str, int]) -> list[tuple[int, str]]:
+    """From how it is for so many seconds to when what is told."""
+    book, now, news = AlertBook("prod"), BEGIN, list[tuple[int, str]]()
+    kept = json.dumps(book.document())
+    for state, seconds in course:
+        if state == RESTART:
+            book, now = AlertBook.of("prod", json.loads(kept)), now + seconds
+            continue
+        for _ in range(seconds):
+            seen = [state] if isinstance(state, Sighting) else []
+            alerts = book.take(seen, (lambda *_: True) if state == WELL else (lambda *_: False), now)
+            news += [(now - BEGIN, f"{one.severity}{' over' if one.ends_at else ''}") for one in alerts]
+            if book.is_changed:
+                kept, book.is_changed = json.dumps(book.document()), False
+            now += 1
+    return news
+
+
+def test_it_is_told_once_after_its_hold_and_once_after_a_minute_of_being_well() -> None:
+    assert told((GONE, 600), (WELL, 600)) == [(60, "amber"), (660, "amber over")]
+
+
+def test_what_is_over_within_its_hold_is_never_told() -> None:
+    assert told((GONE, 59), (WELL, 100), (GONE, 59), (WELL, 100)) == []
+
+
+def test_a_flapping_broker_is_one_alert_and_only_its_bad_times_count() -> None:
+    assert told(*[(GONE, 25), (WELL, 50)] * 10, (WELL, 60)) == [(160, "amber"), (760, "amber over")]
+
+
+def test_what_breaks_again_after_it_has_healed_is_told_again() -> None:
+    assert [words for _, words in told(*[(GONE, 70), (WELL, 70)] * 2)] == ["amber", "amber over"] * 2
+
+
+def test_what_is_explained_is_silent_and_its_hold_begins_when_its_cause_is_gone() -> None:
+    old = replace(GONE, held_from=BEGIN - 3_600)
+    assert told((replace(old, is_explained=True), 500), (old, 100)) == [(560, "amber")]
+
+
+def test_an_alert_is_not_healed_by_an_explanation_or_by_blindness() -> None:
+    assert told((GONE, 100), (EXPLAINED, 500), (UNKNOWN, 500)) == [(60, "amber")]
+
+
+def test_what_was_found_late_is_held_from_when_it_began() -> None:
+    assert told((replace(GONE, hold_s=300, held_from=BEGIN - 70), 400)) == [(230, "amber")]
+    assert told((replace(GONE, held_from=BEGIN - 3_600), 2), (EXPLAINED, 100)) == []
+
+
+def test_what_gets_worse_is_told_and_nothing_is_called_over_before_it_is() -> None:
+    assert told((GONE, 100), (RED, 100), (GONE, 100), (WELL, 100)) == [
+        (60, "amber"), (130, "red"), (360, "amber over"), (360, "red over"),
+    ]  # fmt: skip
+
+
+def test_a_broker_that_said_goodbye_has_ten_minutes_unless_somebody_is_stopped() -> None:
+    planned = replace(GONE, is_planned=True)
+    assert told((planned, 10), (RESTART, 5), (GONE, 700)) == [(600, "amber")]
+    assert told((planned, 100), (RED, 100)) == [(103, "red")]
+
+
+def test_what_healed_while_nobody_watched_is_told() -> None:
+    assert told((GONE, 100), (RESTART, 5_000), (WELL, 100)) == [(60, "amber"), (5_160, "amber over")]
+
+
+@pytest.mark.parametrize("seed", range(10))
+def test_restarts_change_nothing_but_seconds(seed: int) -> None:
+    chance = random.Random(seed)
+    course = [(state, chance.choice((25, 45, 130))) for state in (GONE, WELL) * 4]
+    broken: list[tuple[Sighting | str, int]] = []
+    for state, seconds in course:
+        first = chance.randrange(5, seconds - 10)
+        broken += [(state, first), (RESTART, 2), (UNKNOWN, 2), (state, seconds - first - 4)]
+    plain, restarted = told(*course), told(*broken)
+    assert [words for _, words in restarted] == [words for _, words in plain]
+    assert [at for at, _ in restarted] == pytest.approx([at for at, _ in plain], abs=7)
+
+
+def test_an_ended_alert_stays_until_all_know_it_or_for_a_day() -> None:
+    book = AlertBook("prod")
+    for now in range(BEGIN, BEGIN + 200):
+        book.take([GONE] if now < BEGIN + 100 else [], lambda *_: True, now)
+    (entry,) = book.entries
+    entry.knows_end.add("one")
+    book.forget_told(["one", "other"], BEGIN + 200)
+    assert book.entries == [entry]
+    book.forget_told(["one", "other"], BEGIN + 200 + OWED_S)
+    assert book.entries == []

@@ -1,0 +1,81 @@
+"""What of a picture is worth an alert, and what must be seen before one is called over."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.alerts.causes import HOLDS_S, is_seen_well, partly_blind, sightings
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Sizes
+from ktui.adapters.connectors.model import NOT_ASKED, ConnectorsView
+from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
+from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.problems.model import Kind
+from tests.tui.builders import NOW, broker, small, without_broker_2
+from tests.tui.made_up_groups import detail, listed, part, view
+
+LONG_S = 100_000.0
+SILENT_WORKER = ConnectorsView(reason="No worker answers")
+
+
+def picture(
+    snapshot: ClusterSnapshot, groups: GroupsView = EMPTY_GROUPS, connectors: ConnectorsView = NOT_ASKED
+) -> ClusterPicture:
+    problems = ProblemWatch().look(snapshot, groups, connectors, now=NOW)
+    return ClusterPicture(snapshot, groups=groups, connectors=connectors, problems=problems)
+
+
+def test_every_kind_has_a_hold_or_is_only_a_note() -> None:
+    notes = {Kind.ONE_COPY, Kind.VERSIONS_DIFFER, Kind.DELETION_WAITS, Kind.LEADERS_AWAY}
+    assert set(Kind) - HOLDS_S.keys() == notes
+
+
+def test_a_missing_broker_is_one_sighting_whatever_it_takes_along() -> None:
+    (seen,) = sightings(picture(without_broker_2(small())), lambda problem: {"summary": problem.key})
+    assert (seen.key, seen.severity, seen.hold_s, seen.subject) == ("broker-missing:2", "red", 60, "2")
+    assert seen.annotations == {"summary": "broker-missing:2"}
+
+
+def test_a_fenced_broker_is_the_same_cause_as_a_missing_one() -> None:
+    fenced = replace(small(), brokers=(broker(1), broker(2, BrokerState.FENCED), broker(3)))
+    (seen,) = sightings(picture(fenced), lambda _: {})
+    assert (seen.key, seen.cause) == ("broker-fenced:2", "broker-missing:2")
+
+
+@pytest.mark.parametrize("kind", HOLDS_S)
+def test_nothing_is_well_before_anything_is_known(kind: Kind) -> None:
+    assert not is_seen_well(kind, "1", ClusterPicture(), LONG_S)
+    assert is_seen_well(kind, "1", picture(small(), view()), LONG_S)
+
+
+def test_a_topic_is_not_well_because_its_trouble_is_listed_with_a_broker_now() -> None:
+    assert not is_seen_well(Kind.UNDER_MIN_ISR, "orders", picture(without_broker_2(small())), LONG_S)
+    assert is_seen_well(Kind.UNDER_MIN_ISR, "payments", picture(without_broker_2(small())), LONG_S)
+
+
+def test_a_disk_is_not_well_while_its_broker_does_not_tell_or_its_growth_is_not_known() -> None:
+    assert not is_seen_well(Kind.DISK_FULL, "1", picture(replace(small(), sizes=Sizes())), LONG_S)
+    assert not is_seen_well(Kind.DISK_FULL, "1", picture(small()), 600)
+
+
+def test_a_group_that_is_not_judged_yet_is_not_well() -> None:
+    late = view(listed("g"), details={"g": detail("g", part(0, 5, 900))})
+    assert not is_seen_well(Kind.GROUP_STUCK, "g", picture(small(), late), 100)
+    assert is_seen_well(Kind.GROUP_STUCK, "g", picture(small(), late), 600)
+    assert is_seen_well(Kind.GROUP_STUCK, "billing", picture(small(), view()), 1)
+
+
+def test_a_group_is_not_deleted_because_its_coordinator_is_silent() -> None:
+    silent = picture(small(), view(stale_coordinators=frozenset({1})))
+    assert not is_seen_well(Kind.GROUP_STUCK, "unlisted", silent, LONG_S)
+    assert not is_seen_well(Kind.GROUP_STUCK, "billing", silent, LONG_S)
+
+
+def test_a_silent_worker_heals_no_connector_and_is_told_itself() -> None:
+    blind = picture(small(), connectors=SILENT_WORKER)
+    assert not is_seen_well(Kind.TASK_FAILED, None, blind, LONG_S)
+    (seen,) = partly_blind(blind)
+    assert (seen.key, seen.is_explained) == ("watcher-blind:connectors", False)
+    assert seen.annotations["description"] == "No worker answers"

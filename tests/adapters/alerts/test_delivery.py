@@ -1,0 +1,201 @@
+"""What receivers are sent, and how often."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import shlex
+import sys
+import threading
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from datetime import datetime
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.alerts import courier, receivers
+from ktui.adapters.alerts.book import AlertBook
+from ktui.adapters.alerts.courier import Courier
+from ktui.adapters.alerts.model import Alert, Sighting
+from ktui.adapters.alerts.receivers import AlertRefused, CommandReceiver, NotDelivered, Receiver, WebReceiver
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.problems.model import Severity
+from tests.support.network.strangers import closed_port
+from tests.support.patience import PATIENCE_S
+from tests.support.programs.watch_process import Webhook
+
+BEGIN = 1_700_000_000
+ALERT = Alert("prod", 'group-stuck:a"$(b)', "group-stuck", Severity.RED, BEGIN, {"summary": "stuck"})
+
+
+@pytest.fixture
+def hook(monkeypatch: pytest.MonkeyPatch) -> Iterator[Webhook]:
+    monkeypatch.setenv("no_proxy", "*")
+    with Webhook() as made:
+        yield made
+
+
+def web(url: str) -> WebReceiver:
+    return WebReceiver(Secret(url), "--alert")
+
+
+class Course:
+    """A book in which things break and heal."""
+
+    def __init__(self) -> None:
+        self.book, self._now = AlertBook("prod"), BEGIN
+
+    def wrong(self, *keys: str) -> None:
+        """These and no others, for long enough."""
+        for _ in range(3):
+            seen = [Sighting(key, key, "no-controller", Severity.RED, 30, {}) for key in keys]
+            self.book.take(seen, lambda *_: True, self._now)
+            self._now += 60
+
+    async def deliver(self, receiver: Receiver) -> None:
+        """As a watcher that has just been started."""
+        self.book = AlertBook.of("prod", json.loads(json.dumps(self.book.document())))
+        await Courier(receiver, self.book, lambda: None, lambda _: None).deliver()
+
+
+def test_a_webhook_gets_the_document_of_version_4_at_its_whole_address(hook: Webhook) -> None:
+    receiver = web(f"http://me:p%40ss@{hook.place}/a/b?token=s3cret")
+    receiver.send([ALERT, replace(ALERT, ends_at=BEGIN + 90.5)])
+    first, second = hook.posted
+    assert (first.path, first.headers["Authorization"]) == ("/a/b?token=s3cret", "Basic bWU6cEBzcw==")
+    assert receiver.name == f"webhook {hook.place}"
+    assert [(one.document["version"], one.document["status"]) for one in hook.posted] == [
+        ("4", "firing"), ("4", "resolved"),
+    ]  # fmt: skip
+    (began,), (ended,) = first.document["alerts"], second.document["alerts"]
+    assert began["labels"] == {
+        "alertname": "KafkaGroupStuck", "cluster_name": "prod", "key": ALERT.key, "kind": "group-stuck",
+        "severity": "red",
+    }  # fmt: skip
+    assert (began["startsAt"], ended["endsAt"]) == ("2023-11-14T22:13:20.000Z", "2023-11-14T22:14:50.500Z")
+    assert (began["fingerprint"], first.document["groupKey"]) == (
+        ended["fingerprint"],
+        second.document["groupKey"],
+    )
+
+
+@pytest.mark.parametrize(("status", "error"), [(302, AlertRefused), (401, AlertRefused), (503, NotDelivered)])
+def test_only_an_answer_of_2xx_is_a_delivery(hook: Webhook, status: int, error: type[Exception]) -> None:
+    hook.status = status
+    with pytest.raises(NotDelivered, match=f"^it answered {status} [A-Za-z ]+$") as raised:
+        web(f"{hook.url}?token=s3cret").send([ALERT])
+    assert raised.type is error
+
+
+def test_nobody_listens(hook: Webhook) -> None:
+    with pytest.raises(NotDelivered, match=r"^connection refused$"):
+        web(f"http://{closed_port()}/s3cret").send([ALERT])
+
+
+@pytest.mark.parametrize(
+    "url", ["", "s3cret", "ftp://h/s3cret", "http://h:x/s3cret", "http://h/s3cret\nb", "http://ü/"]
+)
+def test_an_address_that_is_none_is_refused_and_not_repeated(url: str) -> None:
+    with pytest.raises(BadSettings, match="--alert: give an address") as raised:
+        web(url)
+    assert "s3cret" not in str(raised.value)
+
+
+def test_a_command_reads_the_alert_and_no_shell_does(tmp_path: Path) -> None:
+    file = tmp_path / "$HOME; told"
+    copies = "import sys; open(sys.argv[1], 'w').write(sys.stdin.read())"
+    CommandReceiver(shlex.join((sys.executable, "-c", copies, str(file))), "-").send([ALERT])
+    told = json.loads(file.read_text())
+    assert (told["status"], told["labels"]["key"]) == ("firing", ALERT.key)
+
+
+def test_a_command_that_fails_or_hangs_has_not_taken_it(monkeypatch: pytest.MonkeyPatch) -> None:
+    with pytest.raises(AlertRefused, match="it ended with 1"):
+        CommandReceiver("false", "-").send([ALERT])
+    monkeypatch.setattr(receivers, "COMMAND_S", 0.05)
+    with pytest.raises(NotDelivered, match="did not end within"):
+        CommandReceiver("sleep 1000", "-").send([ALERT])
+
+
+async def test_a_webhook_hears_each_change_once_and_in_order_however_long_it_was_away(hook: Webhook) -> None:
+    course, receiver = Course(), web(hook.url)
+    course.wrong("a")
+    await course.deliver(receiver)
+    await course.deliver(receiver)
+    hook.status = 503
+    course.wrong("b")
+    course.wrong("a")
+    with pytest.raises(NotDelivered):
+        await course.deliver(receiver)
+    hook.status = 200
+    await course.deliver(receiver)
+    await course.deliver(receiver)
+    assert hook.told == [
+        ("firing", "a"),
+        ("resolved", "a"),
+        ("firing", "b"),
+        ("resolved", "b"),
+        ("firing", "a"),
+    ]
+
+
+async def test_an_alertmanager_hears_what_lasts_again_and_an_end_once(
+    hook: Webhook, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    course = Course()
+    brings = Courier(web(f"http://{hook.place}/am/api/v2/alerts"), course.book, lambda: None, lambda _: None)
+    course.wrong("a", "b")
+    await brings.deliver()
+    await brings.deliver()
+    course.wrong("a")
+    await brings.deliver()
+    monkeypatch.setattr(courier, "REPEAT_S", 0.0)
+    await brings.deliver()
+    lasts = [
+        {
+            one["labels"]["key"]: datetime.fromisoformat(one["endsAt"]).timestamp() > posted.at
+            for one in posted.document
+        }
+        for posted in hook.posted
+    ]
+    assert lasts == [{"a": True, "b": True}, {"a": True, "b": False}, {"a": True}]
+
+
+class Picky(Receiver):
+    def __init__(self) -> None:
+        super().__init__("picky", "picky")
+        self.taken: list[str] = []
+        self.has_begun, self.may_end = threading.Event(), threading.Event()
+
+    def send(self, alerts: Sequence[Alert]) -> None:
+        self.has_begun.set()
+        self.may_end.wait(PATIENCE_S)
+        if alerts[0].key == "bad":
+            raise AlertRefused("no")
+        self.taken.append(alerts[0].key)
+
+
+async def test_an_alert_that_is_refused_holds_up_no_other() -> None:
+    course, receiver = Course(), Picky()
+    receiver.may_end.set()
+    course.wrong("bad", "good")
+    with pytest.raises(AlertRefused):
+        await course.deliver(receiver)
+    assert receiver.taken == ["good"]
+
+
+async def test_what_is_on_its_way_when_the_watcher_ends_is_not_told_again(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(courier, "LAST_S", PATIENCE_S)
+    course, receiver = Course(), Picky()
+    course.wrong("a")
+    sending = asyncio.create_task(course.deliver(receiver))
+    await asyncio.to_thread(receiver.has_begun.wait, PATIENCE_S)
+    sending.cancel()
+    receiver.may_end.set()
+    await asyncio.wait([sending])
+    await course.deliver(receiver)
+    assert receiver.taken == ["a"]
