@@ -35,6 +35,11 @@ class LoginTries:
         self.refusals += 1
         self._next_at = self._clock() + wait_s
 
+    def recall(self, refusals: int, wait_s: float) -> None:
+        """Go on where an earlier process was."""
+        self.refusals = refusals
+        self._next_at = self._clock() + wait_s
+
     def accepted(self) -> None:
         self.refusals = 0
         self._next_at = 0.0

@@ -53,6 +53,11 @@ class LoginTurns:
                 self._wanted -= 1
                 self._is_proven = self._is_proven and self._wanted > 0
 
+    def recall(self, refusals: int, wait_s: float, refusal: NotLetIn) -> None:
+        """Go on where an earlier process was."""
+        self._refusal = refusal
+        self.tries.recall(refusals, wait_s)
+
     def _judged(self, attempt: Callable[[], T]) -> T:
         try:
             done = attempt()

@@ -1,0 +1,55 @@
+"""The samples that say what is wrong, and how the watcher itself is."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+from ktui.adapters.metrics.text import Family, Page, PageWriter, labels
+from ktui.adapters.problems.model import Problem
+from ktui.frozen import frozen
+
+UP: Final = Family("ktui_up", "1 if the cluster answers the watcher.")
+LAST_LOOK: Final = Family("ktui_last_look_timestamp_seconds", "When it did so last.")
+PROBLEM: Final = Family("ktui_problem", "1 for each problem that no other one explains.")
+NOT_KNOWN: Final = Family("ktui_not_known", "1 for each part of the cluster that cannot be seen.")
+FIRING: Final = Family("ktui_alerts_firing", "Alerts that last.")
+WAITING: Final = Family("ktui_alerts_waiting", "Alerts that a receiver has not taken yet.")
+WRITE_FAILS: Final = Family("ktui_write_fails", "1 while the memory or the recording cannot be written.")
+LAG_UP: Final = Family("kafka_lag_exporter_up", UP.help, names_cluster=True)
+LAG_LAST_LOOK: Final = Family(
+    "kafka_lag_exporter_last_update_timestamp_seconds", LAST_LOOK.help, names_cluster=True
+)
+
+
+@frozen
+class Health:
+    is_up: bool = False
+    looked_at: float | None = None
+    problems: Sequence[Problem] = ()
+    not_known: Sequence[str] = ()
+    firing: int = 0
+    waiting: Sequence[tuple[str, int]] = ()
+    """By the name of the receiver, which two may share."""
+    write_fails: Sequence[tuple[str, bool]] = ()
+
+    def page(self) -> Page:
+        writer = PageWriter()
+        for up, last_look in ((UP, LAST_LOOK), (LAG_UP, LAG_LAST_LOOK)):
+            writer.add(up, "", int(self.is_up))
+            writer.add(last_look, "", self.looked_at and round(self.looked_at, 3))
+        for one in self.problems:
+            if one.explained_by is None:
+                writer.add(PROBLEM, labels(key=one.key, kind=one.kind, severity=one.severity), 1)
+        for what in dict.fromkeys(self.not_known):
+            writer.add(NOT_KNOWN, labels(what=what), 1)
+        writer.add(FIRING, "", self.firing)
+        for receiver, count in _summed(self.waiting).items():
+            writer.add(WAITING, labels(receiver=receiver), count)
+        for what, fails in self.write_fails:
+            writer.add(WRITE_FAILS, labels(what=what), int(fails))
+        return writer.page()
+
+
+def _summed(counts: Sequence[tuple[str, int]]) -> Mapping[str, int]:
+    return {name: sum(count for other, count in counts if other == name) for name, _ in counts}

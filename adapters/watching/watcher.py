@@ -1,0 +1,179 @@
+"""One cluster that is watched: each second its picture is held against the alerts, and what follows is kept."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import replace
+from functools import partial
+from math import inf
+from typing import Final, Protocol
+
+from ktui.adapters.alerts import causes
+from ktui.adapters.alerts.book import AlertBook
+from ktui.adapters.alerts.causes import NO_ANSWER_YET
+from ktui.adapters.alerts.courier import Courier
+from ktui.adapters.alerts.model import BLIND, Alert, Sighting
+from ktui.adapters.alerts.receivers import Receiver
+from ktui.adapters.connections.target import Target
+from ktui.adapters.live.connect import Cluster
+from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.live.supervision import supervise_watch
+from ktui.adapters.metrics.exporter import Exporter
+from ktui.adapters.metrics.ranges import KEPT_S
+from ktui.adapters.metrics.text import Page
+from ktui.adapters.problems.book import ProblemsView
+from ktui.adapters.problems.model import Kind, Severity
+from ktui.adapters.watching import day
+from ktui.adapters.watching.day import Day, State
+from ktui.adapters.watching.health import Health
+from ktui.adapters.watching.memory import Memory
+from ktui.adapters.watching.sight import Sight
+from ktui.frozen import frozen
+
+BEAT_S: Final = 1.0
+ALERTS: Final = "alerts"
+_SAYS_WHY: Final = (Kind.CLUSTER_UNREACHABLE, Kind.ZOOKEEPER_UNREACHABLE)
+"""Why nothing else is seen."""
+
+
+class Recording(Protocol):
+    failure: str | None
+    """Why nothing is written now."""
+
+    async def run(self, cluster: Cluster) -> None:
+        """Until it is cancelled."""
+
+
+@frozen
+class Orders:
+    """What to watch, and whom to tell."""
+
+    name: str
+    open_target: Callable[[], Target]
+    receivers: Sequence[Receiver]
+    annotate: causes.Annotate
+    say: Callable[[str], None]
+    """Takes a sentence about the watcher itself."""
+    on_alert: Callable[[Alert], None]
+    each_partition: bool = False
+    recording: Recording | None = None
+
+
+class Watcher:
+    """BadSettings where its memory cannot be kept, or is another one's."""
+
+    def __init__(self, orders: Orders) -> None:
+        self.orders = orders
+        self._memory = memory = Memory(orders.name)
+        self.lock = memory.claim()
+        self._book = memory.read(ALERTS, partial(AlertBook.of, orders.name)) or AlertBook(orders.name)
+        self._day = memory.read(day.FILE, day.day_of) or Day()
+        self._day_kept_at = -inf
+        self.sight = Sight(orders.open_target, memory, self._beside, with_rates=orders.recording is not None)
+        self._couriers = [Courier(one, self._book, self._keep, orders.say) for one in orders.receivers]
+        self._exporter: Exporter | None = None
+        self._health = Health()
+        self._sighted: tuple[ProblemsView | None, list[Sighting]] = (None, [])
+        self._blind_at = time.monotonic()
+        self._said: dict[str, str | None] = {"sight": NO_ANSWER_YET}
+
+    def page(self) -> Page:
+        """On any thread. Of a cluster that has been silent for a minute only that is told."""
+        exporter, health = self._exporter, self._health
+        is_fresh = exporter is not None and (health.is_up or time.time() - (health.looked_at or 0.0) < KEPT_S)
+        return {**health.page(), **(exporter.page if exporter is not None and is_fresh else {})}
+
+    async def run(self) -> None:
+        """Until it is cancelled."""
+        async with asyncio.TaskGroup() as tasks:
+            tasks.create_task(self.sight.run())
+            for courier in self._couriers:
+                tasks.create_task(courier.run())
+            while True:
+                await asyncio.sleep(BEAT_S)
+                self.beat(time.time())
+
+    async def _beside(self, cluster: Cluster) -> None:
+        self._exporter = Exporter(cluster, each_partition=self.orders.each_partition)
+        async with asyncio.TaskGroup() as tasks:
+            tasks.create_task(supervise_watch("metrics", self._exporter.run, cluster.pictures))
+            if (recording := self.orders.recording) is not None:
+                tasks.create_task(
+                    supervise_watch("recording", partial(recording.run, cluster), cluster.pictures)
+                )
+
+    def beat(self, now: float) -> None:
+        picture, blindness = self.sight.picture, self.sight.blindness
+        if blindness is not None:
+            self._blind_at = time.monotonic()
+        watched_s, sighted = time.monotonic() - self._blind_at, list(self._sightings(picture, blindness))
+
+        def is_seen_well(kind: str, subject: str | None) -> bool:
+            return blindness is None and causes.is_seen_well(kind, subject, picture, watched_s)
+
+        news = self._book.take(sighted, is_seen_well, now)
+        self._book.forget_told([one.id for one in self.orders.receivers], now)
+        self._keep()
+        for alert in news:
+            self.orders.on_alert(alert)
+        for courier in self._couriers if news else ():
+            courier.wake()
+        if blindness != NO_ANSWER_YET:
+            self._continue_day(sighted, now, is_blind=blindness is not None)
+        self._tell_health(picture, blindness, now)
+
+    def _sightings(self, picture: ClusterPicture, blindness: str | None) -> Iterator[Sighting]:
+        if self._sighted[0] is not picture.problems:
+            self._sighted = picture.problems, list(causes.sightings(picture, self.orders.annotate))
+        is_shut_out = self.sight.shut_out is not None
+        yield from () if is_shut_out else self._sighted[1]
+        if blindness is None:
+            own = list(causes.partly_blind(picture))
+        else:
+            is_explained = not is_shut_out and bool(picture.problems.of(*_SAYS_WHY))
+            own = [replace(causes.blind(blindness), is_explained=is_explained)]
+        limits = self.sight.limits
+        yield from (one for one in own if not (limits.ignores_key(BLIND) or limits.ignores_key(one.key)))
+
+    def _keep(self) -> None:
+        if self._book.is_changed:
+            self._book.is_changed = not self._memory.write(ALERTS, self._book.document())
+
+    def _continue_day(self, sighted: Sequence[Sighting], now: float, *, is_blind: bool) -> None:
+        """After a restart an alert knows of a stuck group before the list does."""
+        wrong: list[Sighting | Alert] = [one for one in sighted if not one.is_explained]
+        wrong += self._book.unhealed
+        of_cluster = (one for one in wrong if is_blind or one.kind != BLIND)
+        worst = min(of_cluster, key=lambda one: one.severity is not Severity.RED, default=None)
+        state = State.BLIND if is_blind else State.WELL if worst is None else State(worst.severity)
+        named = () if worst is None else (worst.key, worst.annotations.get("summary"))
+        self._day = self._day.continued(now, state, *named)
+        if self._day.stretches[-1].since == now or not 0 <= now - self._day_kept_at < day.WRITTEN_S:
+            self._day_kept_at = now
+            self._memory.write(day.FILE, self._day.document())
+
+    def _tell_health(self, picture: ClusterPicture, blindness: str | None, now: float) -> None:
+        recording, is_up = self.orders.recording, blindness is None
+        failures = {"memory": self._memory.failure, **({"recording": recording.failure} if recording else {})}
+        self._health = Health(
+            is_up,
+            now - self.sight.silent_s if is_up else self._health.looked_at,
+            () if self.sight.shut_out else picture.problems.problems,
+            (*picture.problems.not_known, *(self._exporter.not_known if self._exporter else ())),
+            sum(entry.alert.ends_at is None for entry in self._book.entries),
+            [(courier.receiver.name, len(courier.owed)) for courier in self._couriers],
+            [(what, failure is not None) for what, failure in failures.items()],
+        )
+        self._say_changes("sight", blindness, "the cluster answers")
+        for what, failure in failures.items():
+            self._say_changes(what, failure, f"the {what} is written again")
+
+    def _say_changes(self, what: str, trouble: str | None, over: str) -> None:
+        """Once when a trouble begins, and once when it ends: its words may change each second."""
+        before, self._said[what] = self._said.get(what), trouble
+        if trouble is None and before is not None:
+            self.orders.say(over)
+        elif trouble is not None and trouble != before and before in (None, NO_ANSWER_YET):
+            self.orders.say(trouble)

@@ -1,0 +1,114 @@
+"""A login that was refused is not begun anew by the next process. Brokers are stubs that count."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import time
+import urllib.error
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager
+from math import inf
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.alerts.model import Alert
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.connections.target import Target
+from ktui.adapters.routes import login_turns
+from ktui.adapters.routes.web_server import WebServer
+from ktui.adapters.watching import sight
+from ktui.adapters.watching.day import State, read_day
+from ktui.adapters.watching.logins import RefusedLogin, WorkerLogin
+from ktui.adapters.watching.memory import Memory
+from ktui.adapters.watching.watcher import Orders, Watcher
+from tests.adapters.connections.stub import running
+from tests.adapters.connections.test_connection_sasl import PLAIN
+from tests.adapters.connections.test_refused_logins import Cluster
+from tests.support.patience import PATIENCE_S
+from tests.support.programs.watch_process import Webhook
+
+WRONG = Secret("alice s3cret")
+
+
+@pytest.fixture
+def memory(tmp_path: Path) -> Memory:
+    made = Memory("prod", tmp_path)
+    os.close(made.claim())
+    return made
+
+
+def test_three_tries_in_all_however_many_processes_make_them(memory: Memory) -> None:
+    waits = []
+    for now in (0, 100, 1_000):
+        RefusedLogin(memory).refused(WRONG, "no", 30, now)
+        refusals = RefusedLogin(memory).of(WRONG)
+        waits.append(refusals and refusals.wait_s(now))
+    assert waits == [30, 600, inf]
+    assert RefusedLogin(memory).of(Secret("alice other")) is None
+    assert "s3cret" not in (memory.folder / "login.json").read_text()
+    RefusedLogin(memory).accepted()
+    assert RefusedLogin(memory).of(WRONG) is None
+
+
+def test_a_worker_is_not_sent_the_refused_login_again(
+    memory: Memory, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("no_proxy", "*")
+    with Webhook() as worker:
+        address = parse_web_address(f"http://me:wrong@{worker.place}", "-")
+        assert address.login is not None
+        for worker.status in (401, 200):
+            monkeypatch.setattr(login_turns, "_turns", {})
+            kept = WorkerLogin(memory, address, address.login, 0.0)
+            with pytest.raises(urllib.error.HTTPError, match="401") as raised:
+                WebServer(address, PATIENCE_S, None, None).ask("/", b"{}")
+            raised.value.close()
+            kept.follow(0.0)
+        assert worker.posted == []
+
+
+async def until(fact: Callable[[], object]) -> None:
+    async with asyncio.timeout(PATIENCE_S):
+        while not fact():  # noqa: ASYNC110 - nobody tells
+            await asyncio.sleep(0.01)
+
+
+@asynccontextmanager
+async def watching(target: Target, told: list[Alert]) -> AsyncIterator[Watcher]:
+    """Without its own beat."""
+    watcher = Watcher(Orders("prod", lambda: target, (), lambda _: {}, lambda _: None, told.append))
+    looking = asyncio.create_task(watcher.sight.run())
+    try:
+        yield watcher
+    finally:
+        looking.cancel()
+        await asyncio.wait([looking])
+        os.close(watcher.lock)
+
+
+async def test_a_watcher_that_is_started_again_waits_on_and_says_that_it_is_blind(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sight, "READ_AGAIN_S", 0.05)
+    monkeypatch.setattr("ktui.adapters.watching.logins.WAITS_S", (3_600.0, 3_600.0))
+    cluster, file, told = Cluster("right", brokers=3), tmp_path / "client.properties", list[Alert]()
+    await asyncio.to_thread(file.write_text, PLAIN)
+    async with running(*cluster.nodes):
+        target = Target(tuple(node.address for node in cluster.nodes), command_config=str(file))
+        for start in range(4):
+            async with watching(target, told) as watcher:
+                await until(lambda: watcher.sight.is_waiting and watcher.sight.shut_out)
+                for seconds in (0, 10):
+                    watcher.beat(time.time() + 20 * start + seconds)
+        assert len(cluster.refused) == 1
+        assert [(alert.key, alert.severity) for alert in told] == [("watcher-blind", "red")]
+        assert "the login is tried again later" in told[0].annotations["description"]
+        assert [one.state for one in read_day("prod").stretches] == [State.BLIND]
+        async with watching(target, told) as watcher:
+            watcher.sight.wish()
+            await until(lambda: len(cluster.refused) == 2 and watcher.sight.is_waiting)
+            await asyncio.to_thread(file.write_text, PLAIN.replace("s3cret", "another"))
+            await until(lambda: len(cluster.refused) == 3)
