@@ -89,6 +89,7 @@ _COMMANDS: Final = {
         "connector",
         "Connectors of Kafka Connect: what runs, what failed, and why.",
     ),
+    "watch": ("ktui.tui.cli.watch.command", "watch", "Metrics and alerts, while nobody looks."),
     "record": ("ktui.tui.cli.recordings.record", "record", "Record what the console would show to a file."),
     "replay": (
         "ktui.tui.cli.recordings.replay",

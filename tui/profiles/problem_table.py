@@ -6,10 +6,12 @@ from difflib import get_close_matches
 from fnmatch import fnmatchcase
 from typing import Final
 
+from ktui.adapters.alerts.model import BLIND
 from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
 from ktui.adapters.problems.model import Kind
 from ktui.tui.profiles.values import Table
 
+_KINDS: Final = (*Kind, BLIND)
 _LEAST_S: Final = 300.0
 """Before that no group counts as late."""
 
@@ -43,7 +45,7 @@ def _seconds(groups: Table, pattern: str) -> float:
 
 def _check_kind(table: Table, pattern: str) -> None:
     typed = pattern.partition(":")[0]
-    if not any(fnmatchcase(kind, typed) for kind in Kind):
-        near = get_close_matches(typed, list(Kind), n=1)
-        hint = f"did you mean {near[0]}?" if near else f"there are: {', '.join(Kind)}"
+    if not any(fnmatchcase(kind, typed) for kind in _KINDS):
+        near = get_close_matches(typed, _KINDS, n=1)
+        hint = f"did you mean {near[0]}?" if near else f"there are: {', '.join(_KINDS)}"
         raise table.bad("ignore", f"{pattern!r} does not begin with a kind of problem; {hint}")

@@ -17,6 +17,7 @@ from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
 from ktui.adapters.connections.target import COLORS
 from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
 from ktui.frozen import frozen
+from ktui.tui.profiles.alert_table import alert_tables
 from ktui.tui.profiles.client_settings import client_security, secret_sources, with_dotted_names
 from ktui.tui.profiles.mask_table import mask_rules
 from ktui.tui.profiles.problem_table import own_limits
@@ -30,7 +31,7 @@ SETTINGS: Final = (
     *_ADDRESSES, *_FILES, "client", "controller_client", "environment", "color", "read_only",
     "allow_writes", "live_log", "expect_cluster_id", "protected_topics", "traffic_bytes_per_s", "metrics",
     "schema_registry", "schemas", "key_schemas", "kafka_connect", "masks", "key_masks", "via", "addresses",
-    "problems", "all_clusters",
+    "problems", "alerts", "all_clusters",
 )  # fmt: skip
 _LEAST_TRAFFIC: Final = 10_000
 
@@ -66,6 +67,8 @@ class Profile:
     connect: tuple[WebAddress, ...] = ()
     mask_rules: tuple[MaskRule, ...] = ()
     limits: OwnLimits = NO_LIMITS
+    alerts: tuple[Table, ...] = field(default=(), repr=False)
+    """Where `ktui watch` sends them."""
     client: Table | None = field(default=None, repr=False)
     controller_client: Table | None = field(default=None, repr=False)
     is_in_all_clusters: bool = True
@@ -145,6 +148,7 @@ def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profil
         connect=_connect(table),
         mask_rules=mask_rules(table),
         limits=own_limits(table),
+        alerts=alert_tables(table),
         is_in_all_clusters=table.flag_of("all_clusters") is not False,
         client=table.table_of("client"),
         controller_client=table.table_of("controller_client"),

@@ -1,0 +1,163 @@
+"""What `ktui watch` makes of its options and of config.toml."""
+
+from __future__ import annotations
+
+import json
+import os
+import signal
+import sys
+from collections.abc import Callable, Sequence
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity
+from ktui.tui.cli.root import command_line
+from ktui.tui.cli.watch import command, running
+from ktui.tui.cli.watch.choice import Chosen
+from ktui.tui.cli.watch.words import annotate
+from ktui.tui.profiles.config import config_path, read_config
+from tests.support.network.strangers import closed_port
+from tests.support.programs.watch_process import WatchProcess, Webhook
+
+CONFIG = """
+[profiles.a]
+bootstrap_servers = ["127.0.0.1:1"]
+alerts = [{ file = "hook" }, "http://127.0.0.1:2/api/v2/alerts"]
+problems.ignore = ["watcher-blind:groups"]
+[profiles.b]
+bootstrap_servers = ["127.0.0.1:3"]
+[profiles.aside]
+bootstrap_servers = ["127.0.0.1:4"]
+all_clusters = false
+"""
+Choose = Callable[..., Sequence[Chosen]]
+
+
+@pytest.fixture
+def chosen(monkeypatch: pytest.MonkeyPatch) -> Choose:
+    """From the words after `ktui` to what would be watched; nothing is connected."""
+    config_path().parent.mkdir(parents=True)
+    config_path().write_text(CONFIG)
+    found: list[Chosen] = []
+    monkeypatch.setattr(sys, "stdin", sys.stdin)
+    monkeypatch.setattr("ktui.tui.cli.log.start_log", lambda *_: None)
+    monkeypatch.setattr("ktui.tui.cli.root.collect_in_short_steps", lambda: None)
+    monkeypatch.setattr(command, "run_command", lambda work: work())
+    monkeypatch.setattr(running, "watch", lambda clusters, _: found.extend(clusters))
+
+    def run(*words: str) -> Sequence[Chosen]:
+        command_line().main(words, standalone_mode=False)
+        return found
+
+    return run
+
+
+@pytest.mark.parametrize(
+    ("words", "watched"),
+    [
+        ("watch", {"a": 1, "b": 3}),
+        ("watch -p aside -p b -p b", {"aside": 4, "b": 3}),
+        ("-p a watch -p b", {"a": 1, "b": 3}),
+        ("watch -b 127.0.0.1:5", {"127.0.0.1:5": 5}),
+        ("-b 127.0.0.1:5 watch -p a", {"a": 5}),
+    ],
+)
+def test_which_clusters(chosen: Choose, words: str, watched: dict[str, int]) -> None:
+    assert {
+        one.name: one.open_target().bootstrap_servers[0].port for one in chosen(*words.split())
+    } == watched
+
+
+def test_the_environment_does_not_count_for_profiles_that_are_named(
+    chosen: Choose, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("KTUI_BOOTSTRAP_SERVER", "127.0.0.1:9")
+    monkeypatch.setenv("KTUI_PROFILE", "aside")
+    assert [one.open_target().bootstrap_servers[0].port for one in chosen("watch", "-pa", "-pb")] == [1, 3]
+
+
+@pytest.mark.parametrize(
+    ("words", "complaint"),
+    [
+        (["-pa", "-pb", "-c", "file"], "--command-config is for one cluster"),
+        (["--kafka-connect", "http://127.0.0.1:1"], "--kafka-connect is for one cluster"),
+        (["-p", "c"], "has no such profile"),
+        (["-p", ""], "has no such profile"),
+        (["--listen", "9308"], "has no port"),
+        (["--alert", "alertmanager:9093"], "give an address such as"),
+        (["--alert-command", "no-such-program x"], "no-such-program is no program here"),
+        (["--alert-command", "'open"], "a quote in the command is not closed"),
+    ],
+)
+def test_what_cannot_be_used_is_refused_at_once(chosen: Choose, words: list[str], complaint: str) -> None:
+    with pytest.raises(BadSettings, match=complaint):
+        chosen("watch", *words)
+
+
+def test_the_receivers_of_a_profile_are_its_own(chosen: Choose) -> None:
+    hook = config_path().with_name("hook")
+    hook.touch(0o600)
+    hook.write_text("https://127.0.0.1:7/s3cret\n")
+    assert [[receiver.name for receiver in one.receivers()] for one in chosen("watch")] == [
+        ["webhook 127.0.0.1:7", "Alertmanager 127.0.0.1:2"], [],
+    ]  # fmt: skip
+
+
+@pytest.mark.parametrize(
+    "value", ['["https://h/s3cret"]', '"http://me:s3cret@h/api/v2/alerts"', "[{ prompt = true }]", "[3]"]
+)
+def test_no_token_stands_in_the_configuration(value: str, tmp_path: Path) -> None:
+    (tmp_path / "config.toml").write_text(f'[profiles.a]\nzookeeper = "z:1"\nalerts = {value}')
+    with pytest.raises(BadSettings, match=r"line 3: profiles\.a\.alerts: ") as raised:
+        read_config(tmp_path / "config.toml")
+    assert "s3cret" not in str(raised.value)
+
+
+def test_an_alert_says_what_it_is_what_it_does_and_what_helps() -> None:
+    stuck = Problem(
+        Kind.GROUP_STUCK, About(group="a b"), Severity.RED, effect=Effect(records=7), next=Act.WHY
+    )
+    assert annotate("prod eu", stuck) == {
+        "summary": "group a b is stuck",
+        "description": "7 records wait",
+        "next": "ktui -p 'prod eu' group why 'a b'",
+    }
+
+
+async def test_a_test_alert_goes_once_to_each_receiver(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("no_proxy", "*")
+    clusters = [Chosen(name, pytest.fail) for name in "ab"]
+    with Webhook() as hook:
+        receivers = running.receivers_of([hook.url, hook.url, f"http://{closed_port()}"], ["false"])
+        codes = [
+            await running.send_test_alerts(clusters, some, as_json=True)
+            for some in (receivers[:2], receivers[2:])
+        ]
+        assert (codes, hook.told) == ([0, 2], [("firing", "test")])
+    told = json.loads(capsys.readouterr().out.splitlines()[1])["receivers"]
+    assert [one["error"] for one in told] == ["connection refused", "it ended with 1"]
+
+
+def test_a_dead_cluster_and_one_that_needs_a_person_are_told_of_and_end_nothing(tmp_path: Path) -> None:
+    at = f'bootstrap_servers = ["{closed_port()}"]'
+    login = '{ "security.protocol" = "SASL_SSL", "sasl.username" = "u", "sasl.password" = { prompt = true } }'
+    with WatchProcess(
+        tmp_path, config=f"[profiles.dead]\n{at}\n[profiles.asks]\n{at}\nclient = {login}"
+    ) as watch:
+        unreachable = 'key="cluster-unreachable",kind="cluster-unreachable",severity="red"'
+        watch.wait_for(
+            {
+                f'ktui_problem{{cluster_name="dead",{unreachable}}}': 1,
+                'ktui_not_known{cluster_name="asks",what="everything"}': 1,
+                'ktui_up{cluster_name="asks"}': 0,
+                'kafka_brokers{cluster_name="dead"}': None,
+            }
+        )
+        os.kill(watch.pid, signal.SIGUSR1)
+        assert watch.end(signal.SIGTERM) == 128 + signal.SIGTERM
+    assert "has to be typed" in watch.printed
+    assert "Traceback" not in watch.printed

@@ -1,0 +1,1 @@
+"""`ktui watch`: metrics, alerts and recordings while nobody looks."""

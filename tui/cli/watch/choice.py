@@ -1,0 +1,80 @@
+"""Which clusters are watched, by what was typed."""
+
+from __future__ import annotations
+
+import io
+import sys
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from functools import partial
+from typing import Any, Final
+
+from ktui.adapters.alerts.receivers import Receiver, WebReceiver
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.connections.target import Target
+from ktui.frozen import frozen
+from ktui.tui.cli.connect_option import with_connect
+from ktui.tui.cli.console import address_of
+from ktui.tui.cli.options import require_address
+from ktui.tui.cli.target import target_of, without_environment
+from ktui.tui.profiles.alert_table import alert_addresses
+from ktui.tui.profiles.config import read_config
+from ktui.tui.profiles.opening import unattended_target
+from ktui.tui.profiles.profile import Profile
+
+_ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper")
+_OF_ONE_CLUSTER: Final = (
+    *_ADDRESSES, "command_config", "controller_command_config", "zk_config", "via", "live_log", "expect_cluster_id",
+)  # fmt: skip
+
+
+@frozen
+class Chosen:
+    name: str
+    open_target: Callable[[], Target]
+    profile: Profile | None = None
+
+    def receivers(self) -> list[Receiver]:
+        """Those of its profile. BadSettings."""
+        addresses = () if self.profile is None else alert_addresses(self.profile.alerts)
+        return [WebReceiver(address, f"profiles.{self.name}.alerts") for address in addresses]
+
+
+def choose(names: Sequence[str], given: dict[str, Any], connect: str | None) -> list[Chosen]:
+    """`names`: after -p. `given`: the other options of connections. BadSettings."""
+    names = list(dict.fromkeys(names))
+    if not names and (given["profile"] or any(given[name] for name in _ADDRESSES)):
+        return [_as_typed(given, connect)]
+    given = without_environment(given)
+    typed = [f"--{name.replace('_', '-')}" for name in _OF_ONE_CLUSTER if given[name] is not None]
+    typed += ["--kafka-connect"] if connect else []
+    if typed and len(names) == 1:
+        return [_as_typed({**given, "profile": names[0]}, connect)]
+    if typed:
+        raise BadSettings(
+            f"{typed[0]} is for one cluster: name that with -p or -b, or write it into its profile"
+        )
+    config = read_config()
+    profiles = list(map(config.profile, names)) or [
+        profile for profile in config.profiles.values() if profile.is_in_all_clusters
+    ]
+    if not profiles:
+        raise BadSettings(
+            f"no cluster to watch: name brokers with -b HOST:PORT, or add a profile to {config.file}"
+        )
+    return [Chosen(one.name, partial(_anew, one, given["timeout_s"]), one) for one in profiles]
+
+
+def _anew(profile: Profile, timeout_s: float) -> Target:
+    """As the file has it by now."""
+    now = profile if profile.reread is None else profile.reread()
+    return replace(unattended_target(now), timeout_s=timeout_s)
+
+
+def _as_typed(given: dict[str, Any], connect: str | None) -> Chosen:
+    sys.stdin = io.StringIO()  # nobody is there to be asked for a password
+    target = require_address(with_connect(target_of(given), connect))
+    if target.via is not None:
+        target.via.ask_nobody()
+    profile = None if target.name is None else read_config().profile(target.name)
+    return Chosen(target.name or address_of(target), lambda: target, profile)

@@ -1,0 +1,136 @@
+"""Runs the watchers of all chosen clusters on one loop, and the server of their metrics beside it."""
+
+from __future__ import annotations
+
+import asyncio
+import signal
+import time
+from collections.abc import Sequence
+from functools import partial
+
+from ktui.adapters.alerts.model import TEST, Alert
+from ktui.adapters.alerts.receivers import AlertRefused, CommandReceiver, NotDelivered, Receiver, WebReceiver
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.addresses import Address, parse_addresses
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.secret import Secret
+from ktui.adapters.metrics.server import PATH, MetricsServer
+from ktui.adapters.problems.model import Severity
+from ktui.adapters.watching.watcher import Orders, Watcher
+from ktui.frozen import frozen
+from ktui.tui.cli.exits import Exit
+from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.watch.choice import Chosen
+from ktui.tui.cli.watch.words import annotate, print_alert, say
+from ktui.tui.text.sanitise import safe
+
+
+@frozen
+class Plan:
+    """What holds for all clusters."""
+
+    address: Address
+    receivers: Sequence[Receiver]
+    each_partition: bool
+    as_json: bool
+
+
+def listening_at(text: str) -> Address:
+    """`:9308` is every address, as for other exporters. BadSettings."""
+    text = text.strip()
+    first, *more = parse_addresses(f"0.0.0.0{text}" if text.rfind(":") == 0 else text, "--listen")
+    if more:
+        raise BadSettings("--listen: give one address")
+    return first
+
+
+def receivers_of(urls: Sequence[str], commands: Sequence[str]) -> list[Receiver]:
+    """BadSettings."""
+    web = [WebReceiver(Secret(url), "--alert or KTUI_ALERT") for url in urls]
+    return [*web, *(CommandReceiver(command, "--alert-command") for command in commands)]
+
+
+async def watch(chosen: Sequence[Chosen], plan: Plan) -> None:
+    """Until it is cancelled. BadSettings where the settings of no cluster can be used."""
+    watchers = [Watcher(_orders(one, plan)) for one in chosen]
+    MetricsServer(plan.address, {one.orders.name: one.page for one in watchers}).start()
+    asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, _wish, watchers)
+    running = [asyncio.create_task(watcher.run()) for watcher in watchers]
+    try:
+        await asyncio.gather(*running, _begin(watchers, plan.address))
+    finally:
+        for task in running:
+            if not task.cancelling():
+                task.cancel()
+        await asyncio.wait(running)
+
+
+async def _begin(watchers: Sequence[Watcher], address: Address) -> None:
+    """One profile that cannot be used is an alert, and stops no other."""
+    await asyncio.gather(*(watcher.sight.has_tried.wait() for watcher in watchers))
+    errors = [watcher.sight.bad_settings for watcher in watchers]
+    if errors[0] is not None and all(errors):
+        raise errors[0]
+    say(None, f"metrics are at http://{address}{PATH}")
+    for orders in (watcher.orders for watcher in watchers):
+        names = ", ".join(receiver.name for receiver in orders.receivers)
+        orders.say(f"alerts go to {names}" if names else "alerts are only printed; --alert URL sends them")
+
+
+def _wish(watchers: Sequence[Watcher]) -> None:
+    say(None, "refused logins are tried again")
+    for watcher in watchers:
+        watcher.sight.wish()
+
+
+def _orders(chosen: Chosen, plan: Plan) -> Orders:
+    return Orders(
+        chosen.name,
+        chosen.open_target,
+        _receivers(chosen, plan.receivers),
+        partial(annotate, chosen.profile and chosen.profile.name),
+        partial(say, chosen.name),
+        partial(print_alert, as_json=plan.as_json),
+        plan.each_partition,
+    )
+
+
+def _receivers(chosen: Chosen, common: Sequence[Receiver]) -> list[Receiver]:
+    """One that is named twice is told once."""
+    return list({receiver.id: receiver for receiver in (*common, *chosen.receivers())}.values())
+
+
+async def send_test_alerts(chosen: Sequence[Chosen], common: Sequence[Receiver], *, as_json: bool) -> int:
+    """One to each receiver, in the name of the first cluster that it is for; no cluster is asked."""
+    found: dict[str, tuple[Receiver, str]] = {}
+    for one in chosen:
+        for receiver in _receivers(one, common):
+            found.setdefault(receiver.id, (receiver, one.name))
+    if not found:
+        raise BadSettings("--test-alert: there is nobody to tell; give --alert URL or --alert-command CMD")
+    errors = await asyncio.gather(*(_send_test(*pair) for pair in found.values()))
+    told = [(*pair, error) for pair, error in zip(found.values(), errors, strict=True)]
+    if as_json:
+        rows = [
+            {"receiver": receiver.name, "cluster_name": name, "error": error and str(error)}
+            for receiver, name, error in told
+        ]
+        print_json({"receivers": rows})
+    else:
+        print_lines(
+            safe(f"{receiver.name} did not take it: {error}" if error else f"{receiver.name} took it")
+            for receiver, _, error in told
+        )
+    codes = (
+        Exit.REFUSED if isinstance(error, AlertRefused) else Exit.NO_CONNECTION for error in errors if error
+    )
+    return max(codes, default=Exit.DONE)
+
+
+async def _send_test(receiver: Receiver, cluster: str) -> NotDelivered | None:
+    words = {"summary": "a test of ktui watch", "description": "Nothing is wrong: somebody ran --test-alert."}
+    alert = Alert(cluster, TEST, TEST, Severity.AMBER, time.time(), words)
+    outcome = await daemon_thread.start(partial(receiver.send, [alert]), "ktui-alert")
+    if outcome is None or isinstance(outcome, NotDelivered):
+        return outcome
+    raise outcome

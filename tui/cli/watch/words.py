@@ -1,0 +1,56 @@
+"""What an alert says, and what the watcher writes of it."""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import shlex
+import sys
+import time
+from collections.abc import Mapping
+
+from ktui.adapters.alerts.documents import alert_document
+from ktui.adapters.alerts.model import Alert
+from ktui.adapters.problems.model import Problem
+from ktui.tui.cli.exits import write_error
+from ktui.tui.problems.words import effect_words, shell_step, what
+from ktui.tui.text.formats import age
+from ktui.tui.text.sanitise import safe
+
+
+def annotate(profile: str | None, problem: Problem) -> Mapping[str, str]:
+    """A command that helps names its profile: who is paged has several."""
+    step = shell_step(problem)
+    if profile is not None and step.startswith("ktui "):
+        step = f"ktui -p {shlex.quote(profile)} {step.removeprefix('ktui ')}"
+    description = "; ".join(filter(None, (effect_words(problem.effect), problem.reason)))
+    return {"summary": what(problem), "description": safe(description) or what(problem), "next": safe(step)}
+
+
+def alert_line(alert: Alert) -> str:
+    """`prod: red: broker 3 is missing: 2 partitions are offline. Next: start broker 3`."""
+    words = alert.annotations
+    summary = words.get("summary", alert.key)
+    if alert.ends_at is not None:
+        return f"{alert.cluster}: over after {age(alert.ends_at - alert.starts_at)}: {summary}"
+    told = ": ".join(dict.fromkeys((summary, words.get("description", summary))))
+    return f"{alert.cluster}: {alert.severity}: {told}" + (
+        f". Next: {words['next']}" if "next" in words else ""
+    )
+
+
+def print_alert(alert: Alert, *, as_json: bool) -> None:
+    """That nobody reads it ends nothing."""
+    line = json.dumps(alert_document(alert)) if as_json else _stamped(alert_line(alert))
+    with contextlib.suppress(OSError):
+        sys.stdout.write(f"{line}\n")
+        sys.stdout.flush()
+
+
+def say(cluster: str | None, sentence: str) -> None:
+    """Of the watcher itself, on standard error."""
+    write_error(_stamped(sentence if cluster is None else f"{cluster}: {sentence}") + "\n")
+
+
+def _stamped(sentence: str) -> str:
+    return f"{time.strftime('%Y-%m-%dT%H:%M:%SZ', time.gmtime())} {safe(sentence)}"
