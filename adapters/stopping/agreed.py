@@ -33,7 +33,7 @@ def _followed(topics: TopicMap, states: Mapping[str, Sequence[TopicState]]) -> I
     for name, told in states.items():
         table = reduce(_agreed, (state.table for state in told))
         known = topics.get(name)
-        if known is None or None is not known.id != told[-1].id is not None:
+        if known is None or (None not in (known.id, told[-1].id) and known.id != told[-1].id):
             yield Topic(name, told[-1].id, told[-1].is_internal, table)
         elif known.table != table:
             yield known.with_table(table, None)

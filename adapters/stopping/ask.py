@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from collections.abc import Callable, Collection, Mapping
 from dataclasses import replace
 from typing import Any, Final
@@ -19,10 +20,13 @@ from ktui.adapters.stopping.agreed import Told
 from ktui.adapters.stopping.catching_up import Gaps, measure, with_pace
 from ktui.adapters.stopping.eligible import ask_eligible, with_eligible
 from ktui.adapters.stopping.judge import judge
-from ktui.adapters.stopping.model import Judgement, Verdict
+from ktui.adapters.stopping.majority import CONTROLLERS_UNSEEN
+from ktui.adapters.stopping.model import Judgement, Role, Verdict
 
 LOOK_AGAIN_S: Final = 2.5
 """Longer than a controller may be silent before it no longer counts."""
+TOO_OLD_S: Final = 60.0
+"""A look of longer ago confirms nothing."""
 ASKED_AT_ONCE: Final = 4
 """Their answers may have megabytes."""
 QUORUM_S: Final = 3.0
@@ -48,26 +52,39 @@ class StopCheck:
         self._margin: Final = margin
         self._timeout_s: Final = timeout_s
         self._last: Judgement | None = None
+        self._last_at = 0.0
+        """By the wall clock, which goes on while the machine sleeps."""
         self._gaps: Gaps | None = None
 
     async def look(self) -> Judgement:
-        """What this look and the one before it say; the first time it takes two. NoAnswer: nobody answers."""
-        if self._last is None:
-            self._last = await self._look_once()
-        await asyncio.sleep(LOOK_AGAIN_S)
-        before, self._last = self._last, await self._look_once()
+        """What this look and the one before it say; it takes two the first time, and after one that failed.
+
+        NoAnswer: nobody answers. NotPermitted, NotSupported: nobody will tell how the controllers are.
+        """
+        before, self._last = self._last, None
+        age_s = time.time() - self._last_at
+        if before is None or not 0 <= age_s <= TOO_OLD_S:
+            self._gaps = None
+            before, age_s = await self._look_once(), 0.0
+        await asyncio.sleep(max(0.0, LOOK_AGAIN_S - age_s))
+        self._last = await self._look_once()
+        self._last_at = time.time()
         return doubted(before, self._last)
 
     async def _look_once(self) -> Judgement:
-        quorum, (snapshot, answering) = await asyncio.gather(self._quorum(), self._topics())
-        snapshot = replace(snapshot, **quorum)
-        found = judge(snapshot, self._nodes, answering=answering, margin=self._margin)
+        """The quorum last: a broker that hangs makes old whatever was asked before. Counting is left to a thread."""
+        snapshot, answering = await self._topics()
+        snapshot = replace(snapshot, **await self._quorum(snapshot))
+        found = await asyncio.to_thread(
+            judge, snapshot, self._nodes, answering=answering, margin=self._margin
+        )
         if found.may_stop:
             self._gaps = None
             return found
-        found = with_eligible(found, await ask_eligible(self._pool, found, self._timeout_s), answering)
+        eligible = await ask_eligible(self._pool, found, self._timeout_s)
+        found = await asyncio.to_thread(with_eligible, found, eligible, answering)
         before, self._gaps = self._gaps, await measure(self._pool, snapshot, found, self._timeout_s)
-        return with_pace(found, before, self._gaps)
+        return await asyncio.to_thread(with_pace, found, before, self._gaps)
 
     async def _topics(self) -> tuple[ClusterSnapshot, frozenset[int]]:
         """With what all brokers agree on, and those that answered."""
@@ -90,15 +107,17 @@ class StopCheck:
         answering = frozenset(broker for broker, is_heard in zip(up, has_answered, strict=True) if is_heard)
         if not answering:
             raise NoAnswer("no broker answers")
-        return replace(snapshot, topics=told.put_on(snapshot.topics)), answering
+        return replace(snapshot, topics=await asyncio.to_thread(told.put_on, snapshot.topics)), answering
 
-    async def _quorum(self) -> Mapping[str, Any]:
-        """What is other of a snapshot by its leader's word; nothing where brokers do not tell."""
-        if self._snapshot().mode not in (Mode.KRAFT, Mode.MIGRATING):
+    async def _quorum(self, snapshot: ClusterSnapshot) -> Mapping[str, Any]:
+        """The fields of the snapshot that the leader of the controllers knows better."""
+        if snapshot.mode not in (Mode.KRAFT, Mode.MIGRATING):
             return {}
         try:
             answer = await describe_quorum(self._pool.bootstrap_link(Lane.FORWARD, timeout_s=QUORUM_S))
         except (NotPermitted, NotSupported):
+            if snapshot.mode is Mode.KRAFT and snapshot.quorum is None and not snapshot.has_no_controller:
+                raise
             return {}
         except AdapterError:
             return {"quorum": None}
@@ -110,6 +129,8 @@ def doubted(before: Judgement, now: Judgement) -> Judgement:
 
     def worse(verdict: Verdict) -> Verdict:
         was = before.of(verdict.id)
+        if was is None and verdict.may_stop and verdict.role is Role.CONTROLLER:
+            return replace(verdict, blocks=(CONTROLLERS_UNSEEN,))
         return was if verdict.may_stop and was is not None and not was.may_stop else verdict
 
     return replace(now, verdicts=tuple(map(worse, now.verdicts)))

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from itertools import islice
 from typing import Final, TypeAlias
 
 from ktui.adapters.cluster.model import ClusterSnapshot
@@ -30,16 +31,18 @@ class Gaps:
     at: float
     """`time.monotonic()`."""
     bytes: Mapping[_Copy, int]
+    untold: frozenset[_Copy] = frozenset()
+    """Copies that are waited for too, and whose size nobody tells."""
 
 
 async def measure(
     pool: BrokerPool, snapshot: ClusterSnapshot, judgement: Judgement, timeout_s: float
 ) -> Gaps:
-    """What the copies lack for which the blocks wait; those of brokers that do not tell are left out."""
-    leaders = dict(_lacking(snapshot, judgement))
+    """What the copies lack for which the blocks wait."""
+    leaders = await asyncio.to_thread(dict, _lacking(snapshot, judgement))
     wanted: dict[int, dict[str, list[int]]] = {}
     for (topic, index, broker), leader in leaders.items():
-        for each in (broker, leader):
+        for each in (broker, leader) if leader >= 0 else ():
             indexes = wanted.setdefault(each, {}).setdefault(topic, [])
             if index not in indexes[-1:]:
                 indexes.append(index)
@@ -55,10 +58,10 @@ async def measure(
         told = dict(zip(wanted, await asyncio.gather(*map(sizes, wanted)), strict=True))
     gaps: dict[_Copy, int] = {}
     for (topic, index, broker), leader in leaders.items():
-        whole, part = (told[each].get(topic, {}).get(index) for each in (leader, broker))
+        whole, part = (told.get(each, {}).get(topic, {}).get(index) for each in (leader, broker))
         if whole is not None and part is not None:
             gaps[topic, index, broker] = max(0, whole - part)
-    return Gaps(timing.at, gaps)
+    return Gaps(timing.at, gaps, frozenset(leaders.keys() - gaps.keys()))
 
 
 def _lacking(snapshot: ClusterSnapshot, judgement: Judgement) -> Iterator[tuple[_Copy, int]]:
@@ -67,8 +70,7 @@ def _lacking(snapshot: ClusterSnapshot, judgement: Judgement) -> Iterator[tuple[
         (topic, index, broker)
         for verdict in judgement.verdicts
         for reason in verdict.blocks
-        for place, (topic, index) in enumerate(reason.partitions)
-        if place < MOST
+        for topic, index in islice(reason.partitions, MOST)
         for broker in reason.waits_for
     }
     for topic, index, broker in sorted(blocks):
@@ -76,7 +78,7 @@ def _lacking(snapshot: ClusterSnapshot, judgement: Judgement) -> Iterator[tuple[
         if known is None:
             continue
         partition = partition_at(known.table, index)
-        if broker in partition.replicas and broker not in partition.isr and partition.leader >= 0:
+        if broker in partition.replicas and broker not in partition.isr:
             yield (topic, index, broker), partition.leader
 
 
@@ -85,28 +87,28 @@ def with_pace(judgement: Judgement, before: Gaps | None, now: Gaps) -> Judgement
     if before is None:
         return judgement
 
-    def timed_(reason: Reason) -> Reason:
+    def with_time(reason: Reason) -> Reason:
         seconds = _left_s(reason, before, now)
         return reason if seconds is None else replace(reason, ready_in_s=seconds)
 
     def of(verdict: Verdict) -> Verdict:
-        return replace(verdict, blocks=tuple(map(timed_, verdict.blocks)))
+        return replace(verdict, blocks=tuple(map(with_time, verdict.blocks)))
 
     return replace(judgement, verdicts=tuple(map(of, judgement.verdicts)))
 
 
 def _left_s(reason: Reason, before: Gaps, now: Gaps) -> float | None:
-    copies = [
-        (topic, index, broker)
-        for topic, index in reason.partitions
-        for broker in reason.waits_for
-        if (topic, index, broker) in now.bytes and (topic, index, broker) in before.bytes
-    ]
-    left, caught_up = _sum(now, copies), _sum(before, copies) - _sum(now, copies)
-    if not copies or (left and caught_up <= 0):
-        return None
-    return left * (now.at - before.at) / caught_up if left else 0.0
-
-
-def _sum(gaps: Gaps, copies: Sequence[_Copy]) -> int:
-    return sum(gaps.bytes[copy] for copy in copies)
+    """That of the slowest broker. None where one does not get on, or nobody knows whether it does."""
+    partitions = list(islice(reason.partitions, MOST))
+    times = []
+    for broker in reason.waits_for:
+        copies = [(topic, index, broker) for topic, index in partitions]
+        if not now.untold.isdisjoint(copies):
+            return None
+        if measured := [copy for copy in copies if copy in now.bytes]:
+            left = sum(now.bytes[copy] for copy in measured)
+            caught_up = sum(before.bytes.get(copy, now.bytes[copy]) for copy in measured) - left
+            if caught_up <= 0:
+                return None
+            times.append(left * (now.at - before.at) / caught_up)
+    return max(times, default=None)

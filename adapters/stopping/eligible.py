@@ -15,7 +15,7 @@ from ktui.adapters.connections.link import Lane
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.requests.topic_partitions import describe_topic_partitions
 from ktui.adapters.stopping.model import Judgement, Reason, ReasonKind, Verdict
-from ktui.adapters.stopping.survey import joined
+from ktui.adapters.stopping.survey import joined, merged
 
 MOST: Final = 1_000
 """Topics that are asked for."""
@@ -59,8 +59,8 @@ def with_eligible(judgement: Judgement, eligible: Eligible, answering: Collectio
 
     def spared(verdict: Verdict) -> Verdict:
         left = able - (frozenset((verdict.id,)) if together is None else together)
-        blocks = _merged(part for reason in verdict.blocks for part in _split(reason, eligible, left))
-        return replace(verdict, blocks=tuple(blocks))
+        blocks = merged(part for reason in verdict.blocks for part in _split(reason, eligible, left))
+        return replace(verdict, blocks=blocks)
 
     return replace(judgement, verdicts=tuple(map(spared, judgement.verdicts)))
 
@@ -77,17 +77,3 @@ def _split(reason: Reason, eligible: Eligible, left: frozenset[int]) -> Iterator
     for kind, places in ((ReasonKind.OFFLINE, offline), (ReasonKind.REFUSES_WRITES, refusing)):
         if places:
             yield replace(reason, kind=kind, total=len(places), by_topic=joined([places]))
-
-
-def _merged(reasons: Iterator[Reason]) -> Iterator[Reason]:
-    """One of each kind, in the same order; those of unknown things stay as they are."""
-    merged: dict[object, Reason] = {}
-    for reason in reasons:
-        key = (reason.kind, reason.unseen)
-        held = merged.get(key)
-        if held is not None:
-            by_topic = joined([held.by_topic, reason.by_topic])
-            waits_for = tuple(sorted({*held.waits_for, *reason.waits_for}))
-            reason = replace(held, total=held.total + reason.total, by_topic=by_topic, waits_for=waits_for)
-        merged[key] = reason
-    yield from merged.values()

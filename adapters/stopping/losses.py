@@ -62,9 +62,11 @@ class Copies:
         if not left and is_in_sync:
             return Harm(ReasonKind.OFFLINE, total == 1, behind)
         if needed is None:
-            # What is missing may be needed; where only this one is there is nothing to wait for.
+            # Where all others are in sync there is nothing to wait for, whatever the minimum is.
             is_only_one = len(stopped) == 1 and not behind
-            return None if is_only_one else Harm(ReasonKind.UNKNOWN, waits_for=behind)
+            if is_only_one and not is_in_sync:
+                return None
+            return Harm(ReasonKind.UNKNOWN, is_only_one, behind)
         if len(left) < needed:
             if is_in_sync:
                 helps = behind if len(others) >= min(needed, total - 1) else _NOBODY

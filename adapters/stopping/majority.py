@@ -12,6 +12,7 @@ from ktui.frozen import frozen
 
 FRESH_S: Final = 2.0
 """A controller that had all of the log within this time counts: after as long others look for another leader."""
+CONTROLLERS_UNSEEN: Final = Reason(ReasonKind.UNKNOWN, unseen=Unseen.CONTROLLERS)
 
 
 @frozen
@@ -26,6 +27,10 @@ class Controllers:
     leader: int | None = None
     general: Reason | None = None
     """What speaks against any stop: nobody decides, or nobody tells who does."""
+
+    def left_without(self, stopped: frozenset[int]) -> tuple[int, int]:
+        """As `Verdict.controllers_left`."""
+        return len(self.able - stopped), len(self.voters)
 
     def without(self, stopped: frozenset[int]) -> tuple[Reason, bool] | None:
         """What is wrong when these are stopped together, and whether it is so at every restart."""
@@ -49,14 +54,11 @@ def controllers_of(snapshot: ClusterSnapshot) -> Controllers:
     quorum = snapshot.quorum
     if quorum is None:
         is_hidden = snapshot.mode is Mode.KRAFT
-        return Controllers(general=_UNSEEN if is_hidden else None)
+        return Controllers(general=CONTROLLERS_UNSEEN if is_hidden else None)
     able = frozenset(
         voter.id for voter in quorum.voters if voter.id == quorum.leader_id or _is_able(snapshot, voter)
     )
     return Controllers(frozenset(voter.id for voter in quorum.voters), able, gone - able, quorum.leader_id)
-
-
-_UNSEEN: Final = Reason(ReasonKind.UNKNOWN, unseen=Unseen.CONTROLLERS)
 
 
 def _is_able(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:

@@ -39,7 +39,7 @@ class Unseen(StrEnum):
     BROKERS = "brokers"
     """Living ones do not answer us."""
     MINIMUM = "minimum"
-    """`min.insync.replicas` of topics that lack a copy already."""
+    """`min.insync.replicas` of topics: a block where they lack a copy already, else a warning."""
     TOPICS = "topics"
     """There are topics that we may not see."""
     CONTROLLERS = "controllers"
@@ -88,6 +88,8 @@ class Verdict:
     """It is stopped already. Nothing speaks against a start."""
     is_active: bool = False
     """It is the controller that decides: it should be the last of them."""
+    controllers_left: tuple[int, int] | None = None
+    """Of a controller: how many would stay that have the log, and of how many."""
 
     @property
     def may_stop(self) -> bool:

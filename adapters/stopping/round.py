@@ -50,6 +50,8 @@ class Node:
     """Copies on it that are not in sync."""
     leaders_away: int | None = 0
     """Partitions that it should lead, and another one does. None: they were not counted."""
+    is_only_silent: bool = False
+    """It does not answer us, and the cluster has not missed it."""
 
 
 @frozen
@@ -63,6 +65,8 @@ class Turn:
     back_at: float | None = None
     behind_then: int = 0
     """Copies that were not in sync when it was back; the most, if they became more."""
+    before_silence: Turn | None = None
+    """How far it was, while it is only silent: that alone is no restart."""
 
     def left_s(self, now: float) -> float | None:
         """Until all copies are in sync, if it goes on like this; None: nothing can be said yet."""
@@ -71,16 +75,21 @@ class Turn:
             return None
         return self.node.behind * (now - self.back_at) / caught_up
 
-    def after(self, node: Node, now: float, began_at: float) -> Turn:
+    def after(self, node: Node, now: float, began_at: float, *, is_next: bool) -> Turn:
         """The same node at the next look, in a round that began then."""
         if self.stage is Stage.LEFT_OUT:
             return replace(self, node=node)
         if not node.is_up:
-            return replace(self, node=node) if self.stage is Stage.AWAY else Turn(node, Stage.AWAY, now)
+            away = self if self.stage is Stage.AWAY else Turn(node, Stage.AWAY, now, before_silence=self)
+            return replace(
+                away, node=node, before_silence=away.before_silence if node.is_only_silent else None
+            )
+        if self.before_silence is not None:
+            return self.before_silence.after(node, now, began_at, is_next=False)
         # Newer than the round: it was away between two looks.
         is_back = node.since != self.node.since and (node.since or 0.0) > began_at
-        # A controller that leads no more has gone, however soon it was back.
-        is_back = is_back or (node.is_controller and self.node.is_active and not node.is_active)
+        # A controller that leads no more has gone, however soon it was back. Before its turn it only lost an election.
+        is_back = is_back or (is_next and node.is_controller and self.node.is_active and not node.is_active)
         if self.stage is Stage.AWAY or is_back:
             return Turn(node, Stage.CATCHING_UP, now, back_at=now, behind_then=node.behind)
         if self.stage not in _WAITED_FOR:
@@ -120,6 +129,8 @@ class Round:
     known: frozenset[str] | None = None
     """What was broken before. None: nobody has looked yet."""
     began_at: float = 0.0
+    is_over: bool = False
+    """All were done once: the next broker that goes begins another round."""
 
     def after(self, nodes: Iterable[Node], wrong: Collection[str], now: float) -> Round:
         """The next look. `wrong`: keys of what is broken and not explained by anybody who is away."""
@@ -127,14 +138,23 @@ class Round:
             return replace(self, known=frozenset(wrong), began_at=now).after(nodes, wrong, now)
         # Nobody tells of controllers while they elect one.
         turns = {id: turn for id, turn in self.turns.items() if turn.node.is_controller}
-        turns |= {node.id: self._turn(node, now) for node in nodes}
-        known = self.known & frozenset(wrong)
-        return Round(turns, frozenset(wrong) - known, known, self.began_at)
+        following = self.next
+        turns |= {node.id: self._turn(node, now, following) for node in nodes}
+        # A restart hides what was broken before; it is not new when it shows again.
+        is_hidden = any(turn.stage in _WAITED_FOR for turn in (*self.turns.values(), *turns.values()))
+        known = self.known if is_hidden else self.known & frozenset(wrong)
+        fresh = Round(turns, frozenset(wrong) - known, known, self.began_at)
+        if self.is_over and any(map(_is_restarted_broker, fresh.waits_for)):
+            again = {turn.node.id: Turn(turn.node, Stage.TO_GO, now) for turn in fresh.at(Stage.DONE)}
+            return replace(fresh, turns=turns | again)
+        return replace(
+            fresh, is_over=not fresh.at(Stage.TO_GO) and (self.is_over or fresh.advice is Advice.DONE)
+        )
 
-    def _turn(self, node: Node, now: float) -> Turn:
+    def _turn(self, node: Node, now: float, following: Turn | None) -> Turn:
         before = self.turns.get(node.id)
         if before is not None:
-            return before.after(node, now, self.began_at)
+            return before.after(node, now, self.began_at, is_next=before is following)
         return Turn(node, Stage.TO_GO, now) if node.is_up else Turn(node, Stage.AWAY, node.since)
 
     def turned(self, id: int, now: float) -> Round:
@@ -143,7 +163,7 @@ class Round:
         stage = Stage.LEFT_OUT
         if turn.stage is Stage.LEFT_OUT:
             stage = Stage.TO_GO if turn.node.is_up else Stage.AWAY
-        return replace(self, turns={**self.turns, id: Turn(turn.node, stage, now)})
+        return replace(self, turns={**self.turns, id: Turn(turn.node, stage, now)}, is_over=False)
 
     def at(self, *stages: Stage) -> tuple[Turn, ...]:
         """Those that are so far, in the order of the round."""
@@ -177,6 +197,10 @@ class Round:
         if may_stop is None:
             return Advice.LOOKING
         return Advice.STOP if may_stop else Advice.NOT_YET
+
+
+def _is_restarted_broker(turn: Turn) -> bool:
+    return not turn.node.is_controller and turn.before_silence is None
 
 
 def _place(node: Node) -> tuple[bool, bool, int]:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from dataclasses import replace
 from itertools import chain
 from typing import Final, TypeAlias
 
@@ -13,6 +14,7 @@ from ktui.adapters.stopping.losses import Harm, Losses, Outcome
 from ktui.adapters.stopping.model import Reason, ReasonKind, Unseen
 
 _MOVING: Final = Harm(ReasonKind.MOVING)
+_WORST_FIRST: Final = {kind: place for place, kind in enumerate(ReasonKind)}
 Places: TypeAlias = Sequence[tuple[str, tuple[int, ...]]]
 """As in `Reason.by_topic`; a topic may be there more than once."""
 
@@ -103,18 +105,50 @@ class Survey:
 
 
 def _reason(kind: ReasonKind, harms: Sequence[Harm], by_topic: Places) -> Reason:
-    total = sum(len(indexes) for _, indexes in by_topic)
-    waits_for = frozenset[int]().union(*(harm.waits_for for harm in harms))
+    waits_for = _all_of([harm.waits_for for harm in harms])
     unseen = Unseen.MINIMUM if kind is ReasonKind.UNKNOWN else None
-    return Reason(kind, total, by_topic, tuple(sorted(waits_for)), unseen=unseen)
+    return Reason(kind, _total(by_topic), by_topic, waits_for, unseen=unseen)
+
+
+def _total(places: Places) -> int:
+    return sum(len(indexes) for _, indexes in places)
+
+
+def _all_of(waits: Sequence[Collection[int]]) -> tuple[int, ...]:
+    """Nobody, if there is a harm that nobody's return would end."""
+    return tuple(sorted(set(chain.from_iterable(waits)))) if all(waits) else ()
+
+
+def merged(reasons: Iterable[Reason]) -> tuple[Reason, ...]:
+    """One of each kind, the worst first."""
+    alike: dict[tuple[ReasonKind, Unseen | None, bool], list[Reason]] = {}
+    for reason in worst_first(reasons):
+        alike.setdefault((reason.kind, reason.unseen, reason.is_so_now), []).append(reason)
+    return tuple(several[0] if len(several) == 1 else _as_one(several) for several in alike.values())
+
+
+def worst_first(reasons: Iterable[Reason]) -> tuple[Reason, ...]:
+    return tuple(sorted(reasons, key=lambda reason: _WORST_FIRST[reason.kind]))
+
+
+def _as_one(several: Sequence[Reason]) -> Reason:
+    by_topic = joined([reason.by_topic for reason in several])
+    times = [reason.ready_in_s for reason in several if reason.ready_in_s is not None]
+    return replace(
+        several[0],
+        total=_total(by_topic),
+        by_topic=by_topic,
+        waits_for=_all_of([reason.waits_for for reason in several]),
+        ready_in_s=max(times) if len(times) == len(several) else None,
+    )
 
 
 def joined(parts: Sequence[Places]) -> Places:
-    """Each topic once, by name."""
+    """Each topic once, by name, and each of its partitions once."""
     topics: dict[str, list[tuple[int, ...]]] = {}
     for name, indexes in chain.from_iterable(parts):
         topics.setdefault(name, []).append(indexes)
     return tuple(
-        (name, several[0] if len(several) == 1 else tuple(sorted(chain.from_iterable(several))))
+        (name, several[0] if len(several) == 1 else tuple(sorted(set(chain.from_iterable(several)))))
         for name, several in sorted(topics.items())
     )

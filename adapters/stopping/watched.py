@@ -19,7 +19,7 @@ from ktui.adapters.stopping.round import Node
 
 SILENT_S: Final = 2.5
 """A controller asks its leader for more twice a second: one that did not for so long has gone."""
-_OF_PARTITIONS: Final = (Kind.PARTITIONS_OFFLINE, Kind.UNDER_MIN_ISR)
+_OF_PARTITIONS: Final = (Kind.PARTITIONS_OFFLINE, Kind.UNDER_MIN_ISR, Kind.UNDER_REPLICATED)
 
 
 def leaders_away(topics: TopicMap) -> Mapping[int, int]:
@@ -62,6 +62,7 @@ def nodes_of(
             copies=share.replicas,
             behind=share.replicas - share.in_sync,
             leaders_away=None if away is None else away.get(broker.id, 0),
+            is_only_silent=is_up and broker.id in silent,
         )
     brokers = {broker.id for broker in snapshot.brokers}
     for id, is_up in _controllers(snapshot):
@@ -96,21 +97,23 @@ def _follows(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:
 def unexplained(
     problems: Iterable[Problem], snapshot: ClusterSnapshot, restarting: Collection[int]
 ) -> Iterator[str]:
-    """The keys of what stops somebody and does not come from the restart of one of these nodes."""
+    """The keys of what stops somebody or costs copies, and does not come from the restart of one of these nodes."""
     for problem in problems:
         about = problem.about
-        if problem.severity is not Severity.RED or about.broker in restarting:
+        is_broken = problem.severity is Severity.RED or problem.kind is Kind.UNDER_REPLICATED
+        if not is_broken or about.broker in restarting or about.controller in restarting:
             continue
-        if about.controller in restarting or _is_of(problem, snapshot, restarting):
-            continue
-        yield problem.key
+        if not _is_of(problem, snapshot, restarting):
+            yield problem.key
 
 
 def _is_of(problem: Problem, snapshot: ClusterSnapshot, restarting: Collection[int]) -> bool:
     """Whether all partitions that it names have a copy on one of these brokers."""
-    topic = snapshot.topics.get(problem.about.topic or "")
-    if problem.kind not in _OF_PARTITIONS or topic is None:
+    if problem.kind not in _OF_PARTITIONS or not restarting:
         return False
+    topic = snapshot.topics.get(problem.about.topic or "")
+    if topic is None:
+        return True  # It stands for many topics and names none. If it outlasts the restart it is told then.
     return all(
         not frozenset(restarting).isdisjoint(partition_at(topic.table, index).replicas)
         for index in problem.about.partitions

@@ -57,7 +57,7 @@ def _meanwhile(harm_: str, one: str, many: str) -> Callable[[Reason], str]:
 def _no_majority(reason: Reason) -> str:
     if reason.is_so_now:
         missing = f": start {nodes(reason.waits_for, 'controller')}" if reason.waits_for else ""
-        return f"no controller decides now, so that no partition would get another leader{missing}"
+        return f"no controller is active now, so no partition would get a new leader{missing}"
     if not reason.waits_for:
         return "the controllers would have no majority: do not stop all of these at once"
     verb = "has" if len(reason.waits_for) == 1 else "have"
@@ -65,16 +65,22 @@ def _no_majority(reason: Reason) -> str:
 
 
 def _cure(reason: Reason) -> str:
-    verb = "lacks" if reason.total == 1 else "lack"
-    return f"{partitions(reason)} {verb} copies in sync already, and this one may be next to catch up"
+    verb = "has" if reason.total == 1 else "have"
+    return f"{partitions(reason)} {verb} too few copies in sync already, and this broker may be the first to catch up"
 
 
 def _moving(reason: Reason) -> str:
     verb = "is" if reason.total == 1 else "are"
-    return f"{partitions(reason)} {verb} being copied to it, which takes until the move has ended"
+    return f"{partitions(reason)} {verb} being moved to it: wait until the move has ended"
+
+
+def _minimum_unknown(reason: Reason) -> str:
+    return f"{partitions(reason)} may refuse writes meanwhile: min.insync.replicas could not be read"
 
 
 def _unknown(reason: Reason) -> str:
+    if reason.unseen is Unseen.MINIMUM and not reason.waits_for:
+        return _minimum_unknown(reason)
     if reason.unseen is Unseen.MINIMUM:
         verb = "lacks" if reason.total == 1 else "lack"
         return f"{partitions(reason)} {verb} a copy, and how many are needed is not known"
@@ -82,7 +88,7 @@ def _unknown(reason: Reason) -> str:
         verb = "does" if len(reason.waits_for) == 1 else "do"
         return f"{nodes(reason.waits_for)} {verb} not answer"
     if reason.unseen is Unseen.CONTROLLERS:
-        return "how the controllers are is not known"
+        return "the state of the controllers is not known"
     return "there are topics that you may not see"
 
 
@@ -93,7 +99,7 @@ _BLOCKS: Final[Mapping[ReasonKind, Callable[[Reason], str]]] = {
     ReasonKind.NO_MAJORITY: _no_majority,
     ReasonKind.MOVING: _moving,
     ReasonKind.UNKNOWN: _unknown,
-    ReasonKind.NO_MARGIN: _would("have less to spare than you ask for"),
+    ReasonKind.NO_MARGIN: _would("have fewer spare copies than --margin asks for"),
 }
 _WARNINGS: Final[Mapping[ReasonKind, Callable[[Reason], str]]] = {
     ReasonKind.OFFLINE: _meanwhile("be offline", "it has no other copy", "they have no other copy"),
@@ -102,5 +108,8 @@ _WARNINGS: Final[Mapping[ReasonKind, Callable[[Reason], str]]] = {
         "min.insync.replicas asks for all its copies",
         "min.insync.replicas asks for all their copies",
     ),
-    ReasonKind.NO_MAJORITY: lambda reason: "nothing can be decided meanwhile: there are too few controllers",
+    ReasonKind.NO_MAJORITY: lambda reason: (
+        "no partition would get a new leader meanwhile: too few controllers would be left"
+    ),
+    ReasonKind.UNKNOWN: _minimum_unknown,
 }

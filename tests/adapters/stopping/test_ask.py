@@ -121,3 +121,45 @@ async def test_a_no_says_how_long_it_takes_at_this_pace(monkeypatch: pytest.Monk
     verdict = (await check(brokers).look()).of(1)
     assert verdict is not None
     assert [reason.ready_in_s for reason in verdict.blocks] == [20.0]
+
+
+async def test_a_controller_is_not_stopped_while_the_quorum_does_not_answer() -> None:
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoAnswer("it has no leader"))
+    assert not (await check(brokers, 102).look()).may_stop
+
+
+async def test_controllers_that_were_not_known_take_two_looks_as_well() -> None:
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoAnswer("it has no leader"))
+    asking = check(brokers)
+    await asking.look()
+    brokers.quorum_error = None
+    assert blocks(await asking.look(), 102) == [(ReasonKind.UNKNOWN, ())]
+    assert blocks(await asking.look(), 102) == []
+
+
+async def test_who_will_never_be_told_of_the_controllers_could_not_look() -> None:
+    refusal = NotPermitted(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
+    with pytest.raises(NotPermitted):
+        await check(brokers, known=replace(snapshot(), quorum=None)).look()
+
+
+async def looks_taken(asking: StopCheck, brokers: LivingBrokers) -> int:
+    brokers.asked.clear()
+    await asking.look()
+    return brokers.asked.count((1, Api.METADATA))
+
+
+async def test_a_yes_from_before_a_failure_or_of_long_ago_confirms_nothing(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL))
+    asking = check(brokers)
+    assert [await looks_taken(asking, brokers) for _ in range(2)] == [2, 1]
+    well, brokers.topics = brokers.topics, {}
+    with pytest.raises(NoAnswer):
+        await asking.look()
+    brokers.topics = well
+    assert await looks_taken(asking, brokers) == 2
+    monkeypatch.setattr(ask, "TOO_OLD_S", -1)
+    assert await looks_taken(asking, brokers) == 2

@@ -21,14 +21,29 @@ async def test_what_a_copy_lacks_is_the_difference_to_its_leader() -> None:
 
 async def test_a_broker_that_does_not_tell_is_left_out() -> None:
     brokers = LivingBrokers({1: ()}, bytes={1: {"orders": {1: 1000}}})
-    assert (await measure(brokers.pool, LACKING, judge(LACKING), 5)).bytes == {}
+    gaps = await measure(brokers.pool, LACKING, judge(LACKING), 5)
+    assert (gaps.bytes, gaps.untold) == ({}, {("orders", 1, 3)})
 
 
 @pytest.mark.parametrize(
-    ("before", "now", "expected"), [(900, 600, 20.0), (900, 900, None), (600, 900, None), (900, 0, 0.0)]
+    ("before", "now", "expected"),
+    [(900, 600, 20.0), (900, 900, None), (600, 900, None), (900, 0, 0.0), (0, 0, None)],
 )
 def test_the_pace_between_two_looks(before: int, now: int, expected: float | None) -> None:
     copy = ("orders", 1, 3)
     found = with_pace(judge(LACKING), Gaps(100.0, {copy: before}), Gaps(110.0, {copy: now})).of(1)
+    assert found is not None
+    assert [reason.ready_in_s for reason in found.blocks] == [expected]
+
+
+@pytest.mark.parametrize(("of_second", "expected"), [(800, 80.0), (900, None), (None, None)])
+def test_the_slowest_broker_says_how_long_it_takes(of_second: int | None, expected: float | None) -> None:
+    """Broker 3 gets on quickly. Broker 2 does slowly, or stands still, or is away."""
+    alone = judge(kraft([topic("orders", [partition(0, (1, 2, 3), (1,))])]))
+    second, third = ("orders", 0, 2), ("orders", 0, 3)
+    now = Gaps(110.0, {third: 100}, frozenset((second,)))
+    if of_second is not None:
+        now = Gaps(110.0, {second: of_second, third: 100})
+    found = with_pace(alone, Gaps(100.0, {second: 900, third: 900}), now).of(1)
     assert found is not None
     assert [reason.ready_in_s for reason in found.blocks] == [expected]

@@ -16,7 +16,7 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topics import Topic, TopicSettings
-from ktui.adapters.stopping.judge import judge
+from ktui.adapters.stopping.judge import as_one, judge
 from ktui.adapters.stopping.model import Reason, ReasonKind, Role, Unseen, Verdict
 from tests.tui.builders import broker, kraft, partition, topic, zookeeper
 
@@ -63,7 +63,8 @@ def said(found: Verdict) -> tuple[str, ...]:
         ((1, 2, 3), 3, (1, 2, 3), ("warning refuses-writes",)),
         ((1, 2, 3), 3, (1, 2), ("block refuses-writes 3",)),
         ((2, 3), 2, (2,), YES),
-        ((1, 2, 3), None, (1, 2, 3), YES),
+        ((1, 2, 3), None, (1, 2, 3), ("warning unknown",)),
+        ((1, 2, 3), None, (2, 3), YES),
         ((1, 2, 3), None, (1, 2), ("block unknown 3",)),
         ((1, 2, 3, 4, 5), 3, (1, 2, 3), ("block refuses-writes 4 5",)),
     ],
@@ -231,3 +232,39 @@ def test_a_partition_that_is_offline_may_need_its_other_copies() -> None:
     offline = topic("orders", [partition(0, (1, 2), (2,), leader=NO_LEADER)])
     brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3))
     assert said(verdict(kraft([offline], brokers=brokers))) == ("block may-be-the-cure 1",)
+
+
+def test_a_controller_of_which_nobody_tells_may_not_be_stopped() -> None:
+    """So it is amid an election, right after the active one was restarted."""
+    found = judge(kraft([], quorum=None, controller=None), (102,))
+    assert not found.may_stop
+    assert [(each.id, each.role, said(each)) for each in found.verdicts] == [
+        (102, Role.CONTROLLER, ("block unknown",))
+    ]
+
+
+def test_that_no_controller_is_active_is_told_once() -> None:
+    asked = (AskedController(101, "c:101", True), AskedController(102, "c:102", False))
+    snapshot = kraft([], quorum=None, controller=None, has_no_controller=True, controllers=asked)
+    assert said(verdict(snapshot, 101)) == ("block no-majority 102",)
+
+
+def test_a_verdict_counts_the_controllers_that_stay() -> None:
+    assert verdict(kraft([], quorum=voters(0, 0.1, 9, 0.1, 0.1)), 102).controllers_left == (3, 5)
+
+
+def test_with_zookeeper_the_broker_that_is_controller_is_marked() -> None:
+    assert [each.id for each in judge(zookeeper([])).verdicts if each.is_active] == [2]
+
+
+def test_nobody_is_waited_for_whose_return_would_spare_only_some_partitions() -> None:
+    rows = [partition(0, (1, 2, 3)), partition(1, (1, 3, 4), (1, 3))]
+    snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
+    assert said(verdict(snapshot, nodes=(1, 2))) == ("block refuses-writes",)
+
+
+def test_what_several_do_together_names_each_partition_once() -> None:
+    rows = [partition(0, (1, 2, 3)), partition(1, (1, 3, 4), (1, 3)), partition(2, (2, 3, 4), (2, 3))]
+    snapshot = kraft([topic("orders", rows)], brokers=tuple(map(broker, range(1, 5))))
+    (block,) = as_one(judge(snapshot, (1, 2))).blocks
+    assert block == Reason(ReasonKind.REFUSES_WRITES, 3, (("orders", (0, 1, 2)),))

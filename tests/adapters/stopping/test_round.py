@@ -90,11 +90,43 @@ def test_a_source_that_knows_more_of_the_past_is_no_restart() -> None:
     assert looks.look(replace(ONE, since=looks.now - 5_000)).turns[1].stage is Stage.TO_GO
 
 
-def test_a_controller_that_leads_no_more_has_gone_however_soon_it_was_back() -> None:
+def test_a_controller_that_leads_no_more_at_its_turn_has_gone_however_soon_it_was_back() -> None:
+    looks = Looks(*VOTERS)
+    looks.restart(VOTERS[0])
+    looks.restart(VOTERS[2])
+    round = looks.look(replace(VOTERS[0], is_active=True), replace(VOTERS[1], is_active=False))
+    assert round.turns[102].stage is Stage.CATCHING_UP
+
+
+def test_an_election_before_its_turn_is_no_restart() -> None:
     looks = Looks(*VOTERS)
     round = looks.look(replace(VOTERS[0], is_active=True), replace(VOTERS[1], is_active=False))
-    assert [turn.stage for turn in round.in_order] == [Stage.CATCHING_UP, Stage.TO_GO, Stage.TO_GO]
-    assert round.in_order[0].node.id == 102
+    assert [turn.node.id for turn in round.at(Stage.TO_GO)] == [102, 103, 101]
+
+
+def test_a_broker_that_was_only_silent_has_not_been_restarted() -> None:
+    looks, silent = Looks(ONE, TWO), replace(ONE, is_up=False, is_only_silent=True)
+    assert [looks.look(silent).advice for _ in range(2)] == [Advice.WAIT] * 2
+    assert looks.look(ONE).turns[1].stage is Stage.TO_GO
+    for node in (silent, replace(ONE, is_up=False), silent):
+        looks.look(node)
+    assert looks.look(ONE).turns[1].stage is Stage.CATCHING_UP, "the cluster missed it in between"
+
+
+def test_a_broker_that_goes_after_the_end_begins_another_round() -> None:
+    looks = Looks(ONE, TWO)
+    looks.restart(ONE)
+    assert looks.restart(TWO).advice is Advice.DONE
+    looks.look(replace(ONE, is_up=False, is_only_silent=True))
+    assert looks.look(ONE).advice is Advice.DONE
+    assert (looks.restart(ONE).advice, looks.next) == (Advice.STOP, 2)
+    assert looks.restart(TWO).advice is Advice.DONE
+
+
+def test_what_a_restart_hid_is_not_new_afterwards() -> None:
+    looks = Looks(ONE, TWO, wrong=["disk-full:1"])
+    looks.restart(ONE)
+    assert looks.look(wrong=["disk-full:1"]).advice is Advice.STOP
 
 
 def test_who_is_away_at_first_is_waited_for() -> None:

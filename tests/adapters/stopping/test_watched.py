@@ -50,6 +50,7 @@ def test_verdicts_and_who_does_not_answer_come_from_the_judgement() -> None:
     snapshot = kraft([topic("a", [partition(0, (1, 2, 3), (1, 2, 3))])])
     nodes = {node.id: node for node in nodes_of(snapshot, judge(snapshot, answering=(1, 2)), {})}
     assert [id for id, node in nodes.items() if not node.is_up] == [3]
+    assert nodes[3].is_only_silent
     assert nodes[1].may_stop is False
     assert nodes[1].leaders_away == 0
 
@@ -81,6 +82,8 @@ def test_with_zookeeper_the_controller_is_a_broker() -> None:
         (About(topic="a", partitions=(0,)), Kind.PARTITIONS_OFFLINE, (1,), False),
         (About(topic="a", partitions=(0, 1)), Kind.UNDER_MIN_ISR, (1,), True),
         (About(topic="a", partitions=(0,)), Kind.PARTITIONS_OFFLINE, (), True),
+        (About(place="*"), Kind.UNDER_MIN_ISR, (1,), False),
+        (About(place="*"), Kind.UNDER_MIN_ISR, (), True),
         (About(group="reports"), Kind.GROUP_STUCK, (1,), True),
     ],
 )
@@ -93,6 +96,13 @@ def test_what_no_restart_explains(
     problem = Problem(kind, about, Severity.RED)
     assert list(unexplained([problem], snapshot, restarting)) == [problem.key] * is_told
     assert not list(unexplained([replace(problem, severity=Severity.AMBER)], snapshot, ()))
+
+
+def test_a_copy_that_drops_out_elsewhere_is_trouble_too() -> None:
+    snapshot = kraft([topic("a", [partition(0, (2, 3), (2,))])])
+    problem = Problem(Kind.UNDER_REPLICATED, About(topic="a", partitions=(0,)), Severity.AMBER)
+    assert list(unexplained([problem], snapshot, (1,))) == [problem.key]
+    assert not list(unexplained([problem], snapshot, (3,)))
 
 
 def test_one_that_is_shutting_down_is_not_up() -> None:

@@ -28,7 +28,7 @@ THREE = (("a", (1,)), ("b", (1, 2)))
         ),
         (
             Reason(ReasonKind.MAY_BE_THE_CURE, 1, ONE, (1,)),
-            "orders-3 lacks copies in sync already, and this one may be next to catch up",
+            "orders-3 has too few copies in sync already, and this broker may be the first to catch up",
         ),
         (
             Reason(ReasonKind.NO_MAJORITY, waits_for=(102,)),
@@ -36,15 +36,15 @@ THREE = (("a", (1,)), ("b", (1, 2)))
         ),
         (
             Reason(ReasonKind.NO_MAJORITY, waits_for=(102, 103), is_so_now=True),
-            "no controller decides now, so that no partition would get another leader: start controllers 102 and 103",
+            "no controller is active now, so no partition would get a new leader: start controllers 102 and 103",
         ),
         (
             Reason(ReasonKind.MOVING, 4, FOUR),
-            "4 partitions of orders are being copied to it, which takes until the move has ended",
+            "4 partitions of orders are being moved to it: wait until the move has ended",
         ),
         (Reason(ReasonKind.UNKNOWN, waits_for=(3,), unseen=Unseen.BROKERS), "broker 3 does not answer"),
         (
-            Reason(ReasonKind.UNKNOWN, 1, ONE, unseen=Unseen.MINIMUM),
+            Reason(ReasonKind.UNKNOWN, 1, ONE, (2,), unseen=Unseen.MINIMUM),
             "orders-3 lacks a copy, and how many are needed is not known",
         ),
     ],
@@ -64,7 +64,11 @@ def test_what_forbids_a_stop(reason: Reason, expected: str) -> None:
         ),
         (
             Reason(ReasonKind.NO_MAJORITY),
-            "nothing can be decided meanwhile: there are too few controllers",
+            "no partition would get a new leader meanwhile: too few controllers would be left",
+        ),
+        (
+            Reason(ReasonKind.UNKNOWN, 1, ONE, unseen=Unseen.MINIMUM),
+            "orders-3 may refuse writes meanwhile: min.insync.replicas could not be read",
         ),
     ],
 )

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import AsyncIterator, Callable, Collection
 from contextlib import asynccontextmanager
 from dataclasses import replace
@@ -13,10 +14,12 @@ from ktui.adapters.cluster.model import ClusterSnapshot, Quorum
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NoAnswer
 from ktui.adapters.stopping.judge import judge
-from ktui.adapters.stopping.model import Judgement
+from ktui.adapters.stopping.model import Judgement, Reason, ReasonKind, Role, Verdict
 from ktui.adapters.stopping.round import SETTLED_S
 from ktui.tui.views.may_stop import looks
-from tests.tui.builders import NOW, broker, partition, small, topic, without_broker_2
+from ktui.tui.views.may_stop.details import partitions_hit
+from ktui.widgets.text.cells import plain
+from tests.tui.builders import NOW, broker, kraft, partition, small, topic, without_broker_2
 from tests.tui.harness import SMALL, Console, console
 
 
@@ -24,7 +27,7 @@ class Brokers:
     """They answer when they may."""
 
     def __init__(self) -> None:
-        self.answer = True
+        self.is_held = False
         self.error: NoAnswer | None = None
 
     def check(
@@ -35,6 +38,8 @@ class Brokers:
         **_: object,
     ) -> SimpleNamespace:
         async def look() -> Judgement:
+            while self.is_held:  # noqa: ASYNC110 - the test runs on another loop
+                await asyncio.sleep(0.01)
             if self.error is not None:
                 raise self.error
             return judge(snapshot(), nodes)
@@ -105,6 +110,7 @@ async def test_what_happens_at_every_restart_is_no_refusal(brokers: Brokers) -> 
         await ui.until(lambda: "─ Broker 1: yes, but" in ui.text)
         assert "audit-0 would be offline" in ui.line_with("▲ 1 ")
         assert "M second copy" in ui.keys
+        assert f"take over {well.shares[1].leaders} leaders" in ui.text
         assert ui.app.pages.view.chosen().topics == ("audit",)
 
 
@@ -112,6 +118,7 @@ async def test_a_yes_waits_until_every_broker_was_asked(brokers: Brokers) -> Non
     brokers.error = NoAnswer("no broker answers")
     async with opened(small()) as ui:
         await ui.until(lambda: "asking" in ui.text)
+        await ui.until(lambda: "no broker answers" in ui.text)
         assert "Next:" not in ui.text
         brokers.error = None
         await look(ui, later_s=11)
@@ -151,6 +158,7 @@ async def test_several_are_asked_about_together(brokers: Brokers) -> None:
         await ui.press("space", "down", "space")
         await look(ui)
         await ui.until(lambda: "Nodes 1 and 2 together: no" in ui.text)
+        assert "PARTITION " in ui.text
         await ui.press("u")
         await ui.until(lambda: "─ Broker 2: yes" in ui.text)
 
@@ -217,3 +225,41 @@ async def test_it_fits(brokers: Brokers, size: tuple[int, int]) -> None:
     many = tuple(broker(id) for id in range(1, 31))
     async with opened(replace(without_broker_2(small()), brokers=many), size=size) as ui:
         await ui.until(lambda: "Round of restarts" in ui.text and "─ Broker 1: " in ui.text)
+
+
+async def test_what_was_said_of_some_does_not_count_for_others(brokers: Brokers) -> None:
+    async with opened(small()) as ui:
+        await ui.until(lambda: "─ Broker 1: yes" in ui.text)
+        await ui.press("space", "down", "space")
+        await look(ui)
+        await ui.until(lambda: "Nodes 1 and 2 together: no" in ui.text)
+        brokers.is_held = True
+        await ui.press("space", "G", "space")
+        await ui.until(lambda: "Nodes 1 and 101 together: asking" in ui.text)
+        brokers.is_held = False
+
+
+@pytest.mark.parametrize("typed", ["1 9", "nowhere"])
+async def test_a_name_that_is_none_is_told(brokers: Brokers, typed: str) -> None:
+    async with opened(small()) as ui:
+        await ui.press("colon")
+        await ui.type(f"may-stop {typed}")
+        await ui.press("enter")
+        await ui.until(lambda: "There is no broker, controller or rack" in ui.text)
+        assert "marked" not in ui.text
+
+
+async def test_a_broker_that_is_left_out_does_not_stop_the_round(brokers: Brokers) -> None:
+    alone = topic("audit", [partition(0, (2,))])
+    async with opened(without_broker_2(replace(small(), topics=TopicMap.of([alone]))), "g", "down") as ui:
+        await ui.until(lambda: "Broker 2 is away" in ui.text)
+        await look(ui)
+        await ui.press("x")
+        await look(ui)
+        await ui.until(lambda: "Next: broker 1." in ui.text)
+
+
+def test_only_the_first_of_many_partitions_are_listed_and_none_that_the_picture_lacks() -> None:
+    reason = Reason(ReasonKind.OFFLINE, 5_000, (("orders", tuple(range(5_000))),))
+    told = partitions_hit(Verdict(1, Role.BROKER, (reason,)), kraft([topic("orders", 3)]), 80, 20)
+    assert plain(told[-1]).strip() == "and 4,997 more"

@@ -7,12 +7,21 @@ import time
 from collections.abc import Collection, Sequence
 from typing import Final
 
-from ktui.adapters.cluster.model import HIDDEN, MIN_ISR, NONE_TOLD, ClusterSnapshot
-from ktui.adapters.common.errors import AdapterError, BadSettings, NotSupported, Refused
+from ktui.adapters.cluster.model import HIDDEN, MIN_ISR, NONE_TOLD, ClusterSnapshot, Mode
+from ktui.adapters.common.errors import (
+    AdapterError,
+    BadSettings,
+    ConnectFailed,
+    NoAnswer,
+    NotSupported,
+    Refused,
+    WayFailed,
+)
 from ktui.adapters.connections.target import Target
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.one_round import OpenCluster, open_cluster, with_topics
 from ktui.adapters.stopping.ask import StopCheck
+from ktui.adapters.stopping.judge import node_ids
 from ktui.adapters.stopping.model import Judgement
 from ktui.tui.cli.brokers.may_stop_text import document, lines, waiting
 from ktui.tui.cli.exits import Exit, complain, note
@@ -20,28 +29,44 @@ from ktui.tui.cli.printing import print_json, print_lines, tell_faults
 from ktui.tui.text.sanitise import safe
 
 _HIDING: Final = (NONE_TOLD, HIDDEN)
+RETRY_S: Final = 2.0
+
+
+class _Wait:
+    """The time that `--wait` gives."""
+
+    def __init__(self, wait_s: float | None) -> None:
+        self._until: Final = time.monotonic() + (wait_s or 0.0)
+        self._told: str | None = None
+
+    def goes_on(self, reason: str) -> bool:
+        """Whether there is time left; then it says why it waits, if that is news."""
+        if time.monotonic() >= self._until:
+            return False
+        if reason != self._told:
+            self._told = reason
+            note(f"waiting: {reason}")
+        return True
 
 
 async def may_stop(
     target: Target, ids: Sequence[int], *, rack: str | None, margin: int, wait_s: float | None, as_json: bool
 ) -> int:
     """Print the verdicts. A refusal of the cluster is no `no`: it ends with the code of who could not look."""
-    try:
-        async with open_cluster(target, with_settings=True, counts_hidden=True) as cluster:
-            snapshot = with_topics(await cluster.snapshot())
-            if hidden := [fault for fault in snapshot.faults if (fault.what, fault.where) in _HIDING]:
-                tell_faults(hidden)  # No wait would end in a yes.
-                return Exit.NO_CONNECTION
-            tell_faults(fault for fault in snapshot.faults if fault.what == MIN_ISR)
-            nodes = _wanted(snapshot, ids, rack)
-            check = StopCheck(cluster.pool, cluster.newest, nodes, margin=margin, timeout_s=target.timeout_s)
-            found = await (check.look() if wait_s is None else _until_yes(check, wait_s))
-            unread = await _unread(cluster) if found.may_stop else None
-    except (Refused, NotSupported) as error:
-        complain(with_advice(error))
-        return Exit.NO_CONNECTION
-    if unread is not None:
-        tell_faults(unread.faults)
+    wait = _Wait(wait_s)
+    while True:
+        try:
+            async with open_cluster(target, with_settings=True, counts_hidden=True) as cluster:
+                found = await _judged(cluster, ids, rack, margin, wait)
+            break
+        except (Refused, NotSupported) as error:
+            complain(with_advice(error))
+            return Exit.NO_CONNECTION
+        except AdapterError as error:
+            if not (_may_pass(error) and wait.goes_on(str(error))):
+                raise
+            await asyncio.sleep(RETRY_S)
+    if found is None:
         return Exit.NO_CONNECTION
     if as_json:
         print_json(document(found))
@@ -50,16 +75,51 @@ async def may_stop(
     return Exit.DONE if found.may_stop else Exit.REFUSED
 
 
+def _may_pass(error: AdapterError) -> bool:
+    """The broker that was just restarted may be the only address that we have. A refused login is not tried again."""
+    if isinstance(error, ConnectFailed):
+        return (error.is_refused or error.is_silent) and not isinstance(error, WayFailed)
+    return isinstance(error, NoAnswer)
+
+
+async def _judged(
+    cluster: OpenCluster, ids: Sequence[int], rack: str | None, margin: int, wait: _Wait
+) -> Judgement | None:
+    """The first yes, or what is said when the time is over. None: it has told what it could not read."""
+    snapshot = with_topics(await cluster.snapshot())
+    if hidden := [fault for fault in snapshot.faults if (fault.what, fault.where) in _HIDING]:
+        tell_faults(hidden)  # No wait would end in a yes.
+        return None
+    tell_faults(fault for fault in snapshot.faults if fault.what == MIN_ISR)
+    nodes = _wanted(snapshot, ids, rack)
+    check = StopCheck(cluster.pool, cluster.newest, nodes, margin=margin, timeout_s=cluster.target.timeout_s)
+    while True:
+        found = await check.look()
+        if not found.may_stop:
+            _check_exist(cluster.newest(), ids)
+            if not wait.goes_on(waiting(found)):
+                return found
+        elif not (snapshot := await cluster.snapshot()).is_partial:
+            return found
+        elif not wait.goes_on("not all of the cluster could be read"):
+            tell_faults(snapshot.faults)  # A picture that is not whole is no base for a yes.
+            return None
+
+
+def _check_exist(snapshot: ClusterSnapshot, ids: Sequence[int]) -> None:
+    """BadSettings for a node that does not. While the controllers elect a leader, any id may be one of theirs."""
+    if snapshot.quorum is None and snapshot.mode in (Mode.KRAFT, Mode.MIGRATING):
+        return
+    known = node_ids(snapshot)
+    if unknown := [node for node in ids if node not in known]:
+        raise BadSettings(f"there is no broker or controller {unknown[0]}: there are {_listed(known)}")
+
+
 def _wanted(snapshot: ClusterSnapshot, ids: Sequence[int], rack: str | None) -> Collection[int] | None:
     """None: all, each by itself. BadSettings for nodes that do not exist."""
     if not ids and rack is None:
         return None
-    voters = () if snapshot.quorum is None else snapshot.quorum.voters
-    known = {broker.id for broker in snapshot.brokers} | {voter.id for voter in voters}
-    known |= {each.id for each in snapshot.controllers if each.id is not None}
-    unknown = [node for node in ids if node not in known]
-    if unknown:
-        raise BadSettings(f"there is no broker or controller {unknown[0]}: there are {_listed(known)}")
+    _check_exist(snapshot, ids)
     of_rack = {broker.id for broker in snapshot.brokers if rack is not None and broker.rack == rack}
     if rack is not None and not of_rack:
         racks = {broker.rack for broker in snapshot.brokers if broker.rack is not None}
@@ -70,30 +130,3 @@ def _wanted(snapshot: ClusterSnapshot, ids: Sequence[int], rack: str | None) -> 
 
 def _listed(nodes: Collection[int]) -> str:
     return ", ".join(map(str, sorted(nodes)))
-
-
-async def _until_yes(check: StopCheck, wait_s: float) -> Judgement:
-    """The first yes, or what is said when the time is over. What fails meanwhile is asked again."""
-    until = time.monotonic() + wait_s
-    told: str | None = None
-    while True:
-        try:
-            found = await check.look()
-        except AdapterError as error:
-            if time.monotonic() >= until:
-                raise
-            reason = with_advice(error)
-            await asyncio.sleep(1)
-        else:
-            if found.may_stop or time.monotonic() >= until:
-                return found
-            reason = waiting(found)
-        if reason != told:
-            told = reason
-            note(f"waiting: {reason}")
-
-
-async def _unread(cluster: OpenCluster) -> ClusterSnapshot | None:
-    """A picture that is not whole is no base for a yes."""
-    snapshot = await cluster.snapshot()
-    return snapshot if snapshot.is_partial else None

@@ -7,24 +7,37 @@ from dataclasses import replace
 from itertools import islice
 from typing import Any, Final
 
+from ktui.adapters.stopping.judge import as_one
 from ktui.adapters.stopping.model import Judgement, Reason, Role, Verdict
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.stopping_words import harm
+from ktui.tui.text.stopping_words import harm, nodes
 
 NAMES_SHOWN: Final = 20
 _NOUNS: Final = {Role.BROKER: "broker", Role.CONTROLLER: "controller", Role.BOTH: "broker and controller"}
 
 
 def lines(judgement: Judgement) -> Iterator[str]:
-    """A line for each node, and below it what speaks against a stop, and what happens at every one."""
+    """A line for each node, or one for all together; below it what speaks against a stop, and what happens at each."""
     if judgement.are_together and len(judgement.verdicts) > 1:
-        yield f"all of these together: {_word(judgement.may_stop)}"
+        who = nodes([verdict.id for verdict in judgement.verdicts], _noun_of_all(judgement))
+        yield f"{who} together: {_word(judgement.may_stop)}"
+        yield from _reason_lines(as_one(judgement))
+        return
     for verdict in judgement.verdicts:
         yield f"{_name(verdict)}: {_answer(verdict)}"
-        for reason in verdict.blocks:
-            yield from _reason(reason, is_warning=False)
-        for reason in verdict.warnings:
-            yield from _reason(reason, is_warning=True)
+        yield from _reason_lines(verdict)
+
+
+def _noun_of_all(judgement: Judgement) -> str:
+    roles = {verdict.role for verdict in judgement.verdicts}
+    return _NOUNS[roles.pop()] if roles in ({Role.BROKER}, {Role.CONTROLLER}) else "node"
+
+
+def _reason_lines(verdict: Verdict) -> Iterator[str]:
+    for reason in verdict.blocks:
+        yield from _reason(reason, is_warning=False)
+    for reason in verdict.warnings:
+        yield from _reason(reason, is_warning=True)
 
 
 def waiting(judgement: Judgement) -> str:
@@ -78,6 +91,8 @@ def _word(may_stop: bool) -> str:
 def _answer(verdict: Verdict) -> str:
     if verdict.is_away:
         return "yes, it is away already"
+    if verdict.may_stop and verdict.is_active and verdict.role is Role.BROKER:
+        return "yes, but last: it is the active controller"
     if verdict.may_stop and verdict.is_active:
         return "yes, but last of the controllers: it is the active one"
     return _word(verdict.may_stop)

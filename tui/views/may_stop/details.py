@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from itertools import chain, islice
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.problems.quorum_lag import has_log
-from ktui.adapters.stopping.model import Judgement, Reason, ReasonKind, Role, Verdict
+from ktui.adapters.stopping.model import ReasonKind, Role, Verdict
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.text.formats import counted
@@ -22,12 +22,8 @@ _INDENT: Final = Run("   ")
 _HANGING: Final = Run("     ")
 LEAST_LISTED: Final = 4
 """Lines: a blank, headings, and two partitions."""
-_STOPS: Final = (
-    ReasonKind.OFFLINE,
-    ReasonKind.REFUSES_WRITES,
-    ReasonKind.MAY_BE_THE_CURE,
-    ReasonKind.UNKNOWN,
-)
+MOST_LISTED: Final = 200
+"""Partitions that are looked at for the list, of the worst reasons: more than any window shows."""
 
 
 def of_one(verdict: Verdict, looked: Looked, move_key: str, width: int) -> Iterator[Line]:
@@ -40,7 +36,7 @@ def of_one(verdict: Verdict, looked: Looked, move_key: str, width: int) -> Itera
     yield from _reasons(verdict, width)
     if verdict.may_stop and any(reason.kind is ReasonKind.OFFLINE for reason in verdict.warnings):
         yield from said(
-            "", Tone.MUTED, f"{move_key} makes a second copy elsewhere; then nothing is offline", width
+            "", Tone.MUTED, f"{move_key} with factor 2 makes a second copy; then nothing is offline", width
         )
     for sign, tone, text in _harmless(verdict, looked.snapshot) if verdict.may_stop else ():
         yield from said(sign, tone, text, width)
@@ -48,26 +44,26 @@ def of_one(verdict: Verdict, looked: Looked, move_key: str, width: int) -> Itera
 
 def partitions_hit(verdict: Verdict, snapshot: ClusterSnapshot, width: int, height: int) -> Sequence[Line]:
     """Those that suffer, by name, where there is room for some; as they are now."""
-    hit = {one: None for reason in (*verdict.blocks, *verdict.warnings) for one in reason.partitions}
-    found = [(topic, index) for name, index in hit if (topic := snapshot.topics.get(name)) is not None]
+    reasons = (*verdict.blocks, *verdict.warnings)
+    first = dict.fromkeys(islice(chain.from_iterable(reason.partitions for reason in reasons), MOST_LISTED))
+    found = [
+        (topic, index)
+        for name, index in first
+        if (topic := snapshot.topics.get(name)) is not None and index < topic.partition_count
+    ]
     if not found or height < LEAST_LISTED:
         return ()
+    total = sum(reason.total for reason in reasons)
     states = BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded)
-    return ((), *partition_lines(found, states, width, height - 1))
+    return ((), *partition_lines(found, states, width, height - 1, total if total > MOST_LISTED else 0))
 
 
-def of_several(judgement: Judgement, width: int) -> Iterator[Line]:
-    """The same reason is told once, though it is one for each of them."""
-    word = "yes" if judgement.may_stop else "no"
-    who = nodes([verdict.id for verdict in judgement.verdicts], "Node")
+def of_several(together: Verdict, looked: Looked, width: int) -> Iterator[Line]:
+    word = answer(together, is_sure=looked.is_sure_together)
+    who = nodes(sorted(looked.verdicts.marks), "Node")
     yield heading((Run(f"{who} together: ", Tone.TITLE), Run(word, ANSWER_TONE[word])), width)
-    told: set[Line] = set()
-    for verdict in judgement.verdicts:
-        for line in _reasons(verdict, width):
-            if line not in told:
-                told.add(line)
-                yield line
-    if not told:
+    yield from _reasons(together, width)
+    if word == "yes":
         yield from said("●", Tone.GOOD, "nothing is down, and nothing refuses writes", width)
 
 
@@ -81,40 +77,25 @@ def _reasons(verdict: Verdict, width: int) -> Iterator[Line]:
 def _harmless(verdict: Verdict, snapshot: ClusterSnapshot) -> Iterator[tuple[str, Tone, str]]:
     """What goes on all the same, and what to mind."""
     share = snapshot.shares.get(verdict.id)
-    if share is not None and not any(hit_by(verdict, kind) for kind in _STOPS):
+    if share is not None and not any(reason.total for reason in verdict.warnings):
         text = f"its {counted(share.replicas, 'partition')} stay up and take writes"
         yield "●", Tone.GOOD, text
     if edge := verdict.one_from_refusing + verdict.one_from_offline:
-        text = f"{counted(edge, 'partition')} would then be one loss away from harm: stop no other until it is back"
+        text = f"{counted(edge, 'partition')} would have no spare copy: stop no other until it is back"
         yield "▲", Tone.WARN, text
-    if verdict.leaders:
-        leaders = counted(verdict.leaders, "leader")
-        yield "●", Tone.GOOD, f"its {leaders} go to other brokers: a short pause for clients"
-    yield from _of_controllers(verdict, snapshot)
-
-
-def hit_by(verdict: Verdict, kind: ReasonKind) -> bool:
-    reasons: Sequence[Reason] = (*verdict.blocks, *verdict.warnings)
-    return bool(hit(verdict, kind)) or any(reason.kind is kind for reason in reasons)
-
-
-def _of_controllers(verdict: Verdict, snapshot: ClusterSnapshot) -> Iterator[tuple[str, Tone, str]]:
-    quorum = snapshot.quorum
-    if verdict.role is Role.BROKER or quorum is None:
-        return
-    if not hit_by(verdict, ReasonKind.NO_MAJORITY):
-        left = [
-            voter.id
-            for voter in quorum.voters
-            if voter.id != verdict.id and (voter.id == quorum.leader_id or has_log(snapshot, voter))
-        ]
-        yield "●", Tone.GOOD, f"{len(left)} of {len(quorum.voters)} controllers stay: they are a majority"
-    if verdict.is_active:
+    if (moving := verdict.leaders - hit(verdict, ReasonKind.OFFLINE)) > 0:
         yield (
             "●",
             Tone.GOOD,
-            "it is the active controller: stop it after the others, so that its office moves once",
+            f"other brokers take over {counted(moving, 'leader')}: a short pause for clients",
         )
+    if verdict.controllers_left is not None and not any(
+        reason.kind is ReasonKind.NO_MAJORITY for reason in verdict.warnings
+    ):
+        left, voters = verdict.controllers_left
+        yield "●", Tone.GOOD, f"{left} of {voters} controllers stay: they are a majority"
+    if verdict.is_active:
+        yield "●", Tone.GOOD, "it is the active controller: stop it last, so that the lead moves only once"
 
 
 def said(sign: str, tone: Tone, text: str, width: int) -> Iterator[Line]:

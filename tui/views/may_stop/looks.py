@@ -13,9 +13,10 @@ from ktui.adapters.cluster.model import ClusterSnapshot, Fault, Quorum
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.requests.describe_quorum import describe_quorum
-from ktui.adapters.stopping.ask import StopCheck
-from ktui.adapters.stopping.judge import judge
-from ktui.adapters.stopping.model import Judgement, Verdict
+from ktui.adapters.stopping.ask import LOOK_AGAIN_S, StopCheck
+from ktui.adapters.stopping.judge import as_one, judge
+from ktui.adapters.stopping.majority import CONTROLLERS_UNSEEN
+from ktui.adapters.stopping.model import Judgement, Role, Verdict
 from ktui.adapters.stopping.watched import leaders_away
 from ktui.frozen import frozen
 from ktui.tui.console.state import ConsoleState
@@ -25,10 +26,10 @@ if TYPE_CHECKING:
     from ktui.adapters.live.connect import Cluster
 
 PICTURE_S: Final = 1.0
-ASK_S: Final = 2.0
 QUORUM_S: Final = 2.0
 RESTS: Final = 2.0
 """Every broker tells all of its topics: where that takes long it is asked for less often."""
+_WHAT: Final = "may it stop"
 
 
 @frozen
@@ -36,7 +37,9 @@ class Verdicts:
     """What was found of each node by itself, and of the marked ones together."""
 
     each: Judgement
-    together: Judgement | None = None
+    together: Verdict | None = None
+    marks: frozenset[int] = frozenset()
+    """Those that `together` is about."""
 
 
 @frozen
@@ -47,12 +50,15 @@ class Looked:
     leaders_away: Mapping[int, int]
     verdicts: Verdicts
     is_sure: bool = False
+    is_sure_together: bool = False
 
 
 class Looks:
     """Asks while it is kept fresh."""
 
     def __init__(self, state: ConsoleState, owner: Widget, changed: Callable[[], None]) -> None:
+        self._state = state
+        self._began_at = state.now()
         self._marks: frozenset[int] = frozenset()
         self._judged_of: tuple[ClusterSnapshot, frozenset[int]] | None = None
         """Large clusters are judged anew only when they are other ones."""
@@ -61,12 +67,12 @@ class Looks:
             state, owner, changed, self._judge, period_s=PICTURE_S
         )
         self._asked: FreshReader[Verdicts] = FreshReader(
-            state, owner, changed, self._ask, period_s=ASK_S, rests=RESTS
+            state, owner, changed, self._ask, period_s=LOOK_AGAIN_S, rests=RESTS
         )
 
     def begin(self) -> None:
         """What was found before is too old to count."""
-        self._checks = {}
+        self._checks, self._began_at = {}, self._state.now()
         self._asked.value = None
         self._picture.make_stale()
         self._asked.make_stale()
@@ -87,7 +93,11 @@ class Looks:
         return self._asked.error or self._picture.error
 
     def faults(self) -> tuple[Fault, ...]:
-        return self._asked.faults("may it stop")
+        """Also before the first answer: the rows are there then, and would only say that they ask."""
+        error = self._asked.error
+        if error is not None and self._asked.value is None and self._picture.value is not None:
+            return (Fault(_WHAT, "cluster", str(error), self._began_at),)
+        return self._asked.faults(_WHAT)
 
     @property
     def value(self) -> Looked | None:
@@ -95,10 +105,11 @@ class Looks:
         if looked is None or asked is None or self._asked.error is not None:
             return looked
         quick = looked.verdicts
-        together = quick.together
-        if together is not None and asked.together is not None:
-            together = surest(together, asked.together)
-        return replace(looked, verdicts=Verdicts(surest(quick.each, asked.each), together), is_sure=True)
+        each = tuple(surest(verdict, asked.each.of(verdict.id)) for verdict in quick.each.verdicts)
+        is_same = quick.marks == asked.marks
+        together = surest(quick.together, asked.together) if quick.together and is_same else quick.together
+        verdicts = Verdicts(replace(quick.each, verdicts=each), together, quick.marks)
+        return replace(looked, verdicts=verdicts, is_sure=True, is_sure_together=is_same)
 
     async def _judge(self, cluster: Cluster) -> Looked:
         snapshot, marks, before = cluster.pictures.snapshot(), self._marks, self._picture.value
@@ -109,11 +120,11 @@ class Looks:
         return replace(before, snapshot=replace(snapshot, quorum=await quorum_now(cluster, snapshot)))
 
     async def _ask(self, cluster: Cluster) -> Verdicts:
-        wanted = [None, *filter(None, [_several(self._marks)])]
-        known = self._checks
+        several, known = _several(self._marks), self._checks
+        wanted = (None, several) if several else (None,)
         self._checks = {nodes: known.get(nodes) or self._check(cluster, nodes) for nodes in wanted}
         each, *together = await asyncio.gather(*(check.look() for check in self._checks.values()))
-        return Verdicts(each, next(iter(together), None))
+        return Verdicts(each, await asyncio.to_thread(as_one, together[0]) if together else None, several)
 
     def _check(self, cluster: Cluster, nodes: frozenset[int] | None) -> StopCheck:
         snapshot, timeout_s = cluster.pictures.snapshot, cluster.target.timeout_s
@@ -137,17 +148,14 @@ async def quorum_now(cluster: Cluster, snapshot: ClusterSnapshot) -> Quorum | No
 
 def _judged(snapshot: ClusterSnapshot, marks: frozenset[int]) -> Looked:
     several = _several(marks)
-    together = judge(snapshot, several) if several else None
-    return Looked(snapshot, leaders_away(snapshot.topics), Verdicts(judge(snapshot), together))
+    together = as_one(judge(snapshot, several)) if several else None
+    return Looked(snapshot, leaders_away(snapshot.topics), Verdicts(judge(snapshot), together, several))
 
 
-def surest(quick: Judgement, asked: Judgement) -> Judgement:
+def surest(quick: Verdict, asked: Verdict | None) -> Verdict:
     """What all brokers said, unless the picture knows something worse by now, or who came or went since."""
-
-    def of(verdict: Verdict) -> Verdict:
-        sure = asked.of(verdict.id)
-        if sure is None or verdict.is_away is not sure.is_away:
-            return verdict
-        return verdict if sure.may_stop and not verdict.may_stop else sure
-
-    return replace(quick, verdicts=tuple(map(of, quick.verdicts)))
+    if asked is None and quick.role is Role.CONTROLLER and quick.may_stop and not quick.is_away:
+        return replace(quick, blocks=(CONTROLLERS_UNSEEN,))
+    if asked is None or quick.is_away is not asked.is_away:
+        return quick
+    return quick if asked.may_stop and not quick.may_stop else asked

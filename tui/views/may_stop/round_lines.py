@@ -35,7 +35,7 @@ def _advice(
         case Advice.STOP if following is not None:
             yield "●", Tone.GOOD, f"Next: {name_of(following)}. Stop it yourself; {_then(following, keys)}."
         case Advice.NOT_YET if following is not None:
-            yield "▲", Tone.WARN, f"Stop nobody now: {name_of(following)} has to wait, and is the next."
+            yield "▲", Tone.WARN, f"Stop nobody now: {name_of(following)} is next, and has to wait."
         case Advice.LOOKING:
             yield "○", Tone.MUTED, "Looking at the cluster…"
         case Advice.DONE:
@@ -67,6 +67,8 @@ def name_of(turn: Turn) -> str:
 
 def _waiting(turn: Turn, keys: Mapping[str, str], now: float) -> str:
     node, who = turn.node, name_of(turn).capitalize()
+    if turn.stage is Stage.AWAY and node.is_only_silent:
+        return f"{who} does not answer. Stop no other one until it does."
     if turn.stage is Stage.AWAY:
         lasts = "" if turn.since is None else f" for {age(now - turn.since)}"
         return f"{who} is away{lasts}. Stop no other one until it is back."
@@ -78,7 +80,7 @@ def _waiting(turn: Turn, keys: Mapping[str, str], now: float) -> str:
         )
     back = age(now - (turn.back_at or now))
     if not node.behind:
-        return f"{who} is back for {back}. Wait until it has been in sync for {SETTLED_S:.0f}s."
+        return f"{who} is back for {back} and looks in sync. Wait: that counts after {SETTLED_S:.0f}s."
     left_s = turn.left_s(now)
     left = "" if left_s is None else f", about {age(left_s)} at this pace"
     behind = f"{number(node.behind)} of {counted(node.copies, 'copy', 'copies')}"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Hashable
 from typing import Final
 
-from ktui.adapters.stopping.model import ReasonKind, Verdict
+from ktui.adapters.stopping.model import ReasonKind, Role, Unseen, Verdict
 from ktui.adapters.stopping.round import Advice, Round, Stage, Turn
 from ktui.tui.text.formats import age, number
 from ktui.tui.text.sanitise import safe
@@ -18,13 +18,13 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
 COLUMNS: Final = (
     ColumnSpec("node", "NODE", 7),
     ColumnSpec("rack", "RACK", 10, min_width=4, rank=4),
-    ColumnSpec("answer", "STOP IT?", 8),
+    ColumnSpec("answer", "STOP IT?", 9),
     ColumnSpec("why", "IF IT STOPS NOW", 46, grow=True, min_width=36),
     ColumnSpec("down", "DOWN", 5, Align.RIGHT, rank=2),
-    ColumnSpec("refuses", "NO WRITES", 9, Align.RIGHT, rank=1),
-    ColumnSpec("edge", "THEN ONE LOSS AWAY", 18, Align.RIGHT, rank=3),
-    ColumnSpec("leaders", "LEADERS MOVE", 12, Align.RIGHT, rank=5),
-    ColumnSpec("round", "ROUND", 15),
+    ColumnSpec("refuses", "NO WRITES", 10, Align.RIGHT, rank=1),
+    ColumnSpec("edge", "NO SPARE LEFT", 15, Align.RIGHT, rank=3),
+    ColumnSpec("leaders", "LEADERS", 9, Align.RIGHT, rank=5),
+    ColumnSpec("round", " ROUND", 15),
 )
 ANSWER_TONE: Final = {
     "yes": Tone.GOOD,
@@ -36,10 +36,11 @@ ANSWER_TONE: Final = {
 _SHORT: Final = {
     ReasonKind.OFFLINE: "{} would be offline",
     ReasonKind.REFUSES_WRITES: "{} would refuse writes",
-    ReasonKind.MAY_BE_THE_CURE: "it may be the cure for {}",
+    ReasonKind.MAY_BE_THE_CURE: "it has to catch up on {}",
     ReasonKind.MOVING: "{} on the way to it",
     ReasonKind.NO_MAJORITY: "too few controllers would be left",
 }
+_NO_COUNTS: Final = (Run(""),) * 4
 _SIGN: Final = {"yes": "●", "yes, but": "▲", "no": "✕", "away": "○", "asking": "○"}
 
 
@@ -72,20 +73,26 @@ def rows(looked: Looked, turns: Round, now: float, marks: Collection[Hashable]) 
 def _row(verdict: Verdict, looked: Looked, stage: Run, *, is_marked: bool) -> Row:
     snapshot = looked.snapshot
     broker, word = snapshot.broker(verdict.id), answer(verdict, is_sure=looked.is_sure)
-    is_active = snapshot.controller is not None and snapshot.controller.id == verdict.id
     tone = ANSWER_TONE[word]
     cells = (
-        Run(f"{verdict.id} {CONTROLLER_SIGN if is_active else ''}".rstrip()),
+        Run(f"{verdict.id} {CONTROLLER_SIGN if verdict.is_active else ''}".rstrip()),
         Run(safe(broker.rack) if broker is not None and broker.rack else "-", Tone.MUTED),
         Run(word, tone),
         Run(in_short(verdict), tone if verdict.blocks else Tone.NORMAL),
-        _count(hit(verdict, ReasonKind.OFFLINE), Tone.BAD),
-        _count(hit(verdict, ReasonKind.REFUSES_WRITES), Tone.BAD),
-        _count(verdict.one_from_refusing + verdict.one_from_offline, Tone.NORMAL),
-        _count(verdict.leaders, Tone.NORMAL),
-        stage,
+        *(_NO_COUNTS if verdict.role is Role.CONTROLLER else _counts(verdict)),
+        Run(f" {stage.text}", stage.tone),
     )
     return Row(verdict.id, cells, marked=is_marked, sign=Run(_SIGN[word], tone))
+
+
+def _counts(verdict: Verdict) -> tuple[Run, ...]:
+    is_known = all(reason.unseen is not Unseen.MINIMUM for reason in (*verdict.blocks, *verdict.warnings))
+    return (
+        _count(hit(verdict, ReasonKind.OFFLINE), Tone.BAD),
+        _count(hit(verdict, ReasonKind.REFUSES_WRITES), Tone.BAD) if is_known else Run("?", Tone.WARN),
+        _count(verdict.one_from_refusing + verdict.one_from_offline, Tone.NORMAL),
+        _count(verdict.leaders, Tone.NORMAL),
+    )
 
 
 def _count(value: int, tone: Tone) -> Run:
@@ -102,6 +109,9 @@ def in_short(verdict: Verdict) -> str:
     if verdict.is_away:
         return "it is away: start it whenever you like"
     reason = next(iter((*verdict.blocks, *verdict.warnings)), None)
+    if reason is None and verdict.role is Role.CONTROLLER and verdict.controllers_left is not None:
+        left, voters = verdict.controllers_left
+        return f"{left} of {voters} controllers stay"
     if reason is None:
         return "nothing is down, nothing refuses writes"
     short = _SHORT.get(reason.kind)

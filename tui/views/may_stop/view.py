@@ -9,6 +9,7 @@ from textual import on
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import ClusterSnapshot, Fault
+from ktui.adapters.stopping.judge import node_ids
 from ktui.adapters.stopping.model import ReasonKind, Verdict
 from ktui.adapters.stopping.round import Advice, Round, Stage
 from ktui.adapters.stopping.watched import nodes_of, unexplained
@@ -23,7 +24,7 @@ from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.may_stop import details, rows
 from ktui.tui.views.may_stop.looks import Looked, Looks
 from ktui.tui.views.may_stop.round_lines import round_lines
-from ktui.tui.views.messages import Go
+from ktui.tui.views.messages import Go, Say
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel, TupleModel
@@ -42,6 +43,7 @@ class MayStopView(DetailedTableView):
             ("STOP IT?", "yes, but: that happens at each restart, wait or not"),
             ("DOWN", "partitions that could be neither read nor written"),
             ("NO WRITES", "they refuse acks=all, and readers get nothing new"),
+            ("NO SPARE", "one more loss, and they refuse writes or are down"),
             ("ROUND", "who went, is back in sync, leads again; who is next"),
         ),
         (
@@ -99,10 +101,11 @@ class MayStopView(DetailedTableView):
     def _follow(self, snapshot: ClusterSnapshot, looked: Looked | None) -> None:
         if not snapshot.is_loaded:
             return
-        restarting = {turn.node.id for turn in self._round.waits_for}
-        wrong = set(unexplained(self.state.problems.wrong, snapshot, restarting))
         sure = looked.verdicts.each if looked is not None and looked.is_sure else None
-        seen = nodes_of(snapshot, sure, None if looked is None else looked.leaders_away)
+        seen = list(nodes_of(snapshot, sure, None if looked is None else looked.leaders_away))
+        restarting = {turn.node.id for turn in self._round.waits_for}
+        restarting |= {node.id for node in seen if not node.is_up}
+        wrong = set(unexplained(self.state.problems.wrong, snapshot, restarting))
         self._round = self._round.after(seen, wrong, self.state.now())
         if self._round.advice is Advice.WAIT:
             self._has_waited = True
@@ -116,7 +119,10 @@ class MayStopView(DetailedTableView):
     def show_place(self, place: Place) -> None:
         subject = place.subject
         if isinstance(subject, str):
-            nodes = named(subject, self.state.newest)
+            nodes, unknown = named(subject, self.state.newest)
+            if unknown:
+                self.post_message(Say(f"There is no broker, controller or rack {safe(unknown[0])}."))
+                nodes = set()
             self.marks = frozenset(nodes)
             self._seeks = min(nodes, default=None)
         else:
@@ -157,10 +163,12 @@ class MayStopView(DetailedTableView):
         looked, here, width = self._looks.value, self._here, self.size.width
         if looked is None or here is None:
             return ()
-        if looked.verdicts.together is not None and len(self.marks) > 1:
-            return tuple(details.of_several(looked.verdicts.together, width))
-        told = tuple(details.of_one(here, looked, self.state.key("move"), width))
-        return (*told, *details.partitions_hit(here, looked.snapshot, width, self.detail_height - len(told)))
+        together = looked.verdicts.together
+        if together is not None and looked.verdicts.marks == self._marked:
+            about, told = together, tuple(details.of_several(together, looked, width))
+        else:
+            about, told = here, tuple(details.of_one(here, looked, self.state.key("move"), width))
+        return (*told, *details.partitions_hit(about, looked.snapshot, width, self.detail_height - len(told)))
 
     @property
     def _here(self) -> Verdict | None:
@@ -247,8 +255,14 @@ class MayStopView(DetailedTableView):
             self.post_message(Go(place))
 
 
-def named(text: str, snapshot: ClusterSnapshot) -> set[int]:
-    """Nodes by their ids, and brokers by their rack: `1 3`, `r2`."""
-    words = text.replace(",", " ").split()
-    racks = {broker.id for broker in snapshot.brokers if broker.rack in words}
-    return racks | {int(word) for word in words if word.isascii() and word.isdigit()}
+def named(text: str, snapshot: ClusterSnapshot) -> tuple[set[int], list[str]]:
+    """Nodes by their ids, and brokers by their rack: `1 3`, `r2`. With the words that name none."""
+    names = {str(node): {node} for node in node_ids(snapshot)}
+    racks: dict[str, set[int]] = {}
+    for broker in snapshot.brokers:
+        if broker.rack:
+            racks.setdefault(broker.rack, set()).add(broker.id)
+    names = racks | names
+    words = [text] if text in names else text.replace(",", " ").split()
+    found = {node for word in words for node in names.get(word, ())}
+    return found, [word for word in words if word not in names]

@@ -12,7 +12,15 @@ from typing import Any
 import pytest
 
 from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD, ClusterSnapshot, Fault
-from ktui.adapters.common.errors import BadSettings, NotPermitted
+from ktui.adapters.common.errors import (
+    AdapterError,
+    BadSettings,
+    ConnectFailed,
+    ConnectStep,
+    LoginRefused,
+    NoAnswer,
+    NotPermitted,
+)
 from ktui.adapters.connections.target import Target
 from ktui.adapters.stopping import ask
 from ktui.tui.cli.brokers import may_stop as command
@@ -31,6 +39,8 @@ class Cluster:
     known: ClusterSnapshot
     looks: list[Any] = field(default_factory=list)
     """What the brokers say from one look to the next."""
+    failures: list[AdapterError] = field(default_factory=list)
+    """Of the first attempts to connect."""
 
     async def snapshot(self) -> ClusterSnapshot:
         return self.known
@@ -48,11 +58,16 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     made = Cluster(LivingBrokers(dict.fromkeys((1, 2, 3), WELL)), kraft([orders, audit]))
 
     @asynccontextmanager
-    async def open_cluster(_target: Target, **_: object) -> AsyncIterator[SimpleNamespace]:
-        yield SimpleNamespace(pool=made.brokers.pool, snapshot=made.snapshot, newest=made.newest)
+    async def open_cluster(target: Target, **_: object) -> AsyncIterator[SimpleNamespace]:
+        if made.failures:
+            raise made.failures.pop(0)
+        yield SimpleNamespace(
+            target=target, pool=made.brokers.pool, snapshot=made.snapshot, newest=made.newest
+        )
 
     monkeypatch.setattr(command, "open_cluster", open_cluster)
     monkeypatch.setattr(ask, "LOOK_AGAIN_S", 0)
+    monkeypatch.setattr(command, "RETRY_S", 0)
     return made
 
 
@@ -89,7 +104,11 @@ async def test_a_no_names_the_partitions_and_whom_to_wait_for(
 
 async def test_several_together_and_a_rack(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
     assert await may_stop(1, 2) == 1
-    assert capsys.readouterr().out.startswith("all of these together: no\nbroker 1: no\n")
+    assert capsys.readouterr().out.splitlines() == [
+        "brokers 1 and 2 together: no",
+        "  2 partitions of orders would refuse writes and show readers nothing new: do not stop all of these at once",
+        "    orders-0, orders-1",
+    ]
     assert await may_stop(rack="b") == 0
     assert capsys.readouterr().out == "broker 2: yes\n"
 
@@ -174,3 +193,41 @@ async def test_who_may_not_see_all_topics_gets_no_answer(
     assert await may_stop() == 2
     out, error = capsys.readouterr()
     assert (out, "needs Describe on Topic" in error) == ("", True)
+
+
+async def test_a_wait_outlasts_the_restart_of_the_only_address(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    refused = ConnectFailed("k:9092", ConnectStep.CONNECT, "connection refused")
+    cluster.failures = [refused, refused]
+    assert await may_stop(1, wait_s=60) == 0
+    assert capsys.readouterr().err == f"ktui: note: waiting: {refused}\n"
+    cluster.failures = [refused]
+    with pytest.raises(ConnectFailed):
+        await may_stop(1)
+
+
+async def test_a_wait_does_not_try_a_refused_login_again(cluster: Cluster) -> None:
+    cluster.failures = [LoginRefused("k:9092", ConnectStep.SASL, "the login was refused")]
+    with pytest.raises(LoginRefused):
+        await may_stop(1, wait_s=60)
+
+
+async def test_a_controller_gets_a_no_amid_an_election(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    cluster.known = replace(cluster.known, quorum=None, controller=None)
+    cluster.brokers.quorum_error = NoAnswer("it has no leader")
+    assert await may_stop(102) == 1
+    assert capsys.readouterr().out == "controller 102: no\n  the state of the controllers is not known\n"
+
+
+async def test_no_wait_brings_a_right_that_is_missing(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    cluster.known = replace(cluster.known, quorum=None, controller=None)
+    cluster.brokers.quorum_error = NotPermitted(
+        31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster"
+    )
+    assert await may_stop(1, wait_s=60) == 2
+    assert "needs Describe on Cluster" in capsys.readouterr().err
