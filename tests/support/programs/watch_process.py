@@ -97,10 +97,6 @@ class WatchProcess:
         self._process.send_signal(number)
         return self._process.wait(PATIENCE_S)
 
-    def kill_and_start(self) -> None:
-        self.end(signal.SIGKILL)
-        self.start()
-
     @property
     def printed(self) -> str:
         return (self.home / "printed").read_text()

@@ -1,0 +1,237 @@
+"""Ten breakages with their real holds, told to a real Alertmanager and to a webhook by a watcher that is killed
+again and again. It takes a quarter of an hour."""
+
+from __future__ import annotations
+
+import json
+import re
+import signal
+import time
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Final
+
+import pytest
+
+from ktui.adapters.alerts.causes import BLIND_HOLD_S, HOLDS_S
+from ktui.adapters.alerts.model import BLIND
+from ktui.adapters.groups.judgement import LATE_S
+from ktui.adapters.problems.model import Kind
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.connect.practice import FAILING_SINK
+from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from tests.integration.connect_worker import WithConnect
+from tests.integration.real import Real
+from tests.integration.secured import Secured
+from tests.integration.test_kinds_of_connector_problems import TEXT
+from tests.integration.test_kinds_of_group_problems import GroupsIll
+from tests.support.clients.independent import becomes_so, quorum_leader, wait_until
+from tests.support.clients.sick_groups import SickGroups
+from tests.support.figures import Report
+from tests.support.patience import PATIENCE_S
+from tests.support.programs.prometheus import alertmanager
+from tests.support.programs.watch_process import WatchProcess, Webhook
+
+pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+
+SLACK_S: Final = 10.0
+RESTARTS: Final = 5
+
+
+class OnTwoBrokers(SickGroups):
+    """Their topics are served whatever becomes of the third."""
+
+    def topic(
+        self,
+        partitions: int = 1,
+        assignment: list[list[int]] | None = None,
+        settings: Mapping[str, str] | None = None,
+    ) -> str:
+        return super().topic(partitions, [[1, 2]] * partitions, settings)
+
+
+@dataclass
+class Pager:
+    """What was broken when, and what the receivers heard."""
+
+    hooks: Mapping[str, Webhook]
+    due_at: dict[str, float] = field(default_factory=dict)
+
+    def broke(self, key: str, at: float | None = None) -> str:
+        kind = key.partition(":")[0]
+        self.due_at[key] = (at or time.time()) + (BLIND_HOLD_S if kind == BLIND else HOLDS_S[Kind(kind)])
+        return key
+
+    def wait(self, status: str, *keys: str) -> None:
+        def have_heard() -> bool:
+            return all((status, key) in hook.told for key in keys for hook in self.hooks.values())
+
+        heard = becomes_so(have_heard, LATE_S + 2 * PATIENCE_S)
+        assert heard, (status, keys, [hook.told for hook in self.hooks.values()])
+
+    def check(self, report: Report) -> None:
+        late = {
+            (name, key): hook.posted[hook.told.index(("firing", key))].at - due_at
+            for name, hook in self.hooks.items()
+            for key, due_at in self.due_at.items()
+        }
+        for (name, key), late_s in late.items():
+            report(f"{key} at {name}", f"hold {late_s:+.1f} s", f"< +{SLACK_S:.0f} s")
+        once = sorted((status, key) for key in self.due_at for status in ("firing", "resolved"))
+        assert [sorted(hook.told) for hook in self.hooks.values()] == [once] * len(self.hooks)
+        assert {where: late_s for where, late_s in late.items() if abs(late_s) >= SLACK_S} == {}
+
+
+@pytest.fixture
+def connect(tmp_path: Path) -> Iterator[WithConnect]:
+    """Three brokers, three controllers and a worker; all is well."""
+    spec = SandboxSpec(Mode.KRAFT, tmp_path / "cluster", connect_workers=1)
+    sandbox = Sandbox(spec, is_guarded=True)
+    try:
+        sandbox.up()
+        made = WithConnect(sandbox, spec, Real.of(sandbox, tmp_path))
+        made.real.done("connector", "edit", FAILING_SINK, TEXT, *made.at)
+        made.wait_for(FAILING_SINK, "RUNNING", "RUNNING")
+        yield made
+    finally:
+        sandbox.down(deletes_data=True, at_once=True)
+
+
+def configuration(connect: WithConnect, expected: str = "") -> str:
+    """`other` is the same cluster, of which only blindness is told."""
+    servers = f'bootstrap_servers = "{connect.sandbox.bootstrap_servers}"'
+    other = f"{servers}\nproblems.ignore = {json.dumps([*Kind, f'{BLIND}:*'])}\n{expected}"
+    return f'[profiles.prod]\n{servers}\nkafka_connect = "{connect.url}"\n[profiles.other]\n{other}'
+
+
+def kill_and_start(watch: WatchProcess) -> None:
+    """Not in the milliseconds between a receiver's answer and the note of it: that alert would be sent again."""
+
+    def waiting() -> float:
+        return sum(
+            count for series, count in watch.samples().items() if series.startswith("ktui_alerts_waiting")
+        )
+
+    wait_until(lambda: not waiting(), PATIENCE_S, "all is delivered")
+    watch.end(signal.SIGKILL)
+    watch.start()
+
+
+def followers(cluster: Sandbox) -> list[str]:
+    """The names of the controllers that do not lead."""
+    leader = quorum_leader(cluster.bootstrap_controllers or "").id
+    return [
+        one.name for one in cluster.status().nodes if one.name.startswith("controller") and one.id != leader
+    ]
+
+
+def groups_and_connectors(connect: WithConnect, watch: WatchProcess, pager: Pager) -> None:
+    with OnTwoBrokers(connect.sandbox.bootstrap_servers) as groups:
+        ill, keys = [], []
+        for make in (GroupsIll(groups).stuck, GroupsIll(groups).waits, GroupsIll(groups).behind):
+            ill.append(make())
+            keys.append(pager.broke(ill[-1].rows[0].split()[1]))
+        listed = f'key="{keys[-1]}"'
+        wait_until(lambda: any(listed in series for series in watch.samples()), PATIENCE_S, "it is found")
+        pager.broke(keys[-1])  # its records were made old beforehand: it is late from when that can be known
+        connect.fail_connector("lost")
+        failed = [pager.broke("connector-failed:lost")]
+        failed.append(fail_task(connect, pager))
+        kill_and_start(watch)
+        pager.wait("firing", *failed)
+        kill_and_start(watch)
+        connect.ask("/connectors/lost", method="DELETE")
+        connect.ask("/connectors/choking", method="DELETE")
+        pager.wait("firing", *keys)
+        kill_and_start(watch)
+        for one in ill:
+            one.heal()
+        pager.wait("resolved", *failed, *keys)
+
+
+def fail_task(connect: WithConnect, pager: Pager) -> str:
+    config = connect.ask(f"/connectors/{FAILING_SINK}/config") | {"name": "choking"}
+    del config["value.converter"]
+    connect.ask("/connectors/choking/config", config, "PUT")
+    connect.wait_for("choking", "RUNNING", "FAILED")
+    return pager.broke("task-failed:choking")
+
+
+def brokers_and_controllers(cluster: Sandbox, watch: WatchProcess, pager: Pager) -> None:
+    first, second = followers(cluster)
+    cluster.fault(Fault.KILL, first)
+    (gone,) = (node.id for node in cluster.status().nodes if node.name == first)
+    keys = [pager.broke(f"controller-missing:{gone}")]
+    cluster.fault(Fault.HANG, "broker-3")
+    keys.append(pager.broke("broker-missing:3"))
+    pager.wait("firing", *keys)
+    missing = 'ktui_problem{key="broker-missing:3",kind="broker-missing",severity="amber"}'
+    for _ in range(3):
+        cluster.fault(Fault.RESUME, "broker-3")
+        watch.wait_for({missing: None, "kafka_brokers": 3}, "/metrics/prod")
+        cluster.fault(Fault.HANG, "broker-3")
+        watch.wait_for({missing: 1}, "/metrics/prod")
+        kill_and_start(watch)
+    cluster.fault(Fault.RESUME, "broker-3")
+    watch.wait_for({"kafka_brokers": 3}, "/metrics/prod")
+    cluster.fault(Fault.KILL, second)
+    keys.append(pager.broke("no-controller"))
+    pager.wait("firing", *keys)
+    cluster.up()
+    pager.wait("resolved", *keys)
+    for broker in (1, 2, 3):
+        cluster.fault(Fault.KILL, f"broker-{broker}")
+    pager.wait("firing", pager.broke("cluster-unreachable"))
+    kill_and_start(watch)
+    cluster.up()
+    pager.wait("resolved", "cluster-unreachable")
+
+
+@pytest.mark.timeout(3_600)
+def test_ten_breakages_are_told_once_and_healed_once(
+    connect: WithConnect, tmp_path: Path, report: Report
+) -> None:
+    with Webhook() as direct, Webhook() as behind, alertmanager(tmp_path / "alertmanager", behind.url) as url:
+        pager = Pager({"the webhook": direct, "Alertmanager": behind})
+        wrong = configuration(connect, 'expect_cluster_id = "another"')
+        with WatchProcess(tmp_path / "home", "--alert", url, "--alert", direct.url, config=wrong) as watch:
+            pager.wait("firing", pager.broke(BLIND))
+            watch.config.write_text(configuration(connect))
+            kill_and_start(watch)
+            groups_and_connectors(connect, watch, pager)
+            brokers_and_controllers(connect.sandbox, watch, pager)
+        assert len(pager.due_at) == 10
+        pager.check(report)
+
+
+def test_a_refused_login_is_not_begun_anew_by_a_restart(tmp_path: Path) -> None:
+    """The broker's own log counts. The second try is due after half a minute, the third after ten more."""
+    (tmp_path / "state").mkdir()
+    secured = Secured(Mode.KRAFT, tmp_path / "cluster", tmp_path / "state")
+
+    def refusals() -> int:
+        logs = (secured.folder / "logs").glob("broker*.log")
+        return sum(log.read_text().count("Failed authentication") for log in logs)
+
+    try:
+        secured.sandbox.up()
+        (way,) = (one for one in secured.sandbox.status().ways if one.name == "scram-sha-512")
+        right, file = way.command_config.read_text(), tmp_path / "client.properties"
+        file.write_text(re.sub(r'password="[^"]*"', 'password="wrong"', right))
+        words = ("-b", way.bootstrap_servers, "-c", str(file))
+        with Webhook() as hook, WatchProcess(tmp_path / "home", *words, "--alert", hook.url) as watch:
+            wait_until(lambda: hook.told and refusals() >= 2, PATIENCE_S, "it says that it is blind")
+            for _ in range(RESTARTS):
+                said = watch.printed.count("tried again later")
+                kill_and_start(watch)
+                wait_until(
+                    lambda said=said: watch.printed.count("tried again later") > said, PATIENCE_S, "it waits"
+                )
+            assert refusals() == 2
+            file.write_text(right)
+            wait_until(lambda: len(hook.told) > 1, 2 * PATIENCE_S, "the corrected file is taken")
+            assert hook.told == [("firing", BLIND), ("resolved", BLIND)]
+            assert watch.end(signal.SIGTERM) == 128 + signal.SIGTERM
+    finally:
+        secured.sandbox.down(deletes_data=True)

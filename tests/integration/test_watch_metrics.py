@@ -1,0 +1,238 @@
+"""The metrics of a real cluster: as they are served, as a real Prometheus has them, and as Kafka's own tools do."""
+
+from __future__ import annotations
+
+import re
+import signal
+import subprocess
+from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Final
+
+import pytest
+from confluent_kafka import Consumer, TopicPartition
+from confluent_kafka.admin import AdminClient
+
+from ktui.adapters.sandbox.artifacts.downloads import class_path
+from ktui.adapters.sandbox.artifacts.java import find_java
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment
+from ktui.adapters.sandbox.locked_jars import release_of
+from ktui.adapters.sandbox.spec import Fault, Mode
+from tests.integration.real import Real
+from tests.integration.test_group_offsets import WITH_TOOL
+from tests.support.clients.independent import wait_until, while_it_passes
+from tests.support.clients.readers import KINDS, Habit
+from tests.support.clients.sick_groups import SickGroups
+from tests.support.figures import Report
+from tests.support.patience import PATIENCE_S
+from tests.support.programs.prometheus import Prometheus, prometheus, promtool_complaints
+from tests.support.programs.watch_process import WatchProcess, fetch
+
+pytestmark = pytest.mark.integration
+
+RATE: Final = 50
+ODD: Final = 'a "b" \\c ü'
+ADVICE: Final = re.compile(r'kafka_consumergroup_(lag|current_offset)_sum .* should not have "_sum" suffix')
+"""Dashboards know them by these names."""
+Values = Mapping[tuple[str, ...], float]
+
+
+def commit(cluster: Sandbox, group: str, topic: str, offsets: Mapping[int, int]) -> None:
+    consumer = Consumer({"bootstrap.servers": cluster.bootstrap_servers, "group.id": group, "log_level": 0})
+    try:
+        places = [TopicPartition(topic, index, offset) for index, offset in offsets.items()]
+        while_it_passes(lambda: consumer.commit(offsets=places, asynchronous=False))
+    finally:
+        consumer.close()
+
+
+def delete_group(cluster: Sandbox, name: str) -> None:
+    admin = AdminClient({"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0})
+    while_it_passes(lambda: admin.delete_consumer_groups([name])[name].result(PATIENCE_S))
+
+
+@contextmanager
+def watching(cluster: Sandbox, home: Path) -> Iterator[WatchProcess]:
+    with WatchProcess(home, "-b", cluster.bootstrap_servers) as watch:
+        yield watch
+        assert watch.end(signal.SIGTERM) == 128 + signal.SIGTERM
+        assert "Traceback" not in watch.printed
+
+
+def test_a_group_without_members_is_there_and_a_deleted_topic_is_not(
+    cluster: Sandbox, tmp_path: Path
+) -> None:
+    with SickGroups(cluster.bootstrap_servers) as groups:
+        name = groups.topic(2)
+        groups.fill(name, {0: 20, 1: 5})
+        commit(cluster, name, name, {0: 8, 1: 5})
+        wanted = {
+            "ktui_up": 1,
+            f'kafka_topic_partition_current_offset{{topic="{name}",partition="0"}}': 20,
+            f'kafka_consumergroup_lag_sum{{consumergroup="{name}",topic="{name}"}}': 12,
+        }
+        with watching(cluster, tmp_path) as watch:
+            watch.wait_for({**wanted, f'kafka_consumergroup_members{{consumergroup="{name}"}}': 0})
+            Real.of(cluster, tmp_path).client.delete(name)
+            watch.wait_for({f'kafka_topic_partitions{{topic="{name}"}}': None})
+            assert f'topic="{name}"' not in fetch(watch.port, "/metrics")
+
+
+class KafkasTools:
+    """What they print, by the labels of the metrics."""
+
+    def __init__(self, cluster: Sandbox) -> None:
+        self._servers = cluster.bootstrap_servers
+        self._runtime = Runtime(
+            find_java(), Mode.ZOOKEEPER, class_path(release_of(WITH_TOOL), lambda _: None)
+        )
+
+    def _run(self, main: str, *words: str) -> str:
+        command = [
+            *java_command(self._runtime, "-Xmx128m"),
+            main,
+            "--bootstrap-server",
+            self._servers,
+            *words,
+        ]
+        return subprocess.run(
+            command,
+            env=server_environment(),
+            capture_output=True,
+            text=True,
+            timeout=2 * PATIENCE_S,
+            check=True,
+        ).stdout
+
+    def offsets(self, topics: str, when: str) -> Values:
+        said = self._run("kafka.tools.GetOffsetShell", "--topic", topics, "--time", when)
+        return {(topic, index): int(at) for topic, index, at in re.findall(r"(?m)^(\S+):(\d+):(\d+)$", said)}
+
+    def groups(self, *names: str) -> tuple[Values, Values]:
+        """Committed offsets and lag."""
+        said = self._run(
+            "kafka.admin.ConsumerGroupCommand", "--describe", *(f"--group={name}" for name in names)
+        )
+        rows = re.findall(r"(?m)^(\S.*?) +(group-\w+) +(\d+) +(\d+) +\d+ +(\d+) ", said)
+        return {row[:3]: int(row[3]) for row in rows}, {row[:3]: int(row[4]) for row in rows}
+
+    def partitions(self, topics: str) -> Mapping[str, Values]:
+        """By the ends of the names of metrics."""
+        said = self._run("kafka.admin.TopicCommand", "--describe", "--topic", topics)
+        found = re.findall(
+            r"Topic: (\S+)\s+Partition: (\d+)\s+Leader: (\d+)\s+Replicas: (\S+)\s+Isr: (\S+)", said
+        )
+        rows = {row[:2]: (row[2], row[3].split(","), row[4].split(",")) for row in found}
+        return {
+            "leader": {key: int(leader) for key, (leader, _, _) in rows.items()},
+            "replicas": {key: len(held) for key, (_, held, _) in rows.items()},
+            "in_sync_replica": {key: len(isr) for key, (_, _, isr) in rows.items()},
+            "leader_is_preferred": {key: leader == held[0] for key, (leader, held, _) in rows.items()},
+            "under_replicated_partition": {key: len(isr) < len(held) for key, (_, held, isr) in rows.items()},
+        }
+
+
+def becomes(server: Prometheus, query: str, by: str, wanted: object) -> None:
+    try:
+        wait_until(lambda: server.values(query, *by.split()) == wanted, PATIENCE_S, query)
+    except AssertionError:
+        assert server.values(query, *by.split()) == wanted, query
+
+
+def partitions_are_as_told(server: Prometheus, tools: KafkasTools, topics: str, count: int) -> None:
+    for name, wanted in tools.partitions(topics).items():
+        assert len(wanted) == count
+        becomes(server, f'kafka_topic_partition_{name}{{topic=~"{topics}"}}', "topic partition", wanted)
+
+
+def offsets_are_as_told(server: Prometheus, tools: KafkasTools, read: str, left: str) -> None:
+    topics = f"{read}|{left}"
+    of = f'{{topic=~"{topics}"}}'
+    for when, old, new in (("latest", "current", "latest"), ("earliest", "oldest", "earliest")):
+        wanted = tools.offsets(topics, when)
+        assert len(wanted) == 4
+        becomes(server, f"kafka_topic_partition_{old}_offset{of}", "topic partition", wanted)
+        becomes(server, f"kafka_partition_{new}_offset{of}", "topic partition", wanted)
+    offsets, lags = tools.groups(read, left, ODD)
+    assert (len(lags), sum(lags.values())) == (5, 13 + 11_996 + 7)
+    for old, new, wanted in (("current_offset", "offset", offsets), ("lag", "lag", lags)):
+        becomes(server, f"kafka_consumergroup_{old}{of}", "consumergroup topic partition", wanted)
+        becomes(server, f"kafka_consumergroup_group_{new}{of}", "group topic partition", wanted)
+
+
+def dashboards_and_rules_are_right(server: Prometheus, port: int, read: str, left: str, busy: str) -> None:
+    of, groups = f'{{topic=~"{read}|{left}"}}', f'{{group=~"{read}|{left}"}}'
+    for label, value in (("job", "ktui"), ("instance", f"127.0.0.1:{port}")):
+        assert server.ask(f"label/{label}/values", **{"match[]": "kafka_consumergroup_current_offset"}) == [
+            value
+        ]
+    sums = {(read, read): 13, (left, left): 11_996, (ODD, read): 7}
+    rate = f'sum(rate(kafka_topic_partition_current_offset{{topic="{busy}"}}[1m])) by (topic)'
+    for query, by, wanted in (
+        (f"sum(kafka_consumergroup_lag{of}) by (consumergroup, topic)", "consumergroup topic", sums),
+        (f"kafka_consumergroup_lag_sum{of}", "consumergroup topic", sums),
+        (f"kafka_consumergroup_group_topic_sum_lag{of}", "group topic", sums),
+        (f"kafka_consumergroup_lag{of} > 1000", "consumergroup partition", {(left, "0"): 11_996}),
+        (f"sum(kafka_consumergroup_lag{of}) by (consumergroup) > 10000", "consumergroup", {(left,): 11_996}),
+        (
+            f'kafka_consumergroup_members{{consumergroup=~"{read}|{left}"}}',
+            "consumergroup",
+            {(read,): 1, (left,): 0},
+        ),
+        (f"kafka_consumergroup_group_messages_lost{of} > 0", "group", {(left,): 96}),
+        (f"kafka_consumergroup_group_lag_retention_ratio{of} > 80", "group", {(left,): 100}),
+        (f"count(kafka_consumergroup_group_max_lag_seconds{groups} > 1 < 1000)", "", {(): 2}),
+        (f"sum(kafka_topic_partitions{of})", "", {(): 4}),
+        ("kafka_brokers", "", {(): 3}),
+        ("up", "", {(): 1}),
+        ("ALERTS", "alertname", {}),
+        (rate, "topic", {(busy,): pytest.approx(RATE, rel=0.1)}),
+    ):
+        becomes(server, query, by, wanted)
+    assert server.values('count({__name__=~"k.*"} != {__name__=~"k.*"})') == {}, "NaN"
+
+
+@pytest.mark.matrix
+@pytest.mark.kraft
+def test_a_real_prometheus_has_what_kafkas_tools_say(healed: Sandbox, tmp_path: Path, report: Report) -> None:
+    tools, admin = KafkasTools(healed), AdminClient({"bootstrap.servers": healed.bootstrap_servers})
+    with (
+        SickGroups(healed.bootstrap_servers) as groups,
+        watching(healed, tmp_path) as watch,
+        prometheus(tmp_path / "prometheus", watch.port) as server,
+    ):
+        read = groups.topic(assignment=[[1, 2, 3], [3, 1, 2]], settings={"min.insync.replicas": "2"})
+        left, busy = groups.topic(assignment=[[2, 1], [1, 2]]), groups.topic(assignment=[[1]])
+        groups.write(busy, {0: RATE})
+        groups.fill(read, {0: 20, 1: 20})
+        groups.fill(left, {0: 12_000, 1: 3})
+        groups.join(KINDS[1], read, Habit(stuck_at=(1, 7)))
+        wait_until(lambda: [groups.committed(read, n) for n in (0, 1)] == [20, 7], PATIENCE_S, "it stands")
+        commit(healed, left, left, {0: 4, 1: 3})
+        commit(healed, ODD, read, {0: 13})
+        for done in admin.delete_records([TopicPartition(left, 0, 100)]).values():
+            done.result(PATIENCE_S)
+        partitions_are_as_told(server, tools, f"{read}|{left}", 4)
+        offsets_are_as_told(server, tools, read, left)
+        dashboards_and_rules_are_right(server, watch.port, read, left, busy)
+        assert [
+            line for line in promtool_complaints(fetch(watch.port, "/metrics")) if not ADVICE.match(line)
+        ] == []
+
+        delete_group(healed, ODD)
+        took_s = wait_until(
+            lambda: " ü" not in fetch(watch.port, "/metrics"), PATIENCE_S, "the group is gone"
+        )
+        report("a deleted group is gone from the metrics", f"{took_s:.1f} s")
+        healed.fault(Fault.HANG, "broker-3")
+        becomes(server, "ktui_problem{kind='broker-missing'}", "key", {("broker-missing:3",): 1})
+        becomes(server, "kafka_brokers", "", {(): 2})
+        at_min = {(read, "0"): 1, (read, "1"): 1}
+        becomes(server, f'kafka_cluster_partition_atminisr{{topic="{read}"}}', "topic partition", at_min)
+        partitions_are_as_told(server, tools, read, 2)
+        becomes(server, "min_over_time(up[30s])", "", {(): 1})
+        (slowest_s,) = server.values("max_over_time(scrape_duration_seconds[10m])").values()
+        report("the slowest answer to Prometheus, also while a broker hangs", f"{slowest_s:.3f} s")
+        healed.up()

@@ -1,0 +1,93 @@
+"""A real Prometheus and a real Alertmanager, each on a free port of 127.0.0.1."""
+
+from __future__ import annotations
+
+import json
+import shutil
+import subprocess
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Any
+from urllib.parse import urlencode
+
+import pytest
+
+from tests.support.clients.independent import wait_until
+from tests.support.patience import PATIENCE_S
+from tests.support.programs.watch_process import HOST, ROOT, answers, fetch, free_port
+
+RULES = ROOT / "docs" / "ktui-rules.yml"
+
+
+def program(*names: str) -> str:
+    found = next(filter(None, map(shutil.which, names)), None)
+    if found is None:
+        pytest.skip(f"needs {names[0]}: apt install prometheus prometheus-alertmanager")
+    return found
+
+
+def promtool_complaints(page: str) -> list[str]:
+    """Of Prometheus's own parser and of its advice on names."""
+    command = [program("promtool"), "check", "metrics"]
+    done = subprocess.run(
+        command, input=page, capture_output=True, text=True, timeout=PATIENCE_S, check=False
+    )
+    return (done.stdout + done.stderr).splitlines()
+
+
+@contextmanager
+def _running(words: Sequence[str], folder: Path, config: object) -> Iterator[int]:
+    """JSON is YAML."""
+    folder.mkdir()
+    (folder / "config.yml").write_text(json.dumps(config))
+    port = free_port()
+    command = [*words, f"--config.file={folder / 'config.yml'}", f"--web.listen-address={HOST}:{port}"]
+    with (folder / "log").open("wb") as log:
+        process = subprocess.Popen(command, cwd=folder, stdout=log, stderr=log)
+    try:
+        wait_until(lambda: process.poll() is not None or answers(port, "/-/ready"), PATIENCE_S, words[0])
+        assert process.poll() is None, (folder / "log").read_text()
+        yield port
+    finally:
+        process.kill()
+        process.wait(PATIENCE_S)
+
+
+class Prometheus:
+    def __init__(self, port: int) -> None:
+        self._port = port
+
+    def ask(self, path: str, **parameters: str) -> Any:
+        return json.loads(fetch(self._port, f"/api/v1/{path}?{urlencode(parameters)}"))["data"]
+
+    def values(self, query: str, *by: str) -> Mapping[tuple[str, ...], float]:
+        """By the values of these labels."""
+        rows = self.ask("query", query=query)["result"]
+        found = {tuple(row["metric"].get(name) for name in by): float(row["value"][1]) for row in rows}
+        assert len(found) == len(rows), rows
+        return found
+
+
+@contextmanager
+def prometheus(folder: Path, port: int) -> Iterator[Prometheus]:
+    """Asks that port each second, with the rules of the manual."""
+    config = {
+        "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
+        "rule_files": [str(RULES)],
+        "scrape_configs": [{"job_name": "ktui", "static_configs": [{"targets": [f"{HOST}:{port}"]}]}],
+    }
+    with _running([program("prometheus"), f"--storage.tsdb.path={folder / 'data'}"], folder, config) as own:
+        yield Prometheus(own)
+
+
+@contextmanager
+def alertmanager(folder: Path, webhook: str) -> Iterator[str]:
+    """Hands each alert on to the webhook at once; gives the address that takes them."""
+    config = {
+        "route": {"receiver": "hook", "group_by": ["..."], "group_wait": "0s", "group_interval": "1s"},
+        "receivers": [{"name": "hook", "webhook_configs": [{"url": webhook, "send_resolved": True}]}],
+    }
+    name = program("prometheus-alertmanager", "alertmanager")
+    with _running([name, "--cluster.listen-address=", f"--storage.path={folder}"], folder, config) as port:
+        yield f"http://{HOST}:{port}/api/v2/alerts"
