@@ -6,6 +6,7 @@ import fcntl
 import json
 import logging
 import os
+import re
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any, Final, TypeVar
@@ -26,7 +27,7 @@ class Memory:
 
     def __init__(self, cluster: str, state_folder: Path | None = None) -> None:
         self._cluster = cluster
-        name = quote(cluster, safe="", errors="replace").replace(".", "%2E")[:_LONGEST_NAME]
+        name = re.sub(r"^\.", "%2E", quote(cluster, safe=":", errors="replace"))[:_LONGEST_NAME]
         self.folder = (state_folder or default_state_folder()) / "watch" / name
         self._failures: dict[str, str] = {}
 

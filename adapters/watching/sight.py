@@ -23,9 +23,9 @@ from ktui.adapters.watching.memory import Memory
 
 SILENT_S: Final = 30.0
 READ_AGAIN_S: Final = 5.0
-"""Settings that cannot be used, or hold a login that was refused."""
+"""Settings that hold a login which was refused."""
 RUN_AGAIN_S: Final = 300.0
-"""The same where that may start a program."""
+"""The same where that may start a program, and settings that cannot be used."""
 _LOOK_S: Final = 0.1
 _NOTHING: Final = ClusterPicture()
 

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator, Sequence
 from dataclasses import replace
 from functools import partial
 from math import inf
-from typing import Final, Protocol
+from typing import Final
 
 from ktui.adapters.alerts import causes
 from ktui.adapters.alerts.book import AlertBook
@@ -29,6 +29,7 @@ from ktui.adapters.watching import day
 from ktui.adapters.watching.day import Day, State
 from ktui.adapters.watching.health import Health
 from ktui.adapters.watching.memory import Memory
+from ktui.adapters.watching.recording import Recording
 from ktui.adapters.watching.sight import Sight
 from ktui.frozen import frozen
 
@@ -36,14 +37,6 @@ BEAT_S: Final = 1.0
 ALERTS: Final = "alerts"
 _SAYS_WHY: Final = (Kind.CLUSTER_UNREACHABLE, Kind.ZOOKEEPER_UNREACHABLE)
 """Why nothing else is seen."""
-
-
-class Recording(Protocol):
-    failure: str | None
-    """Why nothing is written now."""
-
-    async def run(self, cluster: Cluster) -> None:
-        """Until it is cancelled."""
 
 
 @frozen

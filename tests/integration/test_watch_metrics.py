@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 import signal
 import subprocess
+import time
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from pathlib import Path
@@ -14,6 +15,9 @@ import pytest
 from confluent_kafka import Consumer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
+from ktui.adapters.recordings.folders.files import files_in
+from ktui.adapters.recordings.folders.places import folder_in
+from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.sandbox.artifacts.downloads import class_path
 from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.cluster import Sandbox
@@ -54,8 +58,8 @@ def delete_group(cluster: Sandbox, name: str) -> None:
 
 
 @contextmanager
-def watching(cluster: Sandbox, home: Path) -> Iterator[WatchProcess]:
-    with WatchProcess(home, "-b", cluster.bootstrap_servers) as watch:
+def watching(cluster: Sandbox, home: Path, *words: str) -> Iterator[WatchProcess]:
+    with WatchProcess(home, "-b", cluster.bootstrap_servers, *words) as watch:
         yield watch
         assert watch.end(signal.SIGTERM) == 128 + signal.SIGTERM
         assert "Traceback" not in watch.printed
@@ -68,16 +72,20 @@ def test_a_group_without_members_is_there_and_a_deleted_topic_is_not(
         name = groups.topic(2)
         groups.fill(name, {0: 20, 1: 5})
         commit(cluster, name, name, {0: 8, 1: 5})
+        began = time.time()
         wanted = {
             "ktui_up": 1,
             f'kafka_topic_partition_current_offset{{topic="{name}",partition="0"}}': 20,
             f'kafka_consumergroup_lag_sum{{consumergroup="{name}",topic="{name}"}}': 12,
         }
-        with watching(cluster, tmp_path) as watch:
+        with watching(cluster, tmp_path, "--record", str(tmp_path / "recordings")) as watch:
             watch.wait_for({**wanted, f'kafka_consumergroup_members{{consumergroup="{name}"}}': 0})
             Real.of(cluster, tmp_path).client.delete(name)
             watch.wait_for({f'kafka_topic_partitions{{topic="{name}"}}': None})
             assert f'topic="{name}"' not in fetch(watch.port, "/metrics")
+            watch.wait_for({'ktui_write_fails{what="recording"}': 0})
+    files = files_in(folder_in(tmp_path / "recordings", cluster.bootstrap_servers.partition(",")[0]))
+    assert Recording(files[0].path).ends_at > began
 
 
 class KafkasTools:

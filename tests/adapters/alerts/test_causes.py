@@ -13,6 +13,7 @@ from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.problems.model import Kind
+from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, up
 from tests.tui.builders import NOW, broker, small, without_broker_2
 from tests.tui.made_up_groups import detail, listed, part, view
 
@@ -79,3 +80,15 @@ def test_a_silent_worker_heals_no_connector_and_is_told_itself() -> None:
     (seen,) = partly_blind(blind)
     assert (seen.key, seen.is_explained) == ("watcher-blind:connectors", False)
     assert seen.annotations["description"] == "No worker answers"
+
+
+@pytest.mark.parametrize("before", [BrokerState.SHUTTING_DOWN, BrokerState.UP])
+def test_the_timeline_tells_whether_a_broker_said_goodbye(before: BrokerState) -> None:
+    scripted = ScriptedCluster(LOG)
+    scripted.load(topic("a"), brokers=())
+    for state in (BrokerState.UP, before, BrokerState.FENCED):
+        scripted.tell(scripted.brokers(up(1, 10), up(2, 11, state), up(3, 12)))
+        scripted.wait(1)
+    gone = replace(picture(scripted.reducer.snapshot), timeline=scripted.reducer.timeline.view)
+    (seen,) = sightings(gone, lambda _: {})
+    assert (seen.cause, seen.is_planned) == ("broker-missing:2", before is BrokerState.SHUTTING_DOWN)

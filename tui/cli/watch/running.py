@@ -7,6 +7,7 @@ import signal
 import time
 from collections.abc import Sequence
 from functools import partial
+from pathlib import Path
 
 from ktui.adapters.alerts.model import TEST, Alert
 from ktui.adapters.alerts.receivers import AlertRefused, CommandReceiver, NotDelivered, Receiver, WebReceiver
@@ -16,6 +17,8 @@ from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.metrics.server import PATH, MetricsServer
 from ktui.adapters.problems.model import Severity
+from ktui.adapters.recordings.folders.writer import Keeping
+from ktui.adapters.watching.recording import Recording
 from ktui.adapters.watching.watcher import Orders, Watcher
 from ktui.frozen import frozen
 from ktui.tui.cli.exits import Exit
@@ -33,6 +36,8 @@ class Plan:
     receivers: Sequence[Receiver]
     each_partition: bool
     as_json: bool
+    recordings: Path | None
+    keeping: Keeping
 
 
 def listening_at(text: str) -> Address:
@@ -75,6 +80,8 @@ async def _begin(watchers: Sequence[Watcher], address: Address) -> None:
     for orders in (watcher.orders for watcher in watchers):
         names = ", ".join(receiver.name for receiver in orders.receivers)
         orders.say(f"alerts go to {names}" if names else "alerts are only printed; --alert URL sends them")
+        if orders.recording is not None:
+            orders.say(f"it is recorded to {orders.recording.path}")
 
 
 def _wish(watchers: Sequence[Watcher]) -> None:
@@ -88,10 +95,11 @@ def _orders(chosen: Chosen, plan: Plan) -> Orders:
         chosen.name,
         chosen.open_target,
         _receivers(chosen, plan.receivers),
-        partial(annotate, chosen.profile and chosen.profile.name),
+        partial(annotate, None if chosen.profile is None else chosen.name),
         partial(say, chosen.name),
         partial(print_alert, as_json=plan.as_json),
         plan.each_partition,
+        None if plan.recordings is None else Recording(plan.recordings, chosen.name, plan.keeping),
     )
 
 
