@@ -145,29 +145,29 @@ class StepsWriter:
     """Collects the steps of one frame."""
 
     def __init__(self) -> None:
-        self._steps: list[Any] = []
+        self.steps: list[Any] = []
         self.blobs: Blobs = []
 
     def __bool__(self) -> bool:
-        return bool(self._steps)
+        return bool(self.steps)
 
     def add_events(self, at: float, events: Sequence[ClusterEvent]) -> None:
-        self._steps.append([at, "events", [write_event(event, self.blobs) for event in events]])
+        self.steps.append([at, "events", [write_event(event, self.blobs) for event in events]])
 
     def add_rates(self, at: float, written: Any) -> None:
         """What `write_moment` gave with the blobs of this."""
-        self._steps.append([at, "rates", written])
+        self.steps.append([at, "rates", written])
 
     def add_shown(self, at: float, written: Any) -> None:
         """What a `ShownWriter` gave with the blobs of this."""
-        self._steps.append([at, "shown", written])
+        self.steps.append([at, "shown", written])
 
     def add_pulse(self, at: float, pulse: SourceHealth) -> None:
-        self._steps.append([at, "pulse", to_plain(pulse)])
+        self.steps.append([at, "pulse", to_plain(pulse)])
 
     def payload(self) -> bytes:
         """The payload of STEPS."""
-        return join(self._steps, self.blobs)
+        return join(self.steps, self.blobs)
 
 
 def read_batch(at: float, written: Any, blobs: Sequence[bytes]) -> Batch:

@@ -6,7 +6,8 @@
 
 Numbers are little-endian, moments are seconds since the epoch. The way back is the distance in bytes to the last STATE
 before (0: there is none), so that the beginnings of weeks are found without reading them. Flag 1: the recorder has
-begun or begun anew here; what it saw before does not go on. Kinds:
+begun or begun anew here; what it saw before does not go on. Flag 2: the steps are routine, the timeline hears
+nothing new from them. Kinds:
 
     STATE    everything that is known at this moment, one zlib stream. A chapter begins: what follows builds on it
              alone, so that the chapters before it can be cut off, and playing can begin here.
@@ -60,6 +61,7 @@ class FrameHeader:
     size: int
     """Bytes of the payload, which follows the header."""
     crc: int
+    is_routine: bool = False
 
 
 def file_header() -> bytes:
@@ -85,9 +87,19 @@ def check_file_header(head: bytes, name: str) -> None:
         )
 
 
-def frame(kind: FrameKind, at: float, payload: bytes, *, back: int, begins_anew: bool = False) -> bytes:
+def frame(
+    kind: FrameKind,
+    at: float,
+    payload: bytes,
+    *,
+    back: int,
+    begins_anew: bool = False,
+    is_routine: bool = False,
+) -> bytes:
     """A frame with its header."""
-    head = _FRAME.pack(MARKER, kind, begins_anew, at, back, len(payload), zlib.crc32(payload))
+    head = _FRAME.pack(
+        MARKER, kind, begins_anew | is_routine << 1, at, back, len(payload), zlib.crc32(payload)
+    )
     return head + _CRC.pack(zlib.crc32(head)) + payload
 
 
@@ -101,7 +113,7 @@ def frame_header(buffer: Buffer, offset: int = 0) -> FrameHeader | None:
         return None
     if kind not in FrameKind.__members__.values() or size > MOST_PAYLOAD_BYTES:
         return None
-    return FrameHeader(FrameKind(kind), bool(flags & 1), at, back, size, crc)
+    return FrameHeader(FrameKind(kind), bool(flags & 1), at, back, size, crc, bool(flags & 2))
 
 
 def payload_of(buffer: Buffer, offset: int, header: FrameHeader) -> bytes | None:

@@ -17,6 +17,7 @@ from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 from ktui.adapters.recordings.documents import SourceHealth, StepsWriter, write_opening
 from ktui.adapters.recordings.rates_codec import write_moment
 from ktui.adapters.recordings.shown.views import ShownWriter
+from ktui.adapters.recordings.skimming.skimmer import Skimmer
 from ktui.adapters.recordings.writer import Store
 from ktui.frozen import frozen
 
@@ -80,6 +81,7 @@ class Recorder:
         self._waiting = StepsWriter()
         self._rates: RatesView = EMPTY_VIEW
         self._shown = ShownWriter()
+        self._skimmer = Skimmer()
         self._batch_at: float | None = None
         """Of events whose picture has not come yet."""
         self._chapter_at: float | None = None
@@ -146,6 +148,7 @@ class Recorder:
         self._file.begin_chapter(now, payload, begins_anew=self._begins_anew)
         self._chapter_at, self._chapters = now, self._chapters + 1
         self._needs_chapter = self._begins_anew = False
+        self._skimmer = Skimmer()
 
     def _refuse_other_cluster(self, cluster_id: str | None) -> None:
         earlier = self._file.cluster_id
@@ -156,7 +159,7 @@ class Recorder:
 
     def _write(self, now: float) -> None:
         waiting, self._waiting = self._waiting, StepsWriter()
-        self._file.add(now, waiting.payload())
+        self._file.add(now, waiting.payload(), is_routine=self._skimmer.is_routine(waiting.steps))
         if now - self._synced_at >= SYNC_S:
             self._synced_at = now
             self._file.sync()

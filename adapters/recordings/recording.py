@@ -114,13 +114,18 @@ class Recording:
                 yield self._broken(chapter.offset, chapter.at, f"its state cannot be read ({error})")
                 return True
             yield opening if needs_opening else CaughtUp(chapter.at, opening)
-        skimmer = Skimmer()
-        read = skimmer.steps if chapter.at < in_full_at else read_steps
-        place, stream, at = (
-            chapter.offset + FRAME_HEADER_BYTES + header.size,
-            zlib.decompressobj(),
-            chapter.at,
+        skimmer = Skimmer() if chapter.at < in_full_at else None
+        return (
+            yield from self._frames(
+                chapter.offset + FRAME_HEADER_BYTES + header.size, end, chapter.at, skimmer
+            )
         )
+
+    def _frames(
+        self, place: int, end: int, at: float, skimmer: Skimmer | None
+    ) -> Generator[Step, None, bool]:
+        """Their steps; returns whether something is lost."""
+        stream = zlib.decompressobj()
         while place < end:
             header = frame_header(self._buffer, place)
             payload = payload_of(self._buffer, place, header) if header is not None else None
@@ -128,12 +133,13 @@ class Recording:
                 yield self._broken(place, at, "a frame is damaged")
                 return True
             try:
-                yield from read(stream.decompress(payload, MOST_RAW_BYTES))
+                raw = stream.decompress(payload, MOST_RAW_BYTES)
+                yield from read_steps(raw) if skimmer is None else skimmer.frame(header, raw)
             except (BadAnswer, zlib.error) as error:
                 yield self._broken(place, at, str(error))
                 return True
             at, place = header.at, place + FRAME_HEADER_BYTES + header.size
-        yield from skimmer.rest()
+        yield from () if skimmer is None else skimmer.end()
         return False
 
     def _opening(self, chapter: Chapter, most: int) -> Opening:

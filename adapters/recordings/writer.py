@@ -52,7 +52,7 @@ class Store(Protocol):
 
     def begin_chapter(self, at: float, payload: bytes, *, begins_anew: bool) -> None: ...
 
-    def add(self, at: float, payload: bytes) -> None: ...
+    def add(self, at: float, payload: bytes, *, is_routine: bool = False) -> None: ...
 
     def sync(self) -> None: ...
 
@@ -144,10 +144,10 @@ class RecordingFile:
         self.chapter_bytes = self.state_bytes = self.size - start
         os.fsync(self._file.fileno())
 
-    def add(self, at: float, payload: bytes) -> None:
+    def add(self, at: float, payload: bytes, *, is_routine: bool = False) -> None:
         """Write steps. OSError leaves the file as it was, but needs a new chapter next."""
         data = self._stream.compress(payload) + self._stream.flush(zlib.Z_SYNC_FLUSH)
-        written = frame(FrameKind.STEPS, at, data, back=self.size - self._chapters[-1])
+        written = frame(FrameKind.STEPS, at, data, back=self.size - self._chapters[-1], is_routine=is_routine)
         self._append(written)
         self.chapter_bytes += len(written)
 

@@ -133,10 +133,10 @@ class RecordingFolder:
         self._lock = _locked(self.path)
         return self._lock
 
-    def add(self, at: float, payload: bytes) -> None:
+    def add(self, at: float, payload: bytes, *, is_routine: bool = False) -> None:
         """Write steps; a chapter has begun."""
         assert self._file is not None
-        self._file.add(at, payload)
+        self._file.add(at, payload, is_routine=is_routine)
 
     def sync(self) -> None:
         if self._file is not None:

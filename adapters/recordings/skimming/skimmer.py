@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
@@ -10,37 +11,67 @@ from ktui.adapters.cluster.events import (
     ClusterIdentified,
     ControllerChanged,
     LogDirsObserved,
+    MovingChanged,
     QuorumObserved,
+    TopicsReplaced,
+    VersionsInferred,
 )
 from ktui.adapters.common.errors import BadAnswer
 from ktui.adapters.recordings.documents import Batch, ShownMoment, Step, read_batch
+from ktui.adapters.recordings.frames import FrameHeader
 from ktui.adapters.recordings.payload import split
 from ktui.adapters.recordings.shown.views import CONNECTORS
 
 SKIPPED: Final = (QuorumObserved, LogDirsObserved)
 """Of these the timeline is not told, and the newest says all."""
 _SKIPPED: Final = frozenset(kind.__name__ for kind in SKIPPED)
-_REPEATED: Final = frozenset(kind.__name__ for kind in (ClusterIdentified, BrokersChanged, ControllerChanged))
+_REPEATED: Final = frozenset(
+    kind.__name__
+    for kind in (ClusterIdentified, BrokersChanged, ControllerChanged, MovingChanged, VersionsInferred)
+)
+"""Said twice they say no more than once."""
+_ROUTINE_READ: Final = 2
+"""Frames before something happens: each source has said in them that all was as before."""
+_Subject = tuple[object, ...]
 
 
 class Skimmer:
     """Of one chapter."""
 
     def __init__(self) -> None:
-        self._said: dict[str, Any] = {}
-        """By kind and source, without the stamp; since anything else happened."""
-        self._repeats: dict[str, Any] = {}
-        """The last of each: it tells until when all was as before."""
+        self._said: dict[_Subject, Any] = {}
+        """Since anything happened."""
+        self._repeats: dict[_Subject, tuple[Any, Sequence[bytes]]] = {}
+        """The last of each with the blobs of its frame: it tells until when all was as before."""
+        self._routine: deque[tuple[float, bytes]] = deque()
+        """Frames that are not read yet."""
         self._at = 0.0
 
-    def steps(self, payload: bytes) -> Iterator[Step]:
-        """Of a frame. BadAnswer for one that cannot be read."""
+    def frame(self, header: FrameHeader, payload: bytes) -> Iterator[Step]:
+        """Of many routine frames in a row only the last ones are read. BadAnswer for one that cannot be."""
+        self._routine.append((header.at, payload))
+        if not header.is_routine:
+            yield from self._waiting_steps()
+        elif len(self._routine) > _ROUTINE_READ:
+            yield Batch(self._routine.popleft()[0], ())
+
+    def end(self) -> Iterator[Step]:
+        """What was held back."""
+        yield from self._waiting_steps()
+        yield from self._held_back()
+
+    def _waiting_steps(self) -> Iterator[Step]:
+        while self._routine:
+            yield from self._steps(self._routine.popleft()[1])
+
+    def _steps(self, payload: bytes) -> Iterator[Step]:
         document, blobs = split(payload)
         try:
             for at, kind, written in document:
                 self._at = float(at)
-                if kind == "events":
-                    yield from self._events(written, blobs)
+                if kind == "events" and not self._repeats_all(written, blobs):
+                    yield from self._held_back()
+                    yield read_batch(self._at, [each for each in written if each[0] not in _SKIPPED], blobs)
                 elif kind == "shown" and CONNECTORS in written:
                     yield ShownMoment(self._at, {CONNECTORS: written[CONNECTORS]}, blobs)
                 else:
@@ -48,24 +79,43 @@ class Skimmer:
         except (TypeError, ValueError, LookupError, AttributeError) as error:
             raise BadAnswer(f"the steps of a recording cannot be read: {error}") from error
 
-    def _events(self, written: Any, blobs: Sequence[bytes]) -> Iterator[Step]:
-        events = [event for event in written if event[0] not in _SKIPPED]
-        said = [
-            (f"{name} {fields['stamp']['source']}", {**fields, "stamp": None})
-            for name, fields in events
-            if name in _REPEATED
-        ]
-        if len(said) == len(events) and all(self._said.get(key) == what for key, what in said):
-            self._repeats.update((key, event) for (key, _), event in zip(said, events, strict=True))
-            yield Batch(self._at, ())
-            return
-        yield from self.rest()
-        is_news = len(said) < len(events) or any(self._said.get(key, what) != what for key, what in said)
-        self._said = {} if is_news else self._said | dict(said)
-        yield read_batch(self._at, events, blobs)
+    def is_routine(self, steps: Sequence[Any]) -> bool:
+        """For who writes a frame: whether skimming would find nothing in it."""
+        repeats = [self._repeats_all(written, ()) for _, kind, written in steps if kind == "events"]
+        return all(repeats) and not any(
+            kind == "shown" and CONNECTORS in written for _, kind, written in steps
+        )
 
-    def rest(self) -> Iterator[Step]:
-        """What was held back."""
+    def _repeats_all(self, written: Any, blobs: Sequence[bytes]) -> bool:
+        """Whether nothing of a batch is new; it is held back then."""
+        repeats, is_first = {}, False
+        for event in written:
+            if event[0] in _SKIPPED:
+                continue
+            subject, said = _statement(*event)
+            if subject is None or self._said.get(subject, said) != said:
+                self._said = {}
+                return False
+            is_first = is_first or subject not in self._said
+            self._said[subject], repeats[subject] = said, (event, blobs)
+        if not is_first:
+            self._repeats.update(repeats)
+        return not is_first
+
+    def _held_back(self) -> Iterator[Step]:
         repeats, self._repeats = self._repeats, {}
-        if repeats:
-            yield read_batch(self._at, list(repeats.values()), ())
+        read = (read_batch(self._at, (event,), blobs) for event, blobs in repeats.values())
+        events = [event for batch in read for event in batch.events]
+        if events:
+            yield Batch(self._at, sorted(events, key=lambda event: event.stamp.seen_at))
+
+
+def _statement(kind: str, fields: Any) -> tuple[_Subject | None, Any]:
+    """What an event is about and what it says of it; None: it tells of a change."""
+    source = fields["stamp"]["source"]
+    if kind == TopicsReplaced.__name__ and not (fields["topics"]["names"] or fields.get("removed")):
+        return (kind, source), {**fields, "stamp": None, "topics": None}
+    if kind not in _REPEATED:
+        return None, None
+    # Its id is told by one answer, and its kind by another.
+    return (kind, source, fields.get("cluster_id") is None), {**fields, "stamp": None}

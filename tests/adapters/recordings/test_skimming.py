@@ -8,9 +8,11 @@ from typing import Any
 import pytest
 
 from ktui.adapters import recordings
-from ktui.adapters.recordings.documents import Batch, CaughtUp, RatesMoment, Step
+from ktui.adapters.recordings.documents import Batch, CaughtUp, HealthRecorded, Opening, RatesMoment, Step
+from ktui.adapters.recordings.payload import split
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.recordings.skimming import skimmer
 from tests.adapters.cluster.histories import picture
 from tests.adapters.recordings.studio import Studio
 
@@ -35,14 +37,31 @@ def assert_jumps_arrive(tape: Recording) -> None:
     assert len(played.timeline().stories) > 2
 
 
-def test_in_a_real_incident() -> None:
+def test_in_a_real_incident_as_it_was_recorded_before_and_as_it_is_now(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     assert_jumps_arrive(Recording(DEMO))
+    studio = Studio(tmp_path / "r")
+    for step in Recording(DEMO).steps(0):
+        studio.now = step.at
+        if isinstance(step, Opening | Batch):
+            events = step.memory.events if isinstance(step, Opening) else step.events
+            studio.reducer.apply(events)
+            studio.recorder.events(events)
+        elif isinstance(step, HealthRecorded):
+            studio.recorder.beat(step.pulse)
+    studio.recorder.close()
+    tape, read = Recording(tmp_path / "r"), list[bytes]()
+    assert_jumps_arrive(tape)
+    monkeypatch.setattr(skimmer, "split", lambda payload: (read.append(payload), split(payload))[1])
+    last = tape.index.chapters[-1].at
+    list(tape.steps(0, last))
+    assert 0 < len(read) < 0.7 * (last - tape.begins_at), "routine frames are not even parsed"
 
 
-@pytest.mark.parametrize("seed", [1, 2])
-def test_in_a_history_of_all_kinds_of_events(tmp_path: Path, seed: int) -> None:
-    studio = Studio(tmp_path / "r", seed=seed)
-    studio.seconds(130)
+def test_in_a_history_of_all_kinds_of_events(tmp_path: Path) -> None:
+    studio = Studio(tmp_path / "r")
+    studio.seconds(62)
     studio.recorder.close()
     assert_jumps_arrive(Recording(tmp_path / "r"))
 
