@@ -16,6 +16,8 @@ COMMANDS: Final = (
     Command("busiest", "", "busiest", "topics by messages a second", HelpGroup.SCREENS, words=("busiest",)),
     Command("stopped", "", "stopped", "topics that have just stopped", HelpGroup.SCREENS, words=("stopped",)),
     Command("began", "", "began", "topics that have just begun to move", HelpGroup.SCREENS, words=("began",)),
+    Command("earlier", "", "earlier", "what was recorded before; 02:14, -3h", HelpGroup.SCREENS,
+            words=("earlier",), argument=Argument("[moment]"), in_replay=False),
     Command("open", "", "open", "the row under the cursor, closer", HelpGroup.MOVING, shown="enter", is_local=True),
     Command("describe", "d", "describe", "configuration of the topic under the cursor", HelpGroup.MOVING,
             is_local=True),

@@ -16,7 +16,7 @@ from ktui.tui.actions.page_stack import PageStack, Place, ScreenName
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.actions.selected import Selection
 from ktui.tui.application.command_line import ParsedCommand
-from ktui.tui.application.replay_handlers import replay_handlers, seek
+from ktui.tui.application.replay_handlers import open_past, replay_handlers, seek
 from ktui.tui.application.why_not import (
     HasView,
     is_heard,
@@ -25,6 +25,7 @@ from ktui.tui.application.why_not import (
     why_never,
     why_not,
 )
+from ktui.tui.console.leaving import Leaving
 from ktui.tui.console.state import PACE_STEP, ConsoleState
 from ktui.tui.look.themes import OWN_THEMES
 from ktui.widgets.bars.command_bar import CommandBar
@@ -66,6 +67,7 @@ class Dispatch:
     def __init__(self, host: Host) -> None:
         self._host = host
         self._last_tail: Place | None = None
+        self._leaving = Leaving()
         self._handlers: dict[str, Callable[[], Awaitable[None] | None]] = {
             "back": self._back,
             "quit": self._quit,
@@ -89,6 +91,7 @@ class Dispatch:
             "put-off": self._put_off,
             "export": self._export,
             **replay_handlers(lambda: host.state),
+            "earlier": self._earlier,
             "lock": host.turn_lock,
             "tail": self._tail,
             "tail-here": lambda: self._show_tail(host.pages.view.tail_here()),
@@ -159,6 +162,8 @@ class Dispatch:
     async def run_typed(self, order: ParsedCommand) -> None:
         """A command by its word, with what follows it. NotUnderstood for what cannot be done."""
         command, argument = order.command, order.argument
+        if command.name == "seek" and self._host.state.player is None:
+            command = BY_NAME["earlier"]
         reason = why_never(self._host, command)
         if reason is not None:
             raise NotUnderstood(reason)
@@ -171,6 +176,8 @@ class Dispatch:
                 self._host.wear(theme_named(argument))
             case "seek":
                 self._host.remark(seek(self._host.state, argument))
+            case "earlier":
+                await self._earlier(argument)
             case _ if command.changes_cluster:
                 self._change(command, argument)
             case "tail" if argument:
@@ -206,8 +213,16 @@ class Dispatch:
     async def _quit(self) -> None:
         if self._host.page_stack.has_way_back:
             await self._host.show_place(self._host.page_stack.back())
+        elif self._host.state.settings.leads_back:
+            self._host.leave_for_another()
+        elif (warning := self._leaving.warning(self._host.state)) is not None:
+            self._host.remark(warning)
         else:
             self._host.leave(0)
+
+    async def _earlier(self, moment: str = "") -> None:
+        await open_past(self._host.state, moment)
+        self._host.leave_for_another()
 
     async def _tail(self) -> None:
         """The tail that was shown last; without one, and where one is shown, the topics to choose from."""

@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Callable
 from typing import Final
 
 from ktui import old_names_of
+from ktui.adapters.common.errors import AdapterError
 from ktui.tui.actions.command_kinds import NotUnderstood
 from ktui.tui.console.feed import PlayerPort
+from ktui.tui.console.past import folder_of, past_at
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.text.replay import beyond, moment_of
+from ktui.tui.text.sanitise import safe
 
 LEAP_S: Final = 10.0
 
@@ -44,6 +48,23 @@ def seek(state: ConsoleState, text: str) -> str:
         raise NotUnderstood(f"{error}.") from None
     player.seek(moment)
     return beyond(moment, playing, state.times) or f"This is {state.times.full(moment)}."
+
+
+async def open_past(state: ConsoleState, text: str) -> None:
+    """At the moment that is meant, or at which this console came. NotUnderstood when there is nothing to show."""
+    name, now = state.settings.name, state.now()
+    try:
+        folder = folder_of(name)
+        if folder is None:
+            raise NotUnderstood(
+                f"No recording of {safe(name)} is known here; ktui watch --record FOLDER makes one. "
+                "On a controller, ktui replay --metadata-log DIR shows the past of brokers and topics."
+            )
+        moment = text or state.timeline.since or now
+        cluster_id = state.newest.cluster_id
+        state.wanted_past = await asyncio.to_thread(past_at, folder, cluster_id, moment, now, state.times)
+    except (AdapterError, ValueError) as error:
+        raise NotUnderstood(f"{safe(str(error))}.") from None
 
 
 __getattr__ = old_names_of(__name__)

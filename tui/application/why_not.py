@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final, Protocol
 
+from ktui.adapters.groups.view import EMPTY_GROUPS
 from ktui.tui.actions.commands import COMMANDS, Command
 from ktui.tui.actions.page_stack import PageStack, Place, ScreenName
 from ktui.tui.console.state import ConsoleState
@@ -15,6 +16,7 @@ _SHOWN: Final = frozenset(
     {("chart", ScreenName.CHART), ("tail-here", ScreenName.TAIL), ("may-stop", ScreenName.MAY_STOP)}
 )
 """Commands where they would lead."""
+_RECORDED_WITH_GROUPS: Final = frozenset({"groups", "group", "connectors", "connector", "connected"})
 
 
 class HasView(Protocol):
@@ -69,6 +71,10 @@ def _why_elsewhere(shown: Shown, command: Command) -> str | None:
     settings, is_replay = shown.state.settings, shown.state.player is not None
     if is_replay and (command.in_replay is False or command.changes_cluster):
         return "This is a replay: there is no cluster to ask or to change."
+    if is_replay and command.name in _RECORDED_WITH_GROUPS and shown.state.groups is EMPTY_GROUPS:
+        return "Groups and connectors are not in this recording."
+    if command.name == "earlier" and terminal.is_served():
+        return "A page in a browser shows the cluster as it is now."
     if not is_replay and command.in_replay:
         return f"{command.spoken} is for replays; this cluster is live."
     if command.name == "lock" and settings.is_read_only:

@@ -11,6 +11,7 @@ from ktui.adapters.connections.target import Target
 from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.exits import Exit, complain, failed_unexpectedly
 from ktui.tui.cli.options import has_address, require_address, take_connection, target_from
+from ktui.tui.cli.recordings.earlier import run_with_its_past
 from ktui.tui.profiles.config import Config, read_config
 from ktui.tui.tty import terminal
 from ktui.tui.tty.charset import charset_for
@@ -115,7 +116,7 @@ def run_console(
             )
             app = KtuiApp(feed, settings)
         app.state.take(feed.picture)  # What the cluster has said by now is in the first frame.
-        app.run()
+        app = run_with_its_past(app)
         if app.failure is not None or ask is None or not app.wants_another_cluster:
             leave_console(app, feed)
         feed.stop()

@@ -59,6 +59,8 @@ class ConsoleSettings:
     look: ConsoleLook = ConsoleLook()
     can_switch: bool = False
     """Whether another cluster can be chosen from inside."""
+    leads_back: bool = False
+    """Of a replay: whether leaving it goes back to the live console from which it was opened."""
 
     @property
     def may_change(self) -> bool:

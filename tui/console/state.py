@@ -19,6 +19,7 @@ from ktui.adapters.timeline.story import TimelineView
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.cells.rates import RateLook, common_top
 from ktui.tui.console.feed import FeedPort, PlayerPort
+from ktui.tui.console.past import Past
 from ktui.tui.console.put_off import PutOff, default_path
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.problems.verdict import verdict
@@ -49,6 +50,8 @@ class ConsoleState:
         self.feed = feed
         self.player = player
         """Of a replay; None: the cluster is live."""
+        self.wanted_past: Past | None = None
+        """What is shown next, where the console is left for that."""
         self.settings = settings
         self.times = Times(settings.uses_utc, zone)
         self._newest = self._shown = ClusterPicture()

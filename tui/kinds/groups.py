@@ -74,9 +74,9 @@ KIND: Final = Kind(
     "group",
     (
         Screen("groups", "groups.view.GroupListView", "6", "who reads, how far behind", ("groups",),
-               words=("lag",), argument=FILTER, in_replay=False, tab=("Groups", "Group"), problems=_PROBLEMS),
+               words=("lag",), argument=FILTER, tab=("Groups", "Group"), problems=_PROBLEMS),
         Screen("group", "groups.group_view.GroupView", "", "how far one group has read, its members", ("lag",),
-               argument=GROUP, in_replay=False, under="groups"),
+               argument=GROUP, under="groups"),
         Screen("why", "causes.view.CausesView", "", "why a group is behind, and since when", ("causes",),
                argument=GROUP, in_replay=False, under="groups"),
         Screen("group-history", "group_history.view.GroupHistoryView", "", "lag, members and rebalances of the past",

@@ -22,7 +22,7 @@ from ktui.tui.profiles.profile import Profile, profile_of
 from ktui.tui.profiles.secret_values import is_open_to_others
 from ktui.tui.profiles.values import Table
 
-SETTINGS: Final = ("theme", "ascii", "utc", "inline_secrets", "keys", "profiles")
+SETTINGS: Final = ("theme", "ascii", "utc", "recordings", "inline_secrets", "keys", "profiles")
 _USUAL_KEYS: Final = {
     name: frozenset((*command.keys.split(","), command.shown))
     for name, command in BY_NAME.items()
@@ -44,6 +44,8 @@ class Config:
     keymap: Mapping[str, str] = field(default_factory=dict)
     """Keys by the name of a command."""
     file: str = ""
+    recordings: Path | None = None
+    """The folder into which a watcher records, where that is another user."""
 
     @property
     def path(self) -> Path:
@@ -102,6 +104,7 @@ def _parsed(text: str, file: Path) -> Config:
         )
         for inner in (named.tables() if named is not None else ())
     }
+    recordings = table.text_of("recordings")
     return Config(
         profiles,
         theme=table.text_of("theme"),
@@ -109,6 +112,7 @@ def _parsed(text: str, file: Path) -> Config:
         uses_utc=bool(table.flag_of("utc")),
         keymap=_keymap(table),
         file=str(file),
+        recordings=table.place_of(recordings) if recordings else None,
     )
 
 

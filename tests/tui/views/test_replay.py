@@ -166,4 +166,4 @@ async def test_a_live_console_has_no_keys_of_a_replay() -> None:
         await console.press("colon")
         await console.type("seek end")
         await console.press("enter")
-        await console.until(lambda: "this cluster is live" in console.text)
+        await console.until(lambda: "No recording of" in console.text)

@@ -17,6 +17,8 @@ WORDS: Final = (
     "A real incident, recorded: in five seconds broker 2 is killed, then a controller, broker 3 hangs, all recover. "
     "! next problem, p pause, < > speed, ? help, q quit."
 )
+SCREENS: Final = tuple(name for name in RECORDED if name not in ("groups", "connectors"))
+"""Its cluster has neither."""
 
 
 @click.command()
@@ -27,7 +29,7 @@ WORDS: Final = (
     metavar="X",
     help="8: eight times as fast.",
 )
-@click.option("--screen", type=click.Choice(RECORDED), help="Begin with this screen.")
+@click.option("--screen", type=click.Choice(SCREENS), help="Begin with this screen.")
 @click.option("--utc", is_flag=True, help="Show times in UTC; the key U switches.")
 @ascii_option
 @log_options

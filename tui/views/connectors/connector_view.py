@@ -106,7 +106,7 @@ class ConnectorView(TabbedView):
             tab: FreshReader(
                 self.state, self, self._took, partial(self._ask, tab, subject), period_s=PERIOD_S
             )
-            for tab in _ASKED
+            for tab in (_ASKED if self.state.player is None else ())
         }
 
     async def _ask(self, tab: ConnectorTab, key: str, cluster: Cluster) -> Any:
@@ -145,7 +145,7 @@ class ConnectorView(TabbedView):
         if self.tab == ConnectorTab.OFFSETS:
             table.set_columns(group_rows.PARTITION_COLUMNS if self._reads_group else present.OFFSET_COLUMNS)
         table.show(TupleModel([] if connector is None else self._rows(connector)))
-        is_sink = connector is not None and connector.group is not None
+        is_sink = connector is not None and connector.group is not None and self.state.player is None
         has_record = is_sink and self.tab == ConnectorTab.TASKS and "open" in self.offers()
         self.show_tabs((Run("enter: the record it failed on", Tone.MUTED),) if has_record else ())
 
@@ -178,6 +178,12 @@ class ConnectorView(TabbedView):
             return "Nothing has failed."
         if self._reads_group:
             return "Reading…" if self._lag is None else "Nothing was committed."
+        if self.state.player is not None and self.tab in _ASKED:
+            return (
+                "The configuration is never recorded."
+                if self.tab == ConnectorTab.CONFIGURATION
+                else "This is not recorded."
+            )
         reader = self._readers.get(self.tab)
         if reader is not None and reader.value is None:
             return "Asking the worker…" if reader.error is None else safe(str(reader.error))
@@ -254,7 +260,10 @@ class ConnectorView(TabbedView):
         if found is None:
             return
         if self.tab == ConnectorTab.TASKS:
-            if (trace := self._trace_here(found)) is not None:
+            trace = self._trace_here(found)
+            if trace is not None and self.state.player is not None:
+                self.go_to_tab(ConnectorTab.TRACE)
+            elif trace is not None:
                 self.post_message(Say("Looking for the record that it failed on…"))
                 self.run_worker(
                     self._show_record(found, trace), group="record", exclusive=True, exit_on_error=False

@@ -179,9 +179,14 @@ class StorySearch:
         self._filter = name_filter
         self._broker = broker
         self._known: dict[Story, bool] = {}
+        self._times: Times | None = None
 
-    def choose(self, view: TimelineView, opened: Collection[int]) -> Steps[ShownStories]:
-        """The matching stories, and of the open ones the entries that match."""
+    def choose(
+        self, view: TimelineView, opened: Collection[int], times: Times | None = None
+    ) -> Steps[ShownStories]:
+        """The matching stories, and of the open ones the entries that match. With `times`, 01:01 matches when."""
+        if times != self._times:
+            self._times, self._known = times, {}
         stories: Sequence[Story] = view.stories
         if not self._filter.is_empty or self._broker is not None:
             known = self._known
@@ -208,7 +213,10 @@ class StorySearch:
             return True
         wanted = self._filter.matches
         hits = any if not self._filter.is_inverse else all
-        if wanted(f"{title(story)} {consequences(story)}") is not self._filter.is_inverse:
+        # Only for what looks like a time: the 3 of a broker is in most of them.
+        is_time = ":" in self._filter.text
+        when = f" {self._times.clock(story.started_at)}" if self._times and is_time else ""
+        if wanted(f"{title(story)} {consequences(story)}{when}") is not self._filter.is_inverse:
             return not self._filter.is_inverse
         for part in story.parts:
             names = part.topics

@@ -10,6 +10,7 @@ from textual import on
 
 from ktui.adapters.timeline.entries import Entry
 from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.console.past import is_recorded
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.exports.new_files import write_new
 from ktui.tui.lists.name_filter import NameFilter
@@ -22,7 +23,7 @@ from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Go, Say
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import Line
+from ktui.widgets.text.cells import Line, Run, Tone
 
 
 class EventsView(DetailedTableView):
@@ -45,6 +46,7 @@ class EventsView(DetailedTableView):
         self._opened: set[int] = set()
         self._broker: int | None = None
         self._search = events.StorySearch(NameFilter())
+        self._has_past = False
 
     def show_place(self, place: Place) -> None:
         """Of everything, or of one broker."""
@@ -52,6 +54,7 @@ class EventsView(DetailedTableView):
         if broker != self._broker:
             self._broker = broker
             self._search = events.StorySearch(self.name_filter, broker)
+        self._has_past = self.state.player is None and is_recorded(self.state.settings.name)
         super().show_place(place)
 
     def set_filter(self, text: str) -> None:
@@ -60,7 +63,7 @@ class EventsView(DetailedTableView):
 
     def build(self) -> Steps[RowModel]:
         state = self.state
-        chosen = yield from self._search.choose(state.timeline, self._opened)
+        chosen = yield from self._search.choose(state.timeline, self._opened, state.times)
         return events.EventRows(chosen, events.EventLook(state.times, state.now()))
 
     def details(self) -> Steps[Sequence[Line]]:
@@ -81,13 +84,22 @@ class EventsView(DetailedTableView):
 
     def remarks(self) -> Sequence[Line]:
         remark = self.name_filter.remark
-        return (remark,) if remark else ()
+        if remark:
+            return (remark,)
+        if self._has_past:
+            return ((Run(":earlier shows what came before", Tone.MUTED),),)
+        timeline = self.state.timeline
+        if self.state.player is None and timeline.since is not None and not timeline.stories:
+            return ((Run("ktui watch --record keeps the past", Tone.MUTED),),)
+        return ()
 
     def empty_text(self, model: RowModel) -> str:
         if self.state.timeline.since is None:
             return "Nothing has been read yet."
         if not self.name_filter.is_empty:
             return super().empty_text(model)
+        if self.state.player is not None:
+            return "Nothing had happened in the time before this moment."
         if self._broker is not None:
             return f"Nothing has happened to broker {self._broker} since this console began to watch."
         return "Nothing has happened since this console began to watch."

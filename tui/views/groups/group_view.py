@@ -97,8 +97,11 @@ class GroupView(TabbedView):
             if not self.state.groups.is_listed:
                 return "Asking the coordinators for their groups…"
             return f"There is no group {safe(self.subject)}, or this principal may not see it."
+        is_replay = self.state.player is not None
         if detail is None or (detail.seen is None and detail.parts is None and not detail.reason):
-            return "Reading…"
+            return "It had not been read by this moment." if is_replay else "Reading…"
+        if is_replay and self.tab == GroupTab.MEMBERS and detail.seen is None and not detail.reason:
+            return "Its members were not asked for at this moment."
         if not self.name_filter.is_empty:
             return self.name_filter.nothing_text
         if self.tab == GroupTab.MEMBERS:
@@ -115,7 +118,7 @@ class GroupView(TabbedView):
         return present.title(self.subject, self._group)
 
     def offers(self) -> frozenset[str]:
-        offered = {"next-tab", "copy", "filter", "history"}
+        offered = {"next-tab", "copy", "filter"} | ({"history"} if self.state.player is None else set())
         if self.tab == GroupTab.PARTITIONS and self.table.cursor_key is not None:
             offered |= {"open", "delete-offsets"}
         if self._group is not None:

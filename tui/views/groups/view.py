@@ -117,6 +117,8 @@ class GroupListView(DetailedTableView):
 
     def empty_text(self, model: RowModel) -> str:
         view = self.state.groups
+        if not view.is_listed and self.state.player is not None:
+            return "No groups were recorded at this moment."
         if not view.is_listed:
             return "Asking the coordinators for their groups…"
         if not self.name_filter.is_empty:
@@ -146,7 +148,8 @@ class GroupListView(DetailedTableView):
 
     def history_here(self) -> Place | None:
         key = self.table.cursor_key
-        return Place(ScreenName.GROUP_HISTORY, key) if isinstance(key, str) else None
+        is_live = self.state.player is None
+        return Place(ScreenName.GROUP_HISTORY, key) if is_live and isinstance(key, str) else None
 
     def chosen(self) -> Selection:
         key = self.table.cursor_key

@@ -125,3 +125,11 @@ def test_the_title_says_how_much_is_kept_and_what_was_dropped() -> None:
         == "Events  1,204 changes since 01:06:40  3 older ones dropped"
     )
     assert "nothing has been read" in plain(title_line(TimelineView(), LOOK.times, LOOK.now))
+
+
+def test_a_time_finds_what_began_then_and_a_number_is_no_time() -> None:
+    view = eventful(3).reducer.timeline.view
+    story = view.stories[-1]
+    clock = LOOK.times.clock(story.started_at)
+    assert _result(StorySearch(NameFilter(clock[:8])).choose(view, set(), LOOK.times)).stories == [story]
+    assert not _result(StorySearch(NameFilter(clock[:2])).choose(view, set(), LOOK.times)).stories

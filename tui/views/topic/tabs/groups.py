@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.groups.view import Wanted
+from ktui.adapters.groups.view import EMPTY_GROUPS, Wanted
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.text.formats import number
 from ktui.tui.views.messages import Go
@@ -36,8 +36,10 @@ class GroupsTab(TopicTab):
 
     def _empty_text(self) -> str:
         readers = self.state.groups.readers
-        if self.state.player is not None:
-            return "Groups are not recorded."
+        if self.state.player is not None and self.state.groups is EMPTY_GROUPS:
+            return "Groups are not in this recording."
+        if self.state.player is not None and readers is not None and not readers.is_complete:
+            return "None of the groups that had been read by this moment reads this topic."
         if readers is None or not readers.is_complete:
             return "Looking through the groups…"
         if not self.name_filter.is_empty:

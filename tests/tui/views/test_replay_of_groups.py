@@ -1,0 +1,75 @@
+"""Groups, connectors and what is wrong with them in a replay, and the way there from a live console."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.recordings.folders.places import folder_in
+from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
+from tests.adapters.cluster.histories import BEGAN
+from tests.adapters.recordings.shown.scenes import incident
+from tests.tui.harness import Console, console
+from tests.tui.views.test_replay import reach, replay
+
+
+async def command(running: Console, text: str) -> None:
+    await running.press("colon")
+    await running.type(text)
+    await running.press("enter")
+
+
+async def shows(running: Console, *parts: str) -> None:
+    await running.until(lambda: all(part in running.text for part in parts))
+
+
+async def test_a_stuck_group_and_a_failed_task_are_shown_as_they_were(tmp_path: Path) -> None:
+    incident(tmp_path / "r")
+    async with replay(tmp_path / "r", first_screen="groups") as running:
+        running.app.state.player.seek(BEGAN + 45)  # type: ignore[union-attr]
+        await reach(running, "REPLAY 22:14:05Z")
+        await running.press("6")
+        await running.until(lambda: "8,642" in running.text)
+        await command(running, "group reports")
+        await shows(running, "4,321")
+        assert not {"why-here", "history", "reset-offsets"} & running.app.dispatch.offered()
+        await command(running, "connector warehouse")
+        await shows(running, "failed", "no JSON")
+        await running.press("tab", "tab", "tab", "tab")
+        await shows(running, "The configuration is never recorded.")
+        await running.press("5")
+        await shows(running, "reports", "warehouse")
+
+
+async def test_a_live_console_opens_what_was_recorded_of_its_cluster(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
+    (tmp_path / "ktui").mkdir()
+    (tmp_path / "ktui" / "config.toml").write_text('recordings = "../recorded"\n')
+    async with console() as running:
+        state = running.app.state
+        folder = folder_in(tmp_path / "recorded", state.settings.name)
+        scene = incident(folder, store=RecordingFolder(folder, Keeping()))
+        await running.give(replace(scene.picture.snapshot, cluster_id="another"))
+        await command(running, "earlier")
+        await shows(running, "this is another")
+        await running.give(scene.picture.snapshot)
+        await command(running, "earlier never")
+        await shows(running, "is not a moment")
+        await running.press("7")
+        await shows(running, ":earlier shows what came before")
+        assert state.wanted_past is None
+        await command(running, "seek 2023-11-14T22:14:05Z")
+        await running.until(lambda: running.app.wants_another_cluster)
+    assert state.wanted_past is not None
+    assert (state.wanted_past.player.at, state.wanted_past.remark) == (BEGAN + 45, "")
+
+
+async def test_leaving_such_a_replay_goes_back(tmp_path: Path) -> None:
+    incident(tmp_path / "r")
+    async with replay(tmp_path / "r", leads_back=True) as running:
+        await running.press("q")
+    assert running.app.wants_another_cluster

@@ -1,0 +1,59 @@
+"""From a live console into what was recorded before, and back; the cluster is watched all the while."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+if TYPE_CHECKING:
+    from ktui.tui.application.app import KtuiApp
+    from ktui.tui.console.past import Past
+
+
+def run_with_its_past(app: KtuiApp) -> KtuiApp:
+    """Until it is left for anything else; gives the one that was shown last."""
+    app.run()
+    while app.failure is None and app.state.wanted_past is not None:
+        replay = _replay_of(app, app.state.wanted_past)
+        replay.run()
+        replay.state.feed.stop()
+        if replay.failure is not None or not replay.wants_another_cluster:
+            return replay
+        app = _again(app)
+        app.run()
+    return app
+
+
+def _replay_of(live: KtuiApp, past: Past) -> KtuiApp:
+    from ktui.adapters.groups.view import NOTHING
+    from ktui.adapters.recordings.replay_feed import ReplayFeed
+    from ktui.tui.application.app import KtuiApp
+    from ktui.tui.cli.screens import RECORDED
+
+    state, screen = live.state, live.page_stack.places[0].screen
+    state.feed.look_at_groups(NOTHING)
+    keys = f"{state.key('pause')} plays, :seek goes to any moment, {state.key('quit')} goes back to now."
+    feed = ReplayFeed(
+        past.player, is_running=False, greeting=f"{past.remark or 'This is a recording.'} {keys}"
+    )
+    settings = replace(
+        state.settings,
+        is_read_only=True,
+        first_screen=screen if screen in RECORDED else "events",
+        first_topic=None,
+        uses_utc=state.times.is_utc,
+        leads_back=True,
+    )
+    return KtuiApp(feed, settings, player=feed)
+
+
+def _again(left: KtuiApp) -> KtuiApp:
+    """An application runs once: another one goes on with the same feed."""
+    from ktui.tui.application.app import KtuiApp
+
+    state = left.state
+    screen = left.page_stack.places[0].screen
+    app = KtuiApp(state.feed, replace(state.settings, first_screen=screen, first_topic=None))
+    app.state.times, app.state.pace = state.times, state.pace
+    app.state.take(state.picture)
+    return app
