@@ -101,7 +101,7 @@ class Recorder:
     def picture(self, picture: ClusterPicture) -> None:
         """Its groups, connectors and problems; of the same moment as the events that it was made of."""
         at, self._batch_at = self._batch_at or self._clock(), None
-        written = self._shown.take(picture, [] if self._needs_chapter else self._waiting.blobs)
+        written = self._shown.take(picture, [] if self._needs_chapter else self._waiting.blobs, at)
         if written and not self._needs_chapter:
             self._waiting.add_shown(at, written)
 

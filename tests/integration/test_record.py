@@ -28,15 +28,23 @@ from confluent_kafka.admin import (
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.connections.target import Target
+from ktui.adapters.groups.view import Wanted
 from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.problems.book import NOT_LOOKED
 from ktui.adapters.rates.keys import CLUSTER
+from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
 from ktui.adapters.recordings.frames import FRAME_HEADER_BYTES, FrameKind, frame_header, payload_of
 from ktui.adapters.recordings.metadata_folder import MetadataFolder
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.recordings.session import record_into
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault
+from tests.adapters.connectors.stub_worker import StubWorker
+from tests.support.clients.readers import KINDS, Habit
+from tests.support.clients.sick_groups import SickGroups
 from tests.support.live import Live, is_whole, target
 from tests.support.patience import PATIENCE_S
 from tests.support.programs.recorder import Recorder, end_of, recording
@@ -202,6 +210,36 @@ def goes_on_with_it(sandbox: Sandbox, path: Path) -> None:
     assert [chapter.begins_anew for chapter in tape.index.chapters].count(True) == 2
     assert (tape.begins_at, tape.damage) == (before, None)
     assert end_of(path).snapshot.cluster_id is not None
+
+
+@pytest.mark.kraft
+def test_a_running_feed_records_groups_and_connectors_into_a_folder(cluster: Sandbox, tmp_path: Path) -> None:
+    """The worker is a stub whose trace repeats a password; the long run has a real one."""
+    with SickGroups(cluster.bootstrap_servers) as groups, StubWorker() as worker:
+        name = groups.topic(2)
+        groups.fill(name, {0: 20, 1: 20})
+        groups.join(KINDS[0], name, Habit(stuck_at=(1, 7)))
+        worker.put("leaky", "FAILED", **{"db.password": f"{PLANTED}-1", "harmless": f"{PLANTED}-2"})
+        worker.connectors["leaky"]["status"]["tasks"][0]["trace"] = f"Exception: {PLANTED}-1 was refused"
+        address = worker.url.replace("://", f"://me:{PLANTED}-3@")
+        of = replace(target_of(cluster), connect=parse_web_addresses((address,), "a worker"))
+
+        def is_recorded() -> bool:
+            shown = end_of(tmp_path).shown
+            detail, wrong = shown.groups().details.get(name), shown.problems() or NOT_LOOKED
+            is_read = detail is not None and detail.lag == 13 and bool(detail.seen and detail.seen.members)
+            return is_read and "task-failed:leaky" in wrong.by_key
+
+        with Live(of) as live:
+            live.feed.look_at_groups(Wanted(has_list=True, groups=frozenset({name})))
+            folder = RecordingFolder(tmp_path, Keeping())
+            recorded = live.feed.submit(lambda running: record_into(running, folder, "shared"))
+            until(lambda: recorded.done() or (folder.state_bytes > 0 and is_recorded()))
+            assert not recorded.done(), recorded.exception()
+    [file] = tmp_path.iterdir()
+    told = unpacked(file)
+    assert b"*** was refused" in told
+    assert PLANTED.encode() not in told
 
 
 @pytest.mark.kraft

@@ -3,15 +3,22 @@
 from __future__ import annotations
 
 from dataclasses import MISSING, fields, replace
-from itertools import repeat
-from typing import Any, Final, get_type_hints
+from itertools import repeat, starmap
+from typing import Any, Final, get_args, get_type_hints
 
 from ktui.adapters.groups.model import GroupDetail, GroupPart, Member
 from ktui.adapters.recordings.plain import Plain, codec, from_plain, to_plain
 
 _MEMBER: Final = "member"
 _DEFAULTS: Final = {field.name: field.default for field in fields(GroupPart)}
-_CODECS: Final = {name: codec(hint) for name, hint in get_type_hints(GroupPart).items()}
+_HINTS: Final = get_type_hints(GroupPart)
+_CODECS: Final = {name: codec(hint) for name, hint in _HINTS.items()}
+_AS_IN_JSON: Final = {
+    name: kinds | ({int} if float in kinds else set())
+    for name, hint in _HINTS.items()
+    if (kinds := set(get_args(hint) or (hint,))) <= {str, int, float, bool, type(None)}
+}
+"""Fields that need no decoding, with the types that they may have."""
 
 
 def write_group(detail: GroupDetail) -> Plain:
@@ -27,7 +34,7 @@ def write_group(detail: GroupDetail) -> Plain:
         if name == _MEMBER:
             columns[name] = _places(values, members)
         elif default is MISSING or any(value is not default for value in values):
-            columns[name] = list(map(_CODECS[name].write, values))
+            columns[name] = values if name in _AS_IN_JSON else list(map(_CODECS[name].write, values))
     return {**written, "parts": columns, "others": [to_plain(member) for member in members[described:]]}
 
 
@@ -54,8 +61,9 @@ def read_group(written: Plain) -> GroupDetail:
         if name == _MEMBER:
             return [None if place is None else members[place] for place in given[name]]
         if name in given or _DEFAULTS[name] is MISSING:
-            return map(_CODECS[name].read, given[name])
+            is_right = name in _AS_IN_JSON and set(map(type, given[name])) <= _AS_IN_JSON[name]
+            return given[name] if is_right else map(_CODECS[name].read, given[name])
         return repeat(_DEFAULTS[name], count)
 
     rows = zip(*map(column, _DEFAULTS), strict=True)
-    return replace(detail, parts=tuple(GroupPart(*row) for row in rows))
+    return replace(detail, parts=tuple(starmap(GroupPart, rows)))

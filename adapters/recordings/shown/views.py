@@ -20,6 +20,7 @@ from ktui.adapters.recordings.payload import Blobs
 from ktui.adapters.recordings.plain import from_plain, to_plain
 from ktui.adapters.recordings.shown.group_codec import read_group, write_group
 from ktui.adapters.recordings.shown.lists import ListReader, ListWriter
+from ktui.adapters.recordings.shown.pacing import GroupPacer
 from ktui.frozen import frozen
 
 GROUPS: Final = "groups"
@@ -55,6 +56,7 @@ class ShownWriter:
 
     def __init__(self) -> None:
         self._before = ClusterPicture()
+        self._pacer = GroupPacer()
         self._heads: dict[str, object] = {}
         self._lists: Mapping[str, Mapping[str, ListWriter[Any]]] = {
             GROUPS: {"listed": ListWriter(_NAME, to_plain), "details": ListWriter(_NAME, write_group)},
@@ -62,14 +64,14 @@ class ShownWriter:
             PROBLEMS: {"all": ListWriter(_KEY, to_plain)},
         }
 
-    def take(self, picture: ClusterPicture, blobs: Blobs) -> dict[str, Any]:
+    def take(self, picture: ClusterPicture, blobs: Blobs, now: float) -> dict[str, Any]:
         """What of it is new; empty: nothing."""
         before, self._before = self._before, picture
         groups, connectors, problems = picture.groups, picture.connectors, picture.problems
         written = {}
-        if groups is not before.groups:
+        if groups is not before.groups or self._pacer.is_behind:
             head = _GroupsHead(groups.is_listed, groups.faults, tuple(sorted(groups.stale_coordinators)))
-            details = tuple(groups.details.values())
+            details = self._pacer.due(groups.details, now)
             written[GROUPS] = self._news(GROUPS, head, blobs, listed=groups.listed, details=details)
         if connectors is not before.connectors:
             told = _ConnectorsHead(connectors.connectors is not None, connectors.reason, connectors.since)

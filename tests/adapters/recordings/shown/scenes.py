@@ -63,7 +63,7 @@ def connectors(*, has_failed: bool) -> ConnectorsView:
 
 def told(view: GroupsView) -> dict[str, Any]:
     """Views and details are equal only to themselves."""
-    details = [[getattr(one, field.name) for field in fields(one)] for one in view.details.values()]
+    details = [[getattr(one, field.name) for field in fields(one)] for _, one in sorted(view.details.items())]
     heads = (view.is_listed, view.faults, view.stale_coordinators)
     return {"heads": heads, "listed": view.listed, "by_name": dict(view.by_name), "details": details}
 

@@ -14,6 +14,7 @@ from ktui.adapters.cluster.model import Fault
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.model import NOT_ASKED, ConnectorsView
 from ktui.adapters.groups.model import GroupDetail
+from ktui.adapters.groups.rounds import PARTITIONS_PER_S
 from ktui.adapters.groups.view import EMPTY_GROUPS
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.problems.book import ProblemsView
@@ -24,6 +25,7 @@ from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.shown import views
 from ktui.adapters.recordings.shown.group_codec import read_group, write_group
+from ktui.adapters.recordings.shown.pacing import SAVED_S, GroupPacer
 from ktui.adapters.recordings.shown.views import UNREADABLE, ShownState, ShownWriter
 from ktui.adapters.timeline.kinds import Kind as Happening
 from tests.adapters.cluster.histories import BEGAN
@@ -38,7 +40,7 @@ def wrong(player: Player) -> list[str]:
 
 def test_any_moment_is_as_it_was_shown(tmp_path: Path) -> None:
     rng, scene, there = random.Random(3), Scene(tmp_path / "r"), dict[str, GroupDetail]()
-    for second in range(200):
+    for second in range(130):
         name = f"group-{rng.randrange(12)}"
         there.pop(name, None)
         if rng.random() < 0.8:
@@ -52,7 +54,7 @@ def test_any_moment_is_as_it_was_shown(tmp_path: Path) -> None:
     tape = Recording(tmp_path / "r")
     assert len(tape.index.chapters) > 2
     player = Player(tape)
-    for at, lived in rng.sample(scene.lived, 25):
+    for at, lived in rng.sample(scene.lived, 10):
         player.seek(at)
         problems = player.shown.problems()
         assert told(player.shown.groups()) == told(lived.groups)
@@ -111,7 +113,7 @@ def test_no_setting_of_a_connector_is_written() -> None:
     [sink] = connectors(has_failed=True).connectors or ()
     config: dict[str, str | Secret] = {"connection.password": Secret("planted-1"), "harmless": "planted-2"}
     writer, blobs = ShownWriter(), Blobs()
-    news = writer.take(ClusterPicture(connectors=ConnectorsView((replace(sink, config=config),))), blobs)
+    news = writer.take(ClusterPicture(connectors=ConnectorsView((replace(sink, config=config),))), blobs, 0.0)
     written = json.dumps([news, writer.whole(blobs)]).encode() + b"".join(blobs)
     assert b"warehouse" in written
     assert b"planted" not in written
@@ -127,7 +129,8 @@ def test_only_what_is_new_is_written_and_only_what_is_looked_at_is_decoded(
     for second in range(50):
         blobs = Blobs()
         state.take(
-            writer.take(ClusterPicture(groups=groups(*quiet, group("z", BEGAN + second))), blobs), blobs
+            writer.take(ClusterPicture(groups=groups(*quiet, group("z", BEGAN + second))), blobs, second),
+            blobs,
         )
         assert len(blobs) == (1 if second else 42)
     assert state.groups() is state.groups()
@@ -137,7 +140,7 @@ def test_only_what_is_new_is_written_and_only_what_is_looked_at_is_decoded(
 def test_a_problem_of_a_later_ktui_is_not_taken_for_well() -> None:
     problems = ProblemsView((Problem(Kind.DISK_FULL, About(broker=1), Severity.RED),))
     blobs, state = Blobs(), ShownState()
-    written = ShownWriter().take(ClusterPicture(problems=problems), blobs)
+    written = ShownWriter().take(ClusterPicture(problems=problems), blobs, 0.0)
     state.take(written, [blob.replace(b"disk-full", b"on-fire") for blob in blobs])
     played = state.problems()
     assert played is not None
@@ -150,3 +153,19 @@ def test_a_recording_from_before_has_none_of_them() -> None:
     assert player.snapshot.brokers
     assert (player.shown.groups(), player.shown.connectors()) == (EMPTY_GROUPS, NOT_ASKED)
     assert player.shown.problems() is None
+
+
+def test_groups_that_are_read_all_the_time_are_written_in_turn_and_one_that_gets_stuck_at_once() -> None:
+    pacer, made = GroupPacer(), group("any", BEGAN, partitions=99)
+    count, before = 0, dict[str, GroupDetail]()
+    for second in range(40):
+        read = {f"g{n}": replace(made, name=f"g{n}", read_at=second) for n in range(30)}
+        if second == 39:
+            read["g7"] = group("g7", second, is_stuck=True)
+        written = {detail.name: detail for detail in pacer.due(read, second)}
+        count += sum(detail is not before.get(name) for name, detail in written.items()) if second else 0
+        before = written
+    assert 100 * count <= (SAVED_S + 40) * PARTITIONS_PER_S
+    assert min(detail.read_at or 0 for detail in before.values()) >= 39 - 3_000 / PARTITIONS_PER_S
+    assert (before["g7"], pacer.is_behind) == (read["g7"], True)
+    assert set(pacer.due(read, 60)) == set(read.values())

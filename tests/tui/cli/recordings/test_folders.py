@@ -1,0 +1,53 @@
+"""Folders on the command line, and the way from a live console into one and back."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
+from ktui.adapters.recordings.player import Player
+from ktui.adapters.recordings.recording import Recording
+from ktui.tui.application.app import KtuiApp
+from ktui.tui.cli.recordings.earlier import run_with_its_past
+from ktui.tui.console.past import Past
+from ktui.tui.console.settings import ConsoleSettings
+from tests.adapters.recordings.shown.scenes import incident
+from tests.tui.cli.test_root import ktui
+from tests.tui.scripted_feed import ScriptedFeed
+
+
+def test_a_moment_of_a_folder_is_printed_with_what_was_wrong_with_groups_and_connectors(
+    tmp_path: Path,
+) -> None:
+    incident(tmp_path, store=RecordingFolder(tmp_path / "prod", Keeping()))
+    done = ktui("replay", str(tmp_path), "--from", "+45s")
+    assert done.stderr == ""
+    assert "reports" in done.stdout
+    assert "warehouse" in done.stdout
+
+
+def test_a_file_is_not_kept_by_age(tmp_path: Path) -> None:
+    done = ktui("record", str(tmp_path / "r"), "--keep", "7d", "-b", "127.0.0.1:1")
+    assert (done.returncode != 0, list(tmp_path.iterdir())) == (True, [])
+    assert "--keep is for a folder" in done.stderr
+
+
+def test_the_console_comes_back_from_its_past_with_the_same_feed(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    incident(tmp_path / "r")
+    shown: list[tuple[bool, str, bool]] = []
+
+    def run(app: KtuiApp) -> None:
+        shown.append((app.state.player is None, app.page_stack.here.screen, app.state.settings.may_change))
+        if len(shown) == 1:
+            app.state.wanted_past = Past(Player(Recording(tmp_path / "r")))
+        app.wants_another_cluster = len(shown) < 3
+
+    monkeypatch.setattr(KtuiApp, "run", run)
+    feed = ScriptedFeed()
+    last = run_with_its_past(KtuiApp(feed, ConsoleSettings("prod", first_screen="groups")))
+    assert shown == [(True, "groups", True), (False, "groups", False), (True, "groups", True)]
+    assert (last.state.feed, feed.stopped, last.wants_another_cluster) == (feed, False, False)
