@@ -24,6 +24,7 @@ from ktui.tui.connect.typed_cluster import (
     AUTHORITY,
     CERTIFICATE,
     NAME,
+    PRODUCTION,
     check,
     filled,
     login_fields,
@@ -63,7 +64,10 @@ class ConnectForm(FormScreen):
         Binding("f1", "help", "Help"),
     ]
 
-    def __init__(self, file: Path, taken: frozenset[str], via: Route | None = None) -> None:
+    def __init__(
+        self, file: Path, taken: frozenset[str], via: Route | None = None, *, is_profile: bool = False
+    ) -> None:
+        """`is_profile`: it is saved, and so needs a name."""
         self._via = via
         self._file = file
         self._login_asked: tuple[tuple[Address, ...], bool] | None = None
@@ -71,13 +75,14 @@ class ConnectForm(FormScreen):
         self._login_came_with = ""
         """The address that stood in one text with the login."""
         self.choice: UseTarget | None = None
-        intro = "If it wants TLS or a login, you are asked next. ctrl+n: save it under a name. F1: help."
+        saving = f"It is added to {safe(str(file))}." if is_profile else "ctrl+n: save it under a name."
+        intro = f"If it wants TLS or a login, you are asked next. {saving} F1: help."
         super().__init__(
-            "Connect to a cluster",
-            (ADDRESS,),
+            "New cluster" if is_profile else "Connect to a cluster",
+            (ADDRESS, replace(NAME, required=True), PRODUCTION) if is_profile else (ADDRESS,),
             check=lambda values: check(values, taken),
             submit=self._try,
-            action="Connect",
+            action="Try and save" if is_profile else "Connect",
             intro=(line(Run(intro, Tone.MUTED)),),
         )
 
@@ -89,7 +94,8 @@ class ConnectForm(FormScreen):
         self.app.push_screen(connect_help())
 
     async def action_name(self) -> None:
-        await self.ask_for(NAME)
+        for field in (NAME, PRODUCTION, NAME):
+            await self.ask_for(field)
 
     def _take_pasted(self, text: str) -> bool:
         """Settings and commands fill the form: what they say of a password is never shown in a field."""

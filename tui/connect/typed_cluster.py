@@ -26,6 +26,10 @@ ADDRESS: Final = FieldSpec(
 AUTHORITY: Final = FieldSpec("ca", "Trusted by", hint="the authority's certificate, a PEM file")
 CERTIFICATE: Final = FieldSpec("certificate", "Your certificate", hint="a PEM file with it and its key")
 NAME: Final = FieldSpec("name", "Save as", hint="a name for `ktui -p NAME`; a password is never saved")
+PRODUCTION: Final = FieldSpec(
+    "production", "Is it production?", value="yes", kind=FieldKind.CHOICE, choices=("yes", "no"),
+    hint="yes: changes are locked. Space switches",
+)  # fmt: skip
 
 PASSWORD_MECHANISMS: Final = tuple(
     each.value for each in (Mechanism.SCRAM_SHA_512, Mechanism.SCRAM_SHA_256, Mechanism.PLAIN)
@@ -102,6 +106,9 @@ def typed(values: Mapping[str, str], entrance: DetectedSecurity, via: Route | No
         if entrance.zookeeper
         else {"bootstrap_servers": list(map(str, entrance.brokers))}
     )
+    name = values.get("name", "").strip() or None
+    if name is not None and values.get("production") == "yes":
+        settings["environment"] = "production"
     if entrance.has_tls or secrets:
         settings["client"] = {**client, **dict.fromkeys(secrets, _PROMPT)}
     if via is not None and MASK not in via.written:
@@ -110,7 +117,8 @@ def typed(values: Mapping[str, str], entrance: DetectedSecurity, via: Route | No
         bootstrap_servers=() if entrance.zookeeper else entrance.brokers,
         zookeeper=entrance.zookeeper,
         security=client_security(_table({**client, **secrets}), takes_inline_secrets=True),
-        name=values.get("name", "").strip() or None,
+        name=name,
+        environment=settings.get("environment"),
         via=via,
     )
     return Typed(target, settings)
