@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.connections.target import Target
 from ktui.tui.cli.exits import failed_unexpectedly, leave
-from ktui.tui.cli.target import route_of, target_of
+from ktui.tui.cli.target import NO_ADDRESS, OF_ONE_CLUSTER, route_of, target_of
 from ktui.tui.connect.choices import Choice, ChoiceLine, KeepCluster, RunCommand, UseProfile, UseTarget
 from ktui.tui.profiles.config import Config, read_config
 from ktui.tui.text.sanitise import safe
@@ -27,6 +27,16 @@ _COMMANDS: Final = {"sandbox": ("Start a sandbox", _SANDBOX), "demo": ("Play the
 
 def choose(given: Options, *, current: Target | None = None) -> Target:
     """The target that was chosen; ends the process when none was, or when it was another command."""
+    return _target(_asked(given, current), given, current)
+
+
+def choose_besides(given: Options) -> Target | None:
+    """The same from the list of all clusters; None: back to it."""
+    choice = _asked(given, None, first=(ChoiceLine("Back", "to all clusters", KeepCluster()),))
+    return None if isinstance(choice, KeepCluster) else _target(choice, given, None)
+
+
+def _asked(given: Options, current: Target | None, first: tuple[ChoiceLine, ...] = ()) -> Choice:
     terminal.prepare()
     from ktui.tui.connect.app import ConnectApp
     from ktui.tui.look.themes import look_of
@@ -36,7 +46,7 @@ def choose(given: Options, *, current: Target | None = None) -> Target:
     if via is not None:
         via.log_in()
     app = ConnectApp(
-        list(entries(config, current)),
+        [*first, *entries(config, current)],
         file=config.path,
         taken=frozenset(config.profiles),
         look=look_of(config),
@@ -47,7 +57,7 @@ def choose(given: Options, *, current: Target | None = None) -> Target:
         terminal.leave(failed_unexpectedly(app.failure))
     if choice is None:
         leave(app.return_code or 0)
-    return _target(choice, given, current)
+    return choice
 
 
 def entries(config: Config, current: Target | None) -> Iterator[ChoiceLine]:
@@ -75,7 +85,7 @@ def _told(profile: Profile) -> str:
 
 def _target(choice: Choice, given: Options, current: Target | None) -> Target:
     if current is not None:
-        given = {**given, **_OF_ONE_CLUSTER}
+        given = {**given, **OF_ONE_CLUSTER}
     match choice:
         case UseTarget(target=target):
             return replace(
@@ -86,22 +96,13 @@ def _target(choice: Choice, given: Options, current: Target | None) -> Target:
                 live_log=bool(given["live_log"]),
             )
         case UseProfile(name=name):
-            return target_of({**given, **_NO_ADDRESS, "profile": name})
+            return target_of({**given, **NO_ADDRESS, "profile": name})
         case KeepCluster() if current is not None:
             return current
         case RunCommand(name=name):
             os.execv(sys.executable, [sys.executable, "-m", "ktui", name])
     raise AssertionError(choice)
 
-
-_NO_ADDRESS: Final = dict.fromkeys((
-    "bootstrap_server", "bootstrap_controller", "zookeeper", "command_config", "controller_command_config", "zk_config",
-))  # fmt: skip
-"""A profile has its own."""
-_OF_ONE_CLUSTER: Final = {
-    "via": None, "allow_writes": False, "live_log": None, "expect_cluster_id": None,
-}  # fmt: skip
-"""What was typed for the cluster that one leaves. `--read-only` is about this console, wherever it goes."""
 
 Ask = Callable[[Target | None], Target]
 """From the cluster of before, if any, to the one that was chosen."""

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING, Any, NoReturn
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.garbage import MANY, kept
 from ktui.adapters.connections.target import Target
+from ktui.tui.cli.all_clusters import AllClusters
 from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.exits import Exit, complain, failed_unexpectedly
 from ktui.tui.cli.options import has_address, require_address, take_connection, target_from
@@ -36,10 +37,11 @@ def console(given: dict[str, Any]) -> int:
 
         return choose(taken, current=current)
 
+    others = None if terminal.is_served() else AllClusters({**given, **taken}, ask)
     if not has_address(target):
         if terminal.refusal() is not None:
             require_address(target)
-        target = ask(None)
+        target = ask(None) if others is None else others.first()
     if given.get("schema_registry"):
         from ktui.adapters.records.decoding.schemas import checked_address
 
@@ -50,6 +52,7 @@ def console(given: dict[str, Any]) -> int:
         topic=given.get("topic"),
         is_utc=bool(given.get("utc")),
         ask=None if terminal.is_served() else ask,
+        others=others,
     )
 
 
@@ -86,8 +89,9 @@ def run_console(
     topic: str | None = None,
     is_utc: bool = False,
     ask: Ask | None = None,
+    others: AllClusters | None = None,
 ) -> int:
-    """Run until it is left; `ask` is how another cluster is chosen from inside.
+    """Run until it is left; `ask` is how another cluster is chosen from inside, unless `others` lists them.
 
     Textual is imported here, after everything that can be refused was refused.
     """
@@ -103,7 +107,9 @@ def run_console(
             target.via.log_in()
         is_list = screen == "topics" and topic is None
         with first_frame(called, "connecting…", charset_for(config.wants_ascii)), kept(MANY):
-            feed = _asking(target, called, config, has_topics=is_list)
+            feed = (others and others.feed_of(target)) or _asking(target, called, config, has_topics=is_list)
+            if others is not None:
+                others.opened(feed, address_of(target))
 
             from ktui.tui.application.app import KtuiApp
 
@@ -118,9 +124,10 @@ def run_console(
         app.state.take(feed.picture)  # What the cluster has said by now is in the first frame.
         app = run_with_its_past(app)
         if app.failure is not None or ask is None or not app.wants_another_cluster:
-            leave_console(app, feed)
-        feed.stop()
-        target, screen, topic = ask(target), None, None
+            leave_console(app, feed if others is None else others.running(feed))
+        if others is None:
+            feed.stop()
+        target, screen, topic = others.after(feed, address_of(target)) if others else ask(target), None, None
 
 
 def _asking(target: Target, name: str, config: Config, *, has_topics: bool) -> Feed:

@@ -17,6 +17,14 @@ if TYPE_CHECKING:
     from ktui.tui.profiles.profile import Profile
 
 _ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper")
+NO_ADDRESS: Final = dict.fromkeys((
+    "bootstrap_server", "bootstrap_controller", "zookeeper", "command_config", "controller_command_config", "zk_config",
+))  # fmt: skip
+"""A profile has its own."""
+OF_ONE_CLUSTER: Final = {
+    "via": None, "allow_writes": False, "live_log": None, "expect_cluster_id": None,
+}  # fmt: skip
+"""What was typed for the cluster that one leaves. `--read-only` is about this console, wherever it goes."""
 
 
 def target_of(given: dict[str, Any]) -> Target:
@@ -47,6 +55,11 @@ def without_environment(given: dict[str, Any]) -> dict[str, Any]:
     return {
         name: None if _source(name) is ParameterSource.ENVIRONMENT else value for name, value in given.items()
     }
+
+
+def is_typed(name: str) -> bool:
+    """Whether an option stands on the command line."""
+    return _source(name) is ParameterSource.COMMANDLINE
 
 
 def _source(name: str) -> ParameterSource | None:

@@ -9,10 +9,16 @@ from pathlib import Path
 
 import pytest
 
+from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import BadSettings, NeedsLogin
 from ktui.adapters.connections.target import Target
+from ktui.adapters.routes.route import HopFailed
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.opening import unattended_target
+from ktui.tui.profiles.profile import Profile
+from tests.support.network import sshd
+from tests.support.network.strangers import closed_port
+from tests.support.patience import PATIENCE_S
 from tests.tui.profiles.test_changed_secrets import PROFILE, password_of
 
 
@@ -56,3 +62,23 @@ def test_a_profile_that_comes_to_ask_later_does_not(tmp_path: Path) -> None:
     assert security.reread is not None
     with pytest.raises(NeedsLogin):
         security.reread()
+
+
+def test_ssh_opens_no_window_for_a_password_until_somebody_logs_in(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    if (reason := sshd.why_not()) is not None:
+        pytest.skip(reason)
+    with sshd.Sshd(tmp_path) as server:
+        server.lock_key("open sesame")
+        monkeypatch.setenv("PATH", server.path)
+        monkeypatch.delenv("SSH_AUTH_SOCK", raising=False)
+        monkeypatch.setenv("SSH_ASKPASS", server.answering("open sesame"))
+        monkeypatch.setenv("SSH_ASKPASS_REQUIRE", "force")
+        via = unattended_target(Profile("p", via=server.via)).via
+        assert via is not None
+        with pytest.raises(HopFailed, match="Permission denied"):
+            via.open(Address("127.0.0.1", int(closed_port().partition(":")[2])), PATIENCE_S)
+        assert via.needs_person
+        via.log_in()
+        assert not via.needs_person

@@ -1,0 +1,181 @@
+"""Twenty clusters on one screen cost little, and one that hangs or is dead delays no other.
+
+Each profile has connections and a model of its own, so several of them may name the same servers: eighteen name a real
+cluster that is written to and read, two a cluster of made-up brokers, which can hold no groups.
+"""
+
+from __future__ import annotations
+
+import statistics
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from typing import Final
+
+import pytest
+from confluent_kafka import Consumer
+from confluent_kafka.admin import AdminClient, NewTopic
+
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import Mode, SandboxSpec
+from ktui.tui.clusters.known import KnownClusters
+from ktui.tui.profiles.config import Config, read_config
+from tests.benchmarks.process_costs import core_share, resident_mb, speed
+from tests.integration.test_all_clusters import configured
+from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.clients.writers import Writers
+from tests.support.clusters.big_cluster import BigCluster
+from tests.support.figures import Report
+from tests.support.network.strangers import black_hole, closed_port
+from tests.support.programs.terminal import Terminal, ktui
+from tests.tui.clusters.test_known import profile
+
+pytestmark = pytest.mark.bench
+
+REAL, MADE_UP = 18, 2
+TOPICS, PARTITIONS, GROUPS = 100, 10, 20
+WRITTEN: Final = 20
+"""Topics, each with ten messages a second."""
+SETTLED_S, MEASURED_S = 45.0, 60.0
+CORE_PERCENT, MOST_MB, DELAY_MS = 5.0, 200.0, 100.0
+ROUNDS: Final = 15
+
+
+@contextmanager
+def reading(servers: str, topics: list[str]) -> Iterator[None]:
+    """Groups that share the topics among them, and keep up."""
+    settings = {
+        "bootstrap.servers": servers,
+        "log_level": 0,
+        "fetch.wait.max.ms": 2_000,
+        "fetch.min.bytes": 100_000,
+    }
+    members = [Consumer({**settings, "group.id": f"group-{number}"}) for number in range(GROUPS)]
+    is_over = threading.Event()
+
+    def read() -> None:
+        while not is_over.wait(0.5):
+            for member in members:
+                member.consume(1_000, 0)
+
+    def commit_at_the_start(member: Consumer, partitions: list) -> None:  # type: ignore[type-arg]
+        for partition in partitions:
+            partition.offset = 0
+        member.assign(partitions)
+        member.commit(offsets=partitions)
+
+    for number, member in enumerate(members):
+        member.subscribe(topics[number::GROUPS], on_assign=commit_at_the_start)
+    thread = threading.Thread(target=read, daemon=True)
+    thread.start()
+    try:
+        wait_until(lambda: all(member.assignment() for member in members), 180, "all groups read")
+        yield
+    finally:
+        is_over.set()
+        thread.join()
+        for member in members:
+            member.close()
+
+
+@pytest.fixture(scope="module")
+def twenty(tmp_path_factory: pytest.TempPathFactory) -> Iterator[list[str]]:
+    """Their profiles."""
+    sandbox = Sandbox(
+        SandboxSpec(Mode.KRAFT, tmp_path_factory.mktemp("real"), controllers=1), is_guarded=True
+    )
+    topics = [f"topic-{number:03}" for number in range(TOPICS)]
+    try:
+        sandbox.up()
+        servers = sandbox.bootstrap_servers
+        admin = AdminClient({"bootstrap.servers": servers, "log_level": 0})
+        for made in admin.create_topics(
+            [NewTopic(name, PARTITIONS, 1) for name in topics], request_timeout=180
+        ).values():
+            made.result()
+        Librdkafka(servers).wait_for_leaders(topics[-1], PARTITIONS)
+        with (
+            BigCluster(TOPICS, PARTITIONS, made_up_brokers=3, session_timeout_s=30) as crowd,
+            reading(servers, topics),
+            Writers(servers) as writers,
+        ):
+            for name in topics[:WRITTEN]:
+                writers.write(name, {0: 5.0, 1: 5.0})
+            real = [profile(f"real-{number:02}", servers) for number in range(REAL)]
+            yield real + [profile(f"made-up-{number}", crowd.bootstrap_servers) for number in range(MADE_UP)]
+    finally:
+        sandbox.down(deletes_data=True, at_once=True)
+
+
+@pytest.fixture
+def in_trouble() -> Iterator[list[str]]:
+    with black_hole() as hung:
+        yield [profile("hung", hung.address), profile("dead", closed_port())]
+
+
+def test_what_they_cost(twenty: list[str], in_trouble: list[str], tmp_path: Path, report: Report) -> None:
+    with Terminal(ktui(), columns=160, rows=45, env=configured(tmp_path, *twenty, *in_trouble)) as terminal:
+        took_s = terminal.wait_for(lambda lines: sum(f"{GROUPS} well" in line for line in lines) == REAL, 120)
+        time.sleep(SETTLED_S)
+        share, resident = core_share(terminal.pid, MEASURED_S), resident_mb(terminal.pid)
+        screen = terminal.screen
+    report("twenty clusters: all are told with their groups", f"{took_s:.1f} s")
+    report(
+        "twenty clusters: of a core",
+        f"{share:.1f} % (speed of this one: {speed():.2f})",
+        f"< {CORE_PERCENT:.0f} %",
+    )
+    report("twenty clusters: memory", f"{resident:.0f} MB", f"< {MOST_MB:.0f} MB")
+    assert screen.count(f"{GROUPS} well") == REAL, screen
+    assert share < CORE_PERCENT
+    assert resident < MOST_MB
+
+
+def answers_ms(known: KnownClusters, names: list[str]) -> dict[str, float]:
+    """From the moment when all are asked until each has answered."""
+    began, took = time.monotonic(), dict[str, float]()
+    for cluster in known.by_name.values():
+        cluster.ask_again(with_login=False)
+    while len(took) < len(names) and time.monotonic() - began < 30:
+        for name in names:
+            feed = known.by_name[name].feed
+            if feed is not None and (heard_at := feed.heard_at() or 0.0) > began:
+                took.setdefault(name, 1000 * (heard_at - began))
+        time.sleep(0.005)
+    return took
+
+
+def test_one_hung_and_one_dead_delay_no_other(
+    twenty: list[str], in_trouble: list[str], tmp_path: Path, report: Report
+) -> None:
+    """With them and without in turn, so that a busy moment of the machine falls on both."""
+
+    def config_of(profiles: list[str]) -> Config:
+        (tmp_path / "config.toml").write_text("".join(profiles))
+        return read_config(tmp_path / "config.toml")
+
+    alone, beside = config_of(twenty), config_of(in_trouble + twenty)
+    known, names = KnownClusters(alone), list(alone.profiles)
+    rounds: tuple[list[dict[str, float]], ...] = ([], [])
+    try:
+        known.follow(alone)
+        time.sleep(20)
+        for _ in range(ROUNDS):
+            for config, taken in zip((alone, beside), rounds, strict=True):
+                known.follow(config)
+                known.by_name = {
+                    name: known.by_name[name] for name in config.profiles
+                }  # They are asked first.
+                time.sleep(1.5)
+                taken.append(answers_ms(known, names))
+    finally:
+        known.stop()
+    without, with_them = (
+        {name: statistics.median(one[name] for one in taken) for name in names} for taken in rounds
+    )
+    delay = max(with_them[name] - without[name] for name in names)
+    report("twenty clusters asked at once: the last answer", f"{max(without.values()):.0f} ms")
+    report("most that a hung and a dead one delay another", f"{delay:.0f} ms", f"< {DELAY_MS:.0f} ms")
+    assert delay < DELAY_MS

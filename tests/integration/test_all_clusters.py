@@ -1,0 +1,139 @@
+"""The list of all clusters in a real terminal, on real clusters."""
+
+from __future__ import annotations
+
+import re
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Final
+
+import pytest
+
+from ktui.adapters.groups.judgement import PATIENCE_S as STANDS_S
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.clients.readers import KINDS, Habit
+from tests.support.clients.sick_groups import SickGroups
+from tests.support.figures import Report
+from tests.support.network.strangers import closed_port
+from tests.support.patience import PATIENCE_S
+from tests.support.programs.terminal import Terminal, ktui
+from tests.tui.clusters.test_known import TYPED_PASSWORD, profile
+
+pytestmark = pytest.mark.integration
+
+SIZES: Final = ((80, 24), (160, 45))
+TOLD_S: Final = 20.0
+"""A period of the list, and the seconds that Kafka takes to miss a broker."""
+STUCK_S: Final = 120.0
+ROW: Final = re.compile(r"^[▌ ]([✕▲?○●]) (\S+) ")
+
+
+def configured(folder: Path, *profiles: str) -> dict[str, str]:
+    (folder / "ktui").mkdir()
+    (folder / "ktui" / "config.toml").write_text("".join(profiles))
+    return {"XDG_CONFIG_HOME": str(folder), "XDG_STATE_HOME": str(folder)}
+
+
+def listed(*rows: str) -> Callable[[list[str]], bool]:
+    """Signs and names, in this order."""
+
+    def is_so(lines: list[str]) -> bool:
+        return [" ".join(found.groups()) for line in lines if (found := ROW.match(line))][
+            : len(rows)
+        ] == list(rows)
+
+    is_so.__name__ = ", ".join(rows)
+    return is_so
+
+
+@pytest.mark.kraft
+def test_into_a_cluster_and_back(cluster: Sandbox, tmp_path: Path) -> None:
+    env = configured(
+        tmp_path,
+        profile("first", cluster.bootstrap_servers, 'environment = "production"'),
+        profile("second", cluster.bootstrap_servers, 'environment = "production"'),
+        profile("typed", closed_port(), TYPED_PASSWORD),
+    )
+    with Terminal(ktui("-p", "first", "--allow-writes"), columns=120, rows=30, env=env) as terminal:
+        terminal.wait_for("3/3 brokers")
+        assert "locked" not in terminal.screen_text()[0]
+        terminal.send(b":clusters\r")
+        terminal.wait_for(lambda lines: sum(" 3/3 " in line for line in lines) == 2)
+        terminal.wait_for("enter logs in")
+        terminal.send(b":second\r")
+        terminal.wait_for(lambda lines: " second " in lines[0] and "locked" in lines[0] and "3/3" in lines[0])
+        terminal.send(b":clusters\r")
+        terminal.wait_for("3 clusters")
+        terminal.send(b":typed\r")
+        terminal.wait_for("sasl.password:")
+        terminal.send(b"\x04")
+        terminal.wait_for("no secret was given")
+        terminal.send(b":first\r")
+        terminal.wait_for(lambda lines: " first " in lines[0] and "locked" in lines[0])
+        terminal.send(b":clusters\r")
+        terminal.wait_for("3 clusters")
+        terminal.press("q")
+        assert terminal.wait_exit() == 0
+
+
+@pytest.fixture
+def three(tmp_path: Path) -> Iterator[list[Sandbox]]:
+    """The first has two brokers."""
+    specs = [
+        SandboxSpec(Mode.KRAFT, tmp_path / str(at), brokers=1 + (at == 0), controllers=1) for at in range(3)
+    ]
+    sandboxes = [Sandbox(spec, is_guarded=True) for spec in specs]
+    try:
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(Sandbox.up, sandboxes))
+        yield sandboxes
+    finally:
+        for sandbox in sandboxes:
+            sandbox.down(deletes_data=True, at_once=True)
+
+
+@pytest.mark.matrix
+def test_three_incidents_are_told_in_their_order_without_a_key(
+    three: list[Sandbox], tmp_path: Path, report: Report
+) -> None:
+    loses, sticks, away = three
+    Librdkafka(loses.bootstrap_servers).create("orders", 4, 2, settings={"min.insync.replicas": "1"})
+    names = ("loses", "sticks", "away")
+    env = configured(
+        tmp_path, *(profile(name, one.bootstrap_servers) for name, one in zip(names, three, strict=True))
+    )
+    with ExitStack() as stack:
+        groups = stack.enter_context(SickGroups(sticks.bootstrap_servers))
+        group = groups.topic()
+        groups.join(KINDS[0], group, Habit(stuck_at=(0, 30)))
+        for count in (10, 20):
+            groups.fill(group, {0: 10})
+            wait_until(
+                lambda count=count: groups.committed(group, 0) == count, PATIENCE_S, "it has committed"
+            )
+        terminals = [stack.enter_context(Terminal(ktui(), columns=w, rows=h, env=env)) for w, h in SIZES]
+
+        def told(what: str, limit_s: float, words: str, *rows: str) -> None:
+            began = time.monotonic()
+            for terminal in terminals:
+                terminal.wait_for(listed(*rows), 2 * limit_s)
+                terminal.wait_for(words)
+            took_s = time.monotonic() - began
+            report(f"all clusters: {what}, at both sizes", f"{took_s:.1f} s", f"< {limit_s:.0f} s")
+            assert took_s < limit_s, terminals[-1].screen
+
+        told("all are well", 60, "all well", "● away", "● loses", "● sticks")
+        loses.fault(Fault.KILL, "broker-2")
+        told("a broker dies", TOLD_S, "broker 2 is missing", "▲ loses", "● away", "● sticks")
+        groups.fill(group, {0: 40})
+        stuck = f"a group stands still (stuck after {STANDS_S:.0f} s)"
+        told(stuck, STUCK_S, "is stuck", "✕ sticks", "▲ loses", "● away")
+        away.down(at_once=True)
+        told("a cluster goes away", TOLD_S, "does not answer since", "✕ sticks", "▲ loses", "? away")
+        away.up()
+        told("it is back", TOLD_S, "well again", "✕ sticks", "▲ loses", "● away")

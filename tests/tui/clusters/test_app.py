@@ -1,0 +1,84 @@
+"""The keys of the list of all clusters."""
+
+from __future__ import annotations
+
+import time
+from typing import Any
+
+from textual.pilot import Pilot
+
+from ktui.tui.clusters.app import ClustersApp, ListPlace, OpenCluster
+from ktui.tui.connect.choices import KeepCluster, UseTarget
+from ktui.tui.profiles.config import read_config
+from tests.support.clusters.foreign import Foreign
+from tests.support.network.strangers import closed_port
+from tests.support.patience import PATIENCE_S
+from tests.tui.clusters.test_known import TYPED_PASSWORD, Knowing, knowing, profile
+
+__all__ = ["knowing"]
+
+
+def text(app: ClustersApp) -> str:
+    strips = app.screen._compositor.render_strips()
+    return " ".join(" ".join(strip.text.replace("│", " ") for strip in strips).split())
+
+
+async def wait_for(app: ClustersApp, pilot: Pilot[Any], part: str) -> None:
+    until = time.monotonic() + PATIENCE_S
+    while part not in text(app):
+        assert time.monotonic() < until, text(app)
+        await pilot.pause(0.05)
+
+
+def locked_out(*names: str) -> list[str]:
+    return [profile(name, closed_port(), TYPED_PASSWORD) for name in names]
+
+
+async def test_one_comes_back_to_where_one_was(knowing: Knowing) -> None:
+    known, place = knowing(*locked_out("eu-1", "eu-2", "us-1")), ListPlace()
+    app = ClustersApp(known, place)
+    async with app.run_test(size=(80, 24)) as pilot:
+        await wait_for(app, pilot, "3 not known")
+        await pilot.press("slash", "e", "u", "enter", "j", "j", "enter")
+    assert app.return_value == OpenCluster("eu-2")
+    app = ClustersApp(known, place, has_way_back=True)
+    async with app.run_test(size=(80, 24)) as pilot:
+        await wait_for(app, pilot, "▌? eu-2 enter logs in")
+        assert "us-1" not in text(app)
+        await pilot.press("escape")
+        await wait_for(app, pilot, "us-1")
+        await pilot.press("y", "x")
+        assert "? us-1  enter logs in" in app.clipboard
+        await wait_for(app, pilot, "2 clusters 1 left out")
+        await pilot.press("escape")
+    assert app.return_value == KeepCluster()
+
+
+async def test_a_cluster_is_opened_by_the_beginning_of_its_name(knowing: Knowing) -> None:
+    app = ClustersApp(knowing(*locked_out("eu-1", "eu-2", "us-1")), ListPlace())
+    async with app.run_test(size=(80, 24)) as pilot:
+        await pilot.press("colon", "e", "enter")
+        assert app.return_value is None
+        await pilot.press("colon", "u", "enter")
+    assert app.return_value == OpenCluster("us-1")
+
+
+async def test_the_form_asks_for_production_and_keeps_what_the_file_says(knowing: Knowing) -> None:
+    known = knowing("# mine\n", *locked_out("a"), "# the end, without a new line")
+    before = known.config.path.read_text()
+    app = ClustersApp(known, ListPlace())
+    with Foreign() as server:
+        async with app.run_test(size=(80, 24)) as pilot:
+            await pilot.press("n")
+            await wait_for(app, pilot, "Is it production?")
+            await pilot.press(*str(server.address), "enter", "a")
+            await wait_for(app, pilot, "is taken")
+            await pilot.press("b", "enter", "enter")
+            until = time.monotonic() + PATIENCE_S
+            while app.return_value is None:
+                assert time.monotonic() < until, text(app)
+                await pilot.pause(0.05)
+    assert isinstance(app.return_value, UseTarget)
+    assert app.return_value.target.is_locked
+    assert known.config.path.read_text().startswith(before)
+    assert read_config(known.config.path).profile("ab").environment == "production"

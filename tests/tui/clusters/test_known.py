@@ -1,0 +1,161 @@
+"""Which clusters are asked, and what is kept of them when a console comes and goes."""
+
+from __future__ import annotations
+
+import os
+import socket
+import time
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.live.feed import Feed
+from ktui.adapters.watching import day
+from ktui.adapters.watching.memory import Memory
+from ktui.tui.clusters.glance import Glance, Health
+from ktui.tui.clusters.known import KnownClusters
+from ktui.tui.profiles.config import read_config
+from ktui.tui.profiles.opening import profile_target
+from tests.support.clients.independent import wait_until
+from tests.support.clusters.foreign import Foreign
+from tests.support.network.strangers import black_hole, closed_port
+from tests.support.patience import PATIENCE_S
+
+TYPED_PASSWORD = """
+client."security.protocol" = "SASL_PLAINTEXT"
+client."sasl.mechanism" = "PLAIN"
+client."sasl.username" = "ann"
+client."sasl.password" = { prompt = true }
+"""
+Knowing = Callable[..., KnownClusters]
+
+
+def profile(name: str, address: object, more: str = "") -> str:
+    return f'[profiles.{name}]\nbootstrap_servers = "{address}"\n{more}\n'
+
+
+@pytest.fixture
+def knowing(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Knowing]:
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
+    made: list[KnownClusters] = []
+
+    def know(*profiles: str, is_read_only: bool = False) -> KnownClusters:
+        (tmp_path / "config.toml").write_text("".join(profiles))
+        config = read_config(tmp_path / "config.toml")
+        made[:] = made or [KnownClusters(config, is_read_only=is_read_only)]
+        made[0].follow(config)
+        return made[0]
+
+    yield know
+    for known in made:
+        known.stop()
+
+
+def becomes(known: KnownClusters, name: str, fact: Callable[[Glance], bool]) -> Glance:
+    wait_until(lambda: fact(known.by_name[name].glance(time.time())), PATIENCE_S, f"{name} is as expected")
+    return known.by_name[name].glance(time.time())
+
+
+def feed_of(known: KnownClusters, name: str) -> Feed:
+    wait_until(lambda: known.by_name[name].feed, PATIENCE_S, f"{name} is asked")
+    feed = known.by_name[name].feed
+    assert feed is not None
+    return feed
+
+
+def test_a_cluster_is_told_while_others_hang_are_dead_or_wait_for_a_secret(
+    knowing: Knowing, tmp_path: Path
+) -> None:
+    os.mkfifo(tmp_path / "never")
+    waits = TYPED_PASSWORD.replace("prompt = true", f'command = ["cat", "{tmp_path}/never"]')
+    with Foreign() as server, black_hole() as hung, black_hole() as untouched:
+        known = knowing(
+            profile("waits", untouched.address, waits),
+            profile("hung", hung.address),
+            profile("dead", closed_port()),
+            profile("typed", untouched.address, TYPED_PASSWORD),
+            profile("broken", untouched.address, 'command_config = "nowhere"'),
+            profile("out", untouched.address, "all_clusters = false"),
+            profile("well", server.address),
+        )
+        becomes(known, "well", lambda glance: glance.is_answering)
+        assert "refused" in becomes(known, "dead", lambda glance: glance.health is Health.SILENT).reason
+        becomes(known, "typed", lambda glance: glance.health is Health.NEEDS_LOGIN)
+        assert (
+            "nowhere" in becomes(known, "broken", lambda glance: glance.health is Health.BAD_PROFILE).reason
+        )
+        assert known.by_name["waits"].glance(time.time()).health is Health.CONNECTING
+        (tmp_path / "never").write_text("")
+        assert (known.left_out, untouched.connected_at) == (["out"], [])
+
+
+def test_what_was_known_stays_when_it_goes_away_and_is_not_told_as_the_present(knowing: Knowing) -> None:
+    with Foreign() as server:
+        known = knowing(profile("a", server.address))
+        becomes(known, "a", lambda glance: glance.is_answering)
+        for connection in server._stranger._held:
+            with suppress(OSError):
+                connection.shutdown(socket.SHUT_RDWR)
+    known.by_name["a"].ask_again(with_login=False)
+    gone = becomes(
+        known, "a", lambda glance: len(glance.day.stretches) > 1 and glance.health is Health.SILENT
+    )
+    assert (gone.is_answering, gone.worst, len(gone.picture.snapshot.brokers)) == (False, None, 3)
+
+
+def test_a_console_takes_the_feed_over_and_what_it_unlocked_is_locked_again(knowing: Knowing) -> None:
+    with Foreign() as server:
+        known = knowing(profile("prod", server.address, 'environment = "production"'))
+        feed = feed_of(known, "prod")
+        assert known.feed_of(feed.cluster.target) is feed
+        assert known.feed_of(replace(feed.cluster.target, allows_writes=True)) is None
+        cluster = known.lend(feed, "")
+        feed.lock.unlock(600)
+        cluster.take_back()
+        assert (feed.lock.is_locked, cluster.feed) == (True, feed)
+
+
+def test_an_option_for_one_cluster_ends_when_another_is_opened(knowing: Knowing) -> None:
+    with Foreign() as server:
+        profiles = profile("prod", server.address, 'environment = "production"'), profile("b", server.address)
+        known = knowing(*profiles)
+        typed = Feed(replace(profile_target(known.config.profile("prod")), allows_writes=True))
+        known.lend(typed, "", has_options=True).take_back()
+        assert known.by_name["prod"].glance(time.time()).guard == "changes UNLOCKED"
+        assert not feed_of(known, "b").cluster.target.allows_writes
+        known.lend(feed_of(known, "b"), "").take_back()
+        assert feed_of(knowing(*profiles), "prod").lock.is_locked
+
+
+def test_a_profile_with_another_address_is_a_row_of_its_own(knowing: Knowing) -> None:
+    with Foreign() as server, Foreign() as other:
+        known = knowing(profile("a", server.address))
+        elsewhere = replace(profile_target(known.config.profile("a")), bootstrap_servers=(other.address,))
+        known.lend(Feed(elsewhere), "other:1").take_back()
+        assert list(known.by_name) == ["a", "a at other:1"]
+
+
+def test_read_only_holds_for_all(knowing: Knowing) -> None:
+    known = knowing(profile("a", closed_port(), "allow_writes = true"), is_read_only=True)
+    assert feed_of(known, "a").cluster.target.is_read_only
+
+
+def test_only_what_has_changed_in_the_file_is_asked_anew(knowing: Knowing) -> None:
+    plain, dead = 'client."security.protocol" = "PLAINTEXT"', closed_port()
+    known = knowing(profile("same", dead, plain), profile("other", dead), profile("gone", dead))
+    same, other = feed_of(known, "same"), feed_of(known, "other")
+    knowing("# a comment\n", profile("same", dead, plain), profile("other", dead, "read_only = true"))
+    assert sorted(known.by_name) == ["other", "same"]
+    assert (feed_of(known, "same") is same, feed_of(known, "other") is other) == (True, False)
+
+
+def test_the_memory_of_a_watcher_is_read(knowing: Knowing) -> None:
+    known = knowing(profile("a", closed_port(), TYPED_PASSWORD))
+    memory = Memory("a")
+    os.close(memory.claim())
+    told = day.Day().continued(time.time(), day.State.RED, "broker-missing:1", "broker 1 is missing")
+    memory.write(day.FILE, told.document())
+    assert becomes(known, "a", lambda glance: glance.health is Health.RED).watcher == told

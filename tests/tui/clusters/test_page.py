@@ -1,0 +1,144 @@
+"""What the list says of clusters in every state, and where."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.problems.book import ProblemsView
+from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity
+from ktui.adapters.watching.day import Day, State, Stretch
+from ktui.tui.clusters.day_bar import day_bar, hours
+from ktui.tui.clusters.glance import NEEDS_LOGIN, Glance, Health, health_of, with_watcher, worst_first
+from ktui.tui.clusters.page import Facts, Scroll, page
+from ktui.tui.clusters.words import meaning, verdict
+from ktui.tui.text.times import Times
+from ktui.widgets.text.cells import plain
+from ktui.widgets.text.fitting import cell_width
+
+HOUR = 3600.0
+NOW = 20_000 * 24 * HOUR + 12.5 * HOUR
+UTC = Times(is_utc=True)
+STUCK = Problem(
+    Kind.GROUP_STUCK, About(group="invoices"), Severity.RED, NOW - 3 * HOUR, Effect(records=12), Act.WHY
+)
+MISSING = Problem(
+    Kind.BROKER_MISSING, About(broker=4), Severity.AMBER, NOW - 720, Effect(lack_a_copy=2), Act.START
+)
+
+
+def day(*stretches: tuple[float, float, State], key: str | None = None) -> Day:
+    """By hours before now."""
+    return Day(
+        tuple(
+            Stretch(NOW - since * HOUR, NOW - until * HOUR, state, key, key)
+            for since, until, state in stretches
+        )
+    )
+
+
+def answering(name: str, *problems: Problem, not_known: tuple[str, ...] = ()) -> Glance:
+    view = ProblemsView(problems, not_known)
+    return Glance(name, health_of(view), problems=view, is_answering=True)
+
+
+def silent(name: str) -> Glance:
+    seen = day((2, 1, State.WELL), (1, 0, State.BLIND))
+    return Glance(name, Health.SILENT, trouble="does not answer", reason="h:1: refused", day=seen)
+
+
+def said(glance: Glance) -> str:
+    return plain(verdict(glance, UTC, NOW, 60))
+
+
+def drawn(glances: list[Glance], size: tuple[int, int], selected: str | None = None) -> list[str]:
+    shown = sorted(glances, key=worst_first)
+    facts = Facts(
+        glances, shown, selected or shown[0].name, NOW, UTC, {"problems": "5", "why-here": "W"}.__getitem__
+    )
+    lines = page(facts, *size, Scroll())
+    assert len(lines) <= size[1]
+    return [plain(one.line).rstrip() for one in lines]
+
+
+ALL = [answering("dev"), silent("test"), answering("eu", MISSING), answering("staging", STUCK, MISSING)]
+
+
+@pytest.mark.parametrize("size", [(80, 23), (160, 44)])
+def test_the_worst_comes_first_and_green_last(size: tuple[int, int]) -> None:
+    lines = drawn(ALL, size)
+    rows = [" ".join(line[:48].split()) for line in lines[3:10] if line[1] != " "]
+    assert rows == [
+        "✕ staging group invoices is stuck for 3h",
+        "▲ eu broker 4 is missing for 12m",
+        "? test does not answer since 11:30:00",
+        "● dev well",
+    ]
+    assert "2 want you   1 not known" in lines[0]
+    assert lines[4].strip() == "12 records wait; also broker 4 is missing"
+    assert any("Next: enter, then 5 and W why" in line for line in lines)
+
+
+def test_of_a_silent_cluster_no_figure_is_told_but_the_last_that_was_known() -> None:
+    lines = drawn([silent("test")], (160, 44))
+    assert set(lines[3].partition("11:30:00")[2].split()) == {"?"}
+    assert any("Last seen 11:30:00: well." in line for line in lines)
+
+
+def test_what_could_not_be_looked_at_is_not_green() -> None:
+    glance = answering("a", not_known=("groups",))
+    assert (glance.health, said(glance)) == (Health.PARTLY_KNOWN, "well as far as known, without groups")
+    assert "all well" not in drawn([glance], (80, 23))[0]
+
+
+@pytest.mark.parametrize("size", [(20, 4), (60, 14), (80, 23), (160, 44)])
+def test_the_selected_one_of_many_is_in_sight(size: tuple[int, int]) -> None:
+    many = [answering(f"c{number:02}", MISSING) for number in range(40)]
+    for name in ("c00", "c21", "c39"):
+        assert any(name in line[:8] for line in drawn(many, (size[0], max(size[1], 6)), name)[3:])
+    assert any("more" in line for line in drawn(many, (size[0], max(size[1], 6))))
+
+
+def test_the_day_is_a_column_where_many_leave_no_room_below() -> None:
+    lines = drawn([answering(f"c{number}") for number in range(20)], (160, 44))
+    assert "THE LAST DAY" in lines[2]
+
+
+def test_names_and_reasons_stay_text() -> None:
+    hostile = replace(silent("a\x1b[2J"), reason="b\x1b[2J", environment="c\x07")
+    assert all(line.isprintable() for line in drawn([hostile], (160, 44)))
+
+
+def test_the_bar_tells_the_worst_of_each_hour_and_where_nobody_looked() -> None:
+    watcher = day((20, 10, State.WELL), (10, 9.9, State.RED), (9.9, 6, State.WELL))
+    glance = replace(answering("a", MISSING), watcher=watcher, day=day((2, 0, State.WELL)))
+    bar = day_bar(glance, NOW, 24)
+    assert (plain(bar), cell_width(bar)) == ("···──────────━────···──━", 24)
+    assert hours(UTC, NOW, 72).split() == ["15:00", "18:00", "21:00", "00:00", "03:00", "06:00", "09:00"]
+
+
+def test_a_watcher_knows_since_when() -> None:
+    own = replace(answering("a"), day=day((0.5, 0, State.WELL)))
+    assert said(own) == "well for 30m+"
+    assert said(with_watcher(own, day((500, 456, State.RED), (456, 0, State.WELL)), NOW)) == "well for 19d"
+    assert said(with_watcher(own, day((456, 5, State.WELL)), NOW)) == "well for 30m+"  # It runs no more.
+    seen_late = answering("a", replace(MISSING, since=NOW - 5, is_at_least=True))
+    assert said(seen_late) == "broker 4 is missing"
+    watcher = day((9, 2, State.WELL), (2, 0, State.AMBER), key=MISSING.key)
+    assert said(with_watcher(seen_late, watcher, NOW)) == "broker 4 is missing for 2h"
+
+
+def test_what_we_saw_and_a_watcher_missed_ends_its_time_of_being_well() -> None:
+    own = replace(answering("a"), day=day((3, 2, State.AMBER), (2, 0, State.WELL)))
+    assert said(with_watcher(own, day((456, 0, State.WELL)), NOW)) == "well for 2h"
+
+
+def test_a_watcher_is_believed_only_where_we_cannot_know_yet() -> None:
+    watcher = day((1, 0, State.RED), key=STUCK.key)
+    early, late = (replace(answering("a"), day=day((hours, 0, State.WELL))) for hours in (0.01, 1))
+    locked_out = Glance("a", Health.NEEDS_LOGIN, trouble=NEEDS_LOGIN)
+    healths = [with_watcher(one, watcher, NOW).health for one in (early, locked_out, late, silent("a"))]
+    assert healths == [Health.RED, Health.RED, Health.WELL, Health.SILENT]
+    assert meaning(with_watcher(locked_out, watcher, NOW)) == "says ktui watch; enter logs in"
+    assert with_watcher(early, day((1, 0, State.RED), key=MISSING.key), NOW).health is Health.WELL

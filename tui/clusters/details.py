@@ -1,0 +1,102 @@
+"""The panels below the table: more of the selected cluster, and what to do about the others."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from ktui.adapters.problems.model import Act, Problem
+from ktui.tui.clusters.glance import Glance, Health
+from ktui.tui.clusters.rows import figures
+from ktui.tui.clusters.words import LOGS_IN, last_seen
+from ktui.tui.problems.lines import KeyOf, next_runs, short_effect
+from ktui.tui.problems.verdict import gaps
+from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, next_step, what
+from ktui.tui.text.event_words import consequences, outcome, story_tone, title
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import Times
+from ktui.widgets.panels.panel import Panel, PanelRow
+from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.fitting import fit, text_width, wrap_line
+
+
+def cluster_panel(
+    glance: Glance, times: Times, now: float, key: KeyOf, *, size: tuple[int, int], day: Line
+) -> Panel:
+    """`size`: cells and rows for its text. `day`: its bar, where that stands nowhere else."""
+    width, rows = size
+    about = ", ".join(filter(None, (safe(glance.environment or ""), glance.guard)))
+    head = (Run(safe(glance.name), Tone.TITLE), Run(f"   {about}" if about else "", Tone.ACCENT))
+    notes = (Run(LOGS_IN if glance.health is Health.NEEDS_LOGIN else "enter opens it", Tone.MUTED),)
+    step = _step(glance, key)
+    last = [*((day,) if day else ()), *(((Run("Next: ", Tone.TITLE), *step),) if step else ())]
+    room = max(0, rows - len(last))
+    if glance.is_answering:
+        told = [_figures(glance), *_wrong(glance, room // 2)]
+        told += _happened(glance, times, now, room - len(told))
+    else:
+        sentences = (safe(glance.reason), last_seen(glance, times, now))
+        told = [part for sentence in sentences if sentence for part in wrap_line((Run(sentence),), width)]
+    return Panel(head, notes, tuple(map(PanelRow, [*told[:room], *last])))
+
+
+def _figures(glance: Glance) -> Line:
+    """Those that a narrow table leaves out."""
+    told = figures(glance)
+    runs: list[Run] = []
+    for name in ("quorum", "partitions", "disk"):
+        runs += (Run(f"{name} ", Tone.MUTED), told[name], Run("   "))
+    return (*runs, told["kafka"])
+
+
+def _wrong(glance: Glance, most: int) -> list[Line]:
+    """Besides the worst, which its row names."""
+    lines = [_problem(problem) for problem in glance.problems.wrong[1 : 1 + most]]
+    if glance.problems.not_known:
+        lines.append((Run(f"Not known: {gaps(glance.problems)}", Tone.MUTED),))
+    return lines[:most]
+
+
+def _problem(problem: Problem) -> Line:
+    named = Run(f"{SEVERITY_SIGN[problem.severity]} {what(problem)}", SEVERITY_TONE[problem.severity])
+    return named, Run(f"   {short_effect(problem.effect)}")
+
+
+def _happened(glance: Glance, times: Times, now: float, most: int) -> Iterator[Line]:
+    timeline = glance.picture.timeline
+    if most > 0 and not timeline.stories and timeline.since is not None:
+        yield (Run(f"Nothing has happened since {times.short(timeline.since, now)}.", Tone.MUTED),)
+    for story in timeline.stories[-most:] if most > 0 else ():
+        then = ", ".join(filter(None, (consequences(story), outcome(story, now))))
+        at = Run(f"{times.short(story.started_at, now):<10}", Tone.MUTED)
+        yield at, Run(title(story), story_tone(story)), Run(f"   {then}" if then else "")
+
+
+def _step(glance: Glance, key: KeyOf) -> Line:
+    """What helps, said to somebody who is not in its console yet."""
+    worst = glance.worst
+    if glance.told is not None:
+        return ()
+    if worst is not None:
+        if worst.next is Act.WAIT or next_step(worst).command is None:
+            return next_runs(worst, key)
+        first = (Run("enter", Tone.KEY), Run(", then "), Run(key("problems"), Tone.KEY))
+        return first if worst.next is Act.LOOK else (*first, Run(" and "), *next_runs(worst, key))
+    if glance.health in (Health.SILENT, Health.BAD_PROFILE):
+        return (
+            Run("r", Tone.KEY), Run(" asks again, "), Run("e", Tone.KEY), Run(" changes its settings, "),
+            Run("x", Tone.KEY), Run(" hides it"),
+        )  # fmt: skip
+    return ()
+
+
+def others_panel(others: Sequence[Glance], key: KeyOf, *, size: tuple[int, int], has_watcher: bool) -> Panel:
+    width, rows = size
+    steps = [(safe(one.name), step) for one in others if (step := _step(one, key))]
+    names = min(max((text_width(name) for name, _ in steps), default=0), width // 4)
+    lines: list[Line] = [(Run(f"{fit(name, names)}  ", Tone.TITLE), *step) for name, step in steps][:rows]
+    remarks = ["Each is asked with its own login. Nothing is changed from this list."]
+    remarks += [] if has_watcher else ["ktui watch keeps the last day while this list is closed."]
+    said = [part for remark in remarks for part in wrap_line((Run(remark, Tone.MUTED),), width)]
+    if len(lines) + len(said) < rows:
+        lines += [*([()] if lines else []), *said]
+    return Panel((Run("Also", Tone.TITLE),), (), tuple(map(PanelRow, lines)))

@@ -1,0 +1,170 @@
+"""The table of all clusters: its columns, and one or two lines for each cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Final
+
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.problems.quorum_lag import behind
+from ktui.adapters.problems.model import Kind, Severity
+from ktui.tui.clusters.day_bar import day_bar
+from ktui.tui.clusters.glance import OF_GROUPS, Glance
+from ktui.tui.clusters.watched import MINUTES
+from ktui.tui.clusters.words import SIGNS, meaning, verdict
+from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE
+from ktui.tui.text.application_rate import written
+from ktui.tui.text.formats import UNKNOWN, number, rate
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import Times
+from ktui.tui.text.words import MODE_WORD
+from ktui.widgets.charts.sparklines import SparkShape, coloured, spark
+from ktui.widgets.tables.columns import Placed, lay_out
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, Run, Tone
+from ktui.widgets.text.fitting import cut_start, fit_line, text_width
+
+GUTTER: Final = 3
+"""The mark of the selected one, the sign, and a blank."""
+DAY_CELLS: Final = 24
+_SPARK_CELLS: Final = 15
+_NOT_KNOWN: Final = Run(UNKNOWN, Tone.MUTED)
+
+
+def name_width(glances: Sequence[Glance], width: int) -> int:
+    return min(max((text_width(safe(one.name)) for one in glances), default=0), width // 5)
+
+
+def columns(names: int, width: int, *, with_day: bool) -> tuple[Placed, ...]:
+    """`with_day`: where there is no room for the days below the table."""
+    specs = (
+        ColumnSpec("name", "", names + 1),
+        ColumnSpec("verdict", "", 40, grow=True, min_width=32, max_width=64),
+        ColumnSpec("brokers", "BROKERS", 7, Align.RIGHT, rank=1),
+        ColumnSpec("quorum", " QUORUM", 7, rank=4),
+        ColumnSpec("partitions", " PARTITIONS", 17, rank=6, leaves=4),
+        ColumnSpec("groups", " GROUPS", 14, min_width=11, rank=2),
+        ColumnSpec("hour", "LAST HOUR", _SPARK_CELLS, Align.RIGHT, rank=7),
+        ColumnSpec("rate", "MSG/S", 5, Align.RIGHT, rank=3),
+        ColumnSpec("disk", "DISK", 5, Align.RIGHT, rank=8),
+        ColumnSpec("kafka", " KAFKA", 15, rank=9),
+        *((ColumnSpec("day", "THE LAST DAY", DAY_CELLS + 1, Align.RIGHT, rank=5),) if with_day else ()),
+    )
+    return lay_out(specs, width - GUTTER)
+
+
+def header(placed: Sequence[Placed]) -> Line:
+    return Run(" " * GUTTER), *_line(
+        placed, {one.spec.key: Run(one.spec.title, Tone.MUTED) for one in placed}
+    )
+
+
+def cluster_lines(glance: Glance, placed: Sequence[Placed], times: Times, now: float) -> list[Line]:
+    """The first cell of each is left for the mark of the selected one."""
+    widths = {one.spec.key: one.width for one in placed}
+    cells: dict[str, Cell] = {
+        **figures(glance),
+        "name": Run(cut_start(safe(glance.name), widths["name"] - 1), Tone.TITLE),
+        "verdict": verdict(glance, times, now, widths["verdict"]),
+    }
+    if "hour" in widths:
+        shape = SparkShape(per_cell=MINUTES // _SPARK_CELLS, newest=int(now // 60))
+        cells["hour"] = coloured(spark(glance.hour, _SPARK_CELLS, shape=shape))
+    if "day" in widths:
+        cells["day"] = day_bar(glance, now, DAY_CELLS)
+    lines = [(Run(" "), SIGNS[glance.health], Run(" "), *_line(placed, cells))]
+    if told := meaning(glance):
+        lines.append((Run(" "), Run(" " * (GUTTER + widths["name"])), Run(told, Tone.MUTED)))
+    return lines
+
+
+def _line(placed: Sequence[Placed], cells: Mapping[str, Cell]) -> Line:
+    runs: list[Run] = []
+    for one in placed:
+        cell = cells[one.spec.key]
+        if one.spec.title.startswith(" ") and isinstance(cell, Run) and cell.text != one.spec.title:
+            cell = Run(f" {cell.text}", cell.tone)  # Words stand off from the number before them.
+        runs += (*fit_line(cell, one.width, one.spec.align), Run(" "))
+    return tuple(runs[:-1])
+
+
+def figures(glance: Glance) -> Mapping[str, Run]:
+    """By the key of their column. Of a cluster that does not answer only what it is stays known."""
+    snapshot = glance.picture.snapshot
+    if not glance.is_answering:
+        unknown = dict.fromkeys(("brokers", "quorum", "partitions", "groups", "rate", "disk"), _NOT_KNOWN)
+        return {**unknown, "kafka": _kafka(snapshot)}
+    up = sum(broker.state is BrokerState.UP for broker in snapshot.brokers)
+    return {
+        "brokers": Run(
+            f"{up}/{len(snapshot.brokers)}", Tone.NORMAL if up == len(snapshot.brokers) else Tone.WARN
+        ),
+        "quorum": _quorum(snapshot),
+        "partitions": _partitions(snapshot),
+        "groups": _groups(glance),
+        "rate": Run(rate(written(glance.picture.rates).by_applications)),
+        "disk": _disk(glance),
+        "kafka": _kafka(snapshot),
+    }
+
+
+def _quorum(snapshot: ClusterSnapshot) -> Run:
+    if snapshot.has_no_controller:
+        return Run("lost", Tone.BAD)
+    if snapshot.mode is Mode.ZOOKEEPER:
+        return Run("-", Tone.MUTED)
+    if snapshot.quorum is None or snapshot.controller is None:
+        return _NOT_KNOWN
+    voters, lacking = len(snapshot.quorum.voters), len(behind(snapshot))
+    return Run(f"{voters - lacking} of {voters}", Tone.WARN if lacking else Tone.NORMAL)
+
+
+def _partitions(snapshot: ClusterSnapshot) -> Run:
+    if not snapshot.knows_topics:
+        return _NOT_KNOWN
+    health, count = snapshot.topics.health, number(snapshot.topics.partition_count)
+    if stopped := health.offline + health.under_min_isr:
+        return _some_of(stopped, Severity.RED, count)
+    if health.troubled:
+        return _some_of(health.troubled, Severity.AMBER, count)
+    return _NOT_KNOWN if health.not_loaded else Run(f"{count} ok", Tone.MUTED)
+
+
+def _groups(glance: Glance) -> Run:
+    groups, wrong = glance.picture.groups, glance.problems.of(*OF_GROUPS)
+    count = number(len(groups.by_name))
+    if wrong:
+        severity = Severity.RED if any(one.severity is Severity.RED for one in wrong) else Severity.AMBER
+        return _some_of(len({one.about.group for one in wrong}), severity, count)
+    if not groups.is_listed:
+        return _NOT_KNOWN
+    if "groups" in glance.problems.not_known:
+        return Run(f"{UNKNOWN} of {count}", Tone.MUTED) if groups.by_name else _NOT_KNOWN
+    return Run(f"{count} well" if groups.by_name else "none", Tone.MUTED)
+
+
+def _some_of(some: int, severity: Severity, count: str) -> Run:
+    return Run(f"{number(some)} {SEVERITY_SIGN[severity]} of {count}", SEVERITY_TONE[severity])
+
+
+def _disk(glance: Glance) -> Run:
+    """The fullest."""
+    used = [
+        1 - one.usable_bytes / one.total_bytes
+        for of_broker in glance.picture.snapshot.sizes.directories.values()
+        for one in of_broker
+        if one.total_bytes and one.usable_bytes is not None
+    ]
+    full = glance.problems.of(Kind.DISK_FULL)
+    return (
+        Run(f"{max(used):.0%}", SEVERITY_TONE[full[0].severity] if full else Tone.MUTED)
+        if used
+        else _NOT_KNOWN
+    )
+
+
+def _kafka(snapshot: ClusterSnapshot) -> Run:
+    if snapshot.mode is Mode.UNKNOWN:
+        return _NOT_KNOWN
+    versions = {broker.version for broker in snapshot.brokers if broker.version}
+    version = "mixed " if len(versions) > 1 else "".join(f"{safe(one)} " for one in versions)
+    return Run(f"{version}{MODE_WORD[snapshot.mode]}", Tone.MUTED)

@@ -1,0 +1,278 @@
+"""One cluster of the list: its feed, asked slowly while no console is open on it, and what it has shown so far."""
+
+from __future__ import annotations
+
+import threading
+import time
+from collections.abc import Callable
+from dataclasses import replace
+from functools import partial
+from itertools import islice
+from typing import Final
+
+from ktui.adapters.common.errors import AdapterError, LoginRefused, NeedsLogin, WrongCluster
+from ktui.adapters.connections.target import Target
+from ktui.adapters.groups.view import NOTHING, GroupsView, Wanted
+from ktui.adapters.live.connect import Cluster
+from ktui.adapters.live.feed import Feed
+from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.watching.day import WRITTEN_S, Day, read_day
+from ktui.tui.clusters.glance import NEEDS_LOGIN, STATES, Glance, Health, health_of, with_watcher
+from ktui.tui.console.put_off import PutOff, default_path
+from ktui.tui.problems.words import what
+from ktui.tui.profiles.opening import unattended_target
+from ktui.tui.profiles.profile import Profile
+from ktui.tui.text.application_rate import written
+from ktui.tui.text.header import silence
+
+PERIOD_S: Final = 10.0
+"""In which a cluster is asked what a console asks every second."""
+CONNECTORS_PACE: Final = 5.0
+FIRST_LOOK_S: Final = 15.0
+"""For so long at most a cluster that has begun to answer is asked at the pace of a console, so that its row fills."""
+FIRST_GROUPS: Final = 200
+"""That are read at once then; the others have their turn."""
+PATIENCE_S: Final = 3.0
+"""Who has said nothing by then is told as silent, long before a question runs out of time."""
+MINUTES: Final = 60
+DOES_NOT_ANSWER: Final = "does not answer"
+_AWAY: Final = (Health.SILENT, Health.NEEDS_LOGIN)
+
+
+class WatchedCluster:
+    """Used by the thread of the terminal; `_take` runs on that of the feed."""
+
+    def __init__(
+        self, name: str, profile: Profile | None, on_news: Callable[[], None] = lambda: None
+    ) -> None:
+        """`on_news` is called on any thread when the cluster is better or worse than it was."""
+        self.name = name
+        self.profile = profile
+        self.feed: Feed | None = None
+        self._on_news = on_news
+        self._seen = Glance(name)
+        self._failure: AdapterError | None = None
+        self._put_off = PutOff(default_path())
+        self._minutes: dict[int, float] = {}
+        self._began_at = time.monotonic()
+        self._answered_at: float | None = None
+        self._is_lent = False
+        self._is_slow = False
+        self._wanted = NOTHING
+        self._watcher = Day()
+        self._watcher_read_at: float | None = None
+        self._turning = threading.Lock()
+        self._openings = 0
+        """An opening that ends after a later one began, or after `close`, is thrown away."""
+
+    def open(self) -> None:
+        """By its profile, on a thread of its own, and without a question to anybody."""
+        if self.profile is not None:
+            self._openings += 1
+            self._failure, self._began_at = None, time.monotonic()
+            work = partial(self._open, self.profile, self._openings)
+            threading.Thread(target=work, name=f"open {self.name}", daemon=True).start()
+
+    def _open(self, profile: Profile, opening: int) -> None:
+        try:
+            feed = Feed(unattended_target(profile))
+        except AdapterError as error:
+            self._failure = error
+        else:
+            with self._turning:
+                if opening == self._openings:
+                    self.ask(feed)
+        self._on_news()
+
+    def ask(self, feed: Feed) -> None:
+        """By this feed, which has not begun."""
+        self._follow(feed)
+        feed.start(lambda picture: None)
+
+    def _follow(self, feed: Feed) -> None:
+        self.feed, self._failure, self._began_at = feed, None, time.monotonic()
+        self._answered_at, self._is_slow, self._wanted = None, False, NOTHING
+        feed.witness = partial(self._take, feed)
+
+    def lend(self, feed: Feed) -> None:
+        """A console is opened on this feed, which may be a new one."""
+        self._is_lent = True
+        if feed is not self.feed:
+            self.close()
+            self._follow(feed)
+        else:
+            feed.look_at_groups(NOTHING)
+            feed.wish()
+            feed.pace(1.0)
+
+    def take_back(self) -> None:
+        """The console was left: nothing is in sight any more, and what was unlocked there is locked again."""
+        feed = self.feed
+        assert feed is not None
+        target = feed.cluster.target
+        if target.is_locked:
+            feed.lock.lock()
+        if target.via is not None:
+            target.via.ask_nobody()
+        feed.look_at(())
+        feed.pin(())
+        feed.look_at_groups(NOTHING)
+        self._put_off = PutOff(default_path())
+        self._is_lent, self._is_slow, self._wanted = False, False, NOTHING
+        feed.start(lambda picture: None)
+
+        async def take_newest(cluster: Cluster) -> None:
+            self._take(feed, cluster.pictures.picture)
+
+        feed.submit(take_newest)
+
+    def ask_again(self, *, with_login: bool) -> None:
+        """`with_login`: also one that was refused, or whose secret could not be had."""
+        if self.feed is not None:
+            if with_login:
+                self.feed.wish()
+            self.feed.refresh()
+        elif with_login and self._failure is not None:
+            self.open()
+
+    def close(self, limit_s: float = 0.0) -> None:
+        with self._turning:
+            self._openings += 1
+            feed, self.feed = self.feed, None
+        if feed is not None:
+            feed.stop(limit_s)
+
+    # What the feed tells
+
+    def _take(self, feed: Feed, picture: ClusterPicture) -> None:
+        if feed is not self.feed:
+            return
+        now, before = time.time(), self._seen
+        problems = self._put_off.of(picture.problems, picture.snapshot.cluster_id or self.name)
+        seen = _judged(replace(before, picture=picture, problems=problems), feed)
+        worst = seen.worst
+        if (state := STATES.get(seen.health)) is not None:
+            told = (None, None) if worst is None else (worst.key, what(worst))
+            seen = replace(seen, day=seen.day.continued(now, state, *told))
+        self._seen = seen = replace(seen, hour=self._hour(seen, now))
+        is_back = before.health in _AWAY and seen.health not in _AWAY
+        if is_back and self._is_slow and not self._is_lent:
+            self._answered_at, self._is_slow = None, False
+            feed.cluster.set_pace(1.0)
+        if not self._is_lent and not self._is_slow:
+            self._look_first(feed, seen)
+        if (seen.health, worst and worst.key) != (before.health, before.worst and before.worst.key):
+            self._on_news()
+
+    def _hour(self, seen: Glance, now: float) -> tuple[float | None, ...]:
+        minute = int(now // 60)
+        rate = written(seen.picture.rates).by_applications if seen.is_answering else None
+        if rate is not None:
+            self._minutes[minute] = rate
+        shown = range(minute - MINUTES + 1, minute + 1)
+        if len(self._minutes) > MINUTES:
+            self._minutes = {at: value for at, value in self._minutes.items() if at in shown}
+        first = min(self._minutes, default=minute + 1)
+        return tuple(self._minutes.get(at) for at in shown if at >= first)
+
+    def _look_first(self, feed: Feed, seen: Glance) -> None:
+        """At the pace of a console and with the groups in sight, until all is known once; slowly from then on."""
+        picture, now = seen.picture, time.monotonic()
+        if seen.health is Health.CONNECTING:
+            return
+        self._answered_at = self._answered_at or now
+        is_over = not seen.is_answering or now - self._answered_at > FIRST_LOOK_S
+        wanted = NOTHING if is_over else _not_read(picture.groups)
+        if wanted != self._wanted:
+            self._wanted = wanted
+            feed.look_at_groups(wanted)
+        if is_over or (wanted.is_nothing and written(picture.rates).by_applications is not None):
+            self._is_slow = True
+            _slow_down(feed.cluster)
+
+    # What the list shows
+
+    def glance(self, now: float) -> Glance:
+        """`now`: seconds since the epoch."""
+        feed, seen = self.feed, self._seen
+        if feed is not None:
+            seen = _judged(seen, feed)
+            if seen.health is Health.CONNECTING and time.monotonic() - self._began_at > PATIENCE_S:
+                seen = seen if seen.picture.snapshot.brokers_loaded else _silent(seen, "no answer yet")
+        elif self._failure is not None:
+            seen = _not_opened(seen, self._failure)
+        source = self.profile if feed is None else feed.cluster.target
+        seen = replace(seen, environment=None if source is None else source.environment, guard=self._guard())
+        return with_watcher(seen, self._watchers_day(), now)
+
+    def _guard(self) -> str:
+        if self.feed is None:
+            return ""
+        target = self.feed.cluster.target
+        if target.is_read_only:
+            return "read-only"
+        if target.is_locked:
+            return "changes locked"
+        return "changes UNLOCKED" if replace(target, allows_writes=False).is_locked else ""
+
+    def _watchers_day(self) -> Day:
+        now = time.monotonic()
+        is_due = self._watcher_read_at is None or now - self._watcher_read_at >= WRITTEN_S / 3
+        if self.profile is not None and is_due:
+            self._watcher, self._watcher_read_at = read_day(self.profile.name), now
+        return self._watcher
+
+    @property
+    def target(self) -> Target | None:
+        """With which a console can be opened at once; None: somebody has to log in first."""
+        if self.feed is None:
+            return None
+        is_refused = isinstance(self.feed.cluster.poll.last_error(), LoginRefused)
+        return None if is_refused and self.profile is not None else self.feed.cluster.target
+
+
+def _slow_down(cluster: Cluster) -> None:
+    """On the feed's thread. Groups keep their pace, which is slow already: a stuck one must not be told later."""
+    cluster.set_pace(PERIOD_S)
+    cluster.groups.pace = 1.0
+    if cluster.connectors is not None:
+        cluster.connectors.set_pace(CONNECTORS_PACE)
+
+
+def _not_read(groups: GroupsView) -> Wanted:
+    if not groups.is_listed:
+        return Wanted(has_list=True)
+    first = islice(groups.by_name, FIRST_GROUPS)
+    return Wanted(groups=frozenset(name for name in first if name not in groups.details))
+
+
+def _judged(seen: Glance, feed: Feed) -> Glance:
+    """By its picture, and by whether that is still the present."""
+    snapshot, via = seen.picture.snapshot, feed.cluster.target.via
+    error, heard_at = feed.cluster.poll.last_error(), feed.heard_at()
+    if error is not None and via is not None and via.needs_person:
+        return _not_opened(seen, NeedsLogin(str(error)))
+    if error is not None:
+        trouble = DOES_NOT_ANSWER
+        if isinstance(error, LoginRefused | WrongCluster):
+            trouble = "refuses the login" if isinstance(error, LoginRefused) else "is another cluster"
+        return _silent(seen, feed.last_error() or str(error), trouble)
+    if snapshot.is_unanswered:  # It answers again, and the picture of that is being made.
+        return replace(seen, is_answering=False)
+    if heard_at is not None and silence(time.monotonic() - heard_at, PERIOD_S) is not None:
+        return _silent(seen, "nothing is heard of it")
+    if not (snapshot.brokers_loaded and snapshot.is_loaded) and seen.problems.worst is None:
+        return replace(seen, health=Health.CONNECTING, is_answering=False, trouble="", reason="")
+    return replace(seen, health=health_of(seen.problems), is_answering=True, trouble="", reason="")
+
+
+def _silent(seen: Glance, reason: str, trouble: str = DOES_NOT_ANSWER) -> Glance:
+    return replace(seen, health=Health.SILENT, is_answering=False, trouble=trouble, reason=reason)
+
+
+def _not_opened(seen: Glance, error: AdapterError) -> Glance:
+    is_login = isinstance(error, NeedsLogin)
+    health, trouble = (
+        (Health.NEEDS_LOGIN, NEEDS_LOGIN) if is_login else (Health.BAD_PROFILE, "cannot be asked")
+    )
+    return replace(seen, health=health, is_answering=False, trouble=trouble, reason=str(error))

@@ -1,0 +1,87 @@
+"""A cluster in one verdict: what, since when, and what it means."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui.adapters.watching.day import State
+from ktui.tui.clusters.glance import NEEDS_LOGIN, Glance, Health, since_of
+from ktui.tui.problems.verdict import NOT_YET, gaps, put_off
+from ktui.tui.problems.words import effect_words, what, what_within
+from ktui.tui.text.formats import UNKNOWN, age, number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import Times
+from ktui.tui.text.verdict import OK_SIGN
+from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.fitting import text_width
+
+SIGNS: Final = {
+    Health.RED: Run("✕", Tone.BAD),
+    Health.AMBER: Run("▲", Tone.WARN),
+    Health.SILENT: Run(UNKNOWN, Tone.TITLE),
+    Health.BAD_PROFILE: Run(UNKNOWN, Tone.TITLE),
+    Health.NEEDS_LOGIN: Run(UNKNOWN, Tone.MUTED),
+    Health.CONNECTING: Run(NOT_YET, Tone.MUTED),
+    Health.PARTLY_KNOWN: Run(NOT_YET),
+    Health.WELL: Run(OK_SIGN, Tone.GOOD),
+}
+LOGS_IN: Final = "enter logs in"
+_WORTH_TELLING_S: Final = 60.0
+"""That something is so since we began to look says nothing before."""
+
+
+def verdict(glance: Glance, times: Times, now: float, width: int) -> Line:
+    """`broker 4 is missing for 12m`; a name in it is cut before the time is."""
+    tone, lasts = SIGNS[glance.health].tone, _lasts(glance, times, now)
+    if glance.told is not None:
+        return Run(safe(glance.told.summary or "something is wrong"), tone), Run(lasts, tone)
+    if glance.worst is not None:
+        return (Run(what_within(glance.worst, width - text_width(lasts)) + lasts, tone),)
+    match glance.health:
+        case Health.NEEDS_LOGIN:
+            return (Run(LOGS_IN, Tone.ACCENT),)
+        case Health.CONNECTING:
+            return (Run("connecting…", Tone.MUTED),)
+        case Health.PARTLY_KNOWN:
+            return Run("well as far as known"), Run(f", without {gaps(glance.problems)}", Tone.MUTED)
+        case Health.WELL:
+            left = len(put_off(glance.problems))
+            return (Run(f"well{lasts}{f', {number(left)} put off' if left else ''}", Tone.MUTED),)
+        case _:
+            return (Run(f"{glance.trouble}{lasts}"),)
+
+
+def _lasts(glance: Glance, times: Times, now: float) -> str:
+    """With a + where it was so already when somebody looked first."""
+    since, is_at_least = since_of(glance, now)
+    if since is None or (is_at_least and now - since < _WORTH_TELLING_S):
+        return ""
+    if glance.health is Health.SILENT and not is_at_least:
+        return f" since {times.short(since, now)}"
+    if glance.health is Health.WELL and now - since < _WORTH_TELLING_S:
+        return " again"
+    return f" for {age(now - since)}{'+' if is_at_least else ''}"
+
+
+def meaning(glance: Glance) -> str:
+    """The line below the verdict; empty for a cluster that is well."""
+    if glance.told is not None:
+        return "says ktui watch" + (f"; {LOGS_IN}" if glance.trouble == NEEDS_LOGIN else "")
+    if glance.worst is None:
+        return safe(glance.reason) if glance.health <= Health.BAD_PROFILE else ""
+    does = effect_words(glance.worst.effect) or safe(glance.worst.reason or "")
+    others = glance.problems.wrong[1:]
+    more = f" and {number(len(others) - 1)} more" if len(others) > 1 else ""
+    return "; ".join(filter(None, (does, f"also {what(others[0])}{more}" if others else "")))
+
+
+def last_seen(glance: Glance, times: Times, now: float) -> str:
+    """Of a cluster that does not answer now; empty: nobody has seen it."""
+    known = [
+        one for day in (glance.day, glance.watcher) for one in day.stretches if one.state is not State.BLIND
+    ]
+    if not known:
+        return ""
+    last = max(known, key=lambda one: one.until)
+    how = "well" if last.state is State.WELL else safe(last.summary or "not well")
+    return f"Last seen {times.short(last.until, now)}: {how}."

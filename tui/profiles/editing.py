@@ -1,0 +1,29 @@
+"""The configuration file in the editor of its owner."""
+
+from __future__ import annotations
+
+import os
+import shlex
+import subprocess
+from pathlib import Path
+from typing import Final
+
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.text_files import read_text
+from ktui.tui.profiles.places import line_of
+
+_TAKE_A_LINE: Final = frozenset({"vi", "vim", "nvim", "nano", "emacs", "emacsclient", "micro", "kak", "hx"})
+"""As `+12` before the file; another one would open a file of that name."""
+
+
+def edit_profile(file: Path, name: str) -> None:
+    """On this terminal, until the editor ends. BadSettings: it cannot be started."""
+    editor = os.environ.get("VISUAL", "").strip() or os.environ.get("EDITOR", "").strip() or "vi"
+    line = line_of(read_text(file), ("profiles", name))
+    try:
+        words = shlex.split(editor)
+        place = [f"+{line}"] if line and Path(words[0]).name in _TAKE_A_LINE else []
+        subprocess.run([*words, *place, str(file)], check=False)
+    except (OSError, ValueError) as error:
+        reason = getattr(error, "strerror", None) or error
+        raise BadSettings(f"{editor}: {reason}. Set EDITOR, or open {file} yourself.") from None
