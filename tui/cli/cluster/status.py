@@ -7,29 +7,44 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Collection, Sequence
-from typing import TYPE_CHECKING, Final
+from collections.abc import Callable, Sequence
+from functools import wraps
+from typing import TYPE_CHECKING, Any, Final
 
 import click
 
 from ktui.adapters.live.advice import with_advice
 from ktui.tui.cli.amounts import Seconds
+from ktui.tui.cli.cluster.status_look import look_at
+from ktui.tui.cli.cluster.status_look import verdict as verdict
 from ktui.tui.cli.connect_option import connect_option, with_connect
-from ktui.tui.cli.exits import Exit, complain, run_command
+from ktui.tui.cli.exits import complain, run_command
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.output import is_read
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
     from ktui.adapters.connections.target import Target
-    from ktui.adapters.groups.view import GroupsView
-    from ktui.adapters.live.one_round import OpenCluster
     from ktui.adapters.problems.book import ProblemsView
     from ktui.tui.cli.cluster.status_connectors import ConnectorsSeen, Dated
 
 PROBLEMS_SHOWN: Final = 1_000
 PROBLEMS_PRINTED: Final = 20
 GROUPS_S: Final = "30"
+
+
+def _or_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
+    """Before the options are made a target: KTUI_PROFILE would be opened, and might ask for its password."""
+
+    @wraps(command)
+    def one_or_all(*, all_profiles: bool, **given: Any) -> None:
+        if all_profiles:
+            from ktui.tui.cli.cluster.status_all import status_of_all
+
+            status_of_all(given)
+        command(**given)
+
+    return one_or_all
 
 
 @click.command()
@@ -48,7 +63,11 @@ GROUPS_S: Final = "30"
     help="Consumer groups too. A late one is watched for TIME: 20 s or more, 30 s unless given.",
 )
 @click.option("--strict", "is_strict", is_flag=True, help="Exit with 1 for any red problem.")
+@click.option(
+    "--all-profiles", is_flag=True, help="All clusters of config.toml, a line each, the worst first."
+)
 @connect_option
+@_or_all_profiles
 @connection_options
 def status(
     target: Target,
@@ -64,7 +83,7 @@ def status(
 
     Exits 0 when it is healthy, 1 with offline or under-min-ISR partitions, without a controller, with a broker
     missing or a failed connector (--kafka-connect), 2 without a connection or when time ran out before all was read.
-    With --strict it exits 1 for whatever is red.
+    With --strict it exits 1 for whatever is red. With --all-profiles: 2 if one cannot be reached, else 1 if one is ill.
     """
     target = with_connect(require_address(target), connect)
     limit = None if is_all else PROBLEMS_SHOWN
@@ -98,8 +117,6 @@ async def _status(
     from ktui.adapters.polling.head_start import head_start
 
     ahead = await head_start(target)
-    from ktui.adapters.connectors.model import NOT_ASKED
-    from ktui.adapters.groups.view import EMPTY_GROUPS
     from ktui.adapters.live.one_round import open_cluster
     from ktui.adapters.live.problems import ProblemWatch
 
@@ -108,62 +125,22 @@ async def _status(
     dated: Dated = {}
     async with open_cluster(target, counts_hidden=True, ahead=ahead) as cluster:
         while True:
-            asking = None if not target.connect else asyncio.create_task(_connectors(target))
-            snapshot = await cluster.as_reached(await cluster.snapshot())
-            seen = None if asking is None else await _with_members(await asking, cluster, snapshot, dated)
-            connectors = NOT_ASKED if seen is None else seen.view
-            groups = EMPTY_GROUPS if groups_s is None else await _groups(cluster, snapshot, groups_s)
-            wrong = watch.look(snapshot, groups, connectors, now=time.time())
+            look = await look_at(target, cluster, watch, dated, groups_s)
+            snapshot, seen = look.snapshot, look.connectors
             if watch_s is not None and (silence := cluster.silence) is not None:
                 complain(with_advice(silence))
             else:
                 left_out = _left_out(snapshot, groups=groups_s is not None, connectors=seen is not None)
-                _print(snapshot, seen, wrong, left_out, as_json=as_json, limit=limit)
+                _print(snapshot, seen, look.wrong, left_out, as_json=as_json, limit=limit)
             if watch_s is None or not is_read():
-                codes = {verdict(snapshot), Exit.DONE if seen is None else seen.verdict}
-                return _worst(codes | ({_strict_verdict(wrong, groups)} if is_strict else set()))
+                return look.code(is_strict=is_strict)
             await asyncio.sleep(watch_s)
-
-
-async def _connectors(target: Target) -> ConnectorsSeen:
-    from ktui.tui.cli.cluster.status_connectors import look_at_connectors
-
-    return await look_at_connectors(target)
-
-
-async def _groups(cluster: OpenCluster, snapshot: ClusterSnapshot, seconds: float) -> GroupsView:
-    from ktui.tui.cli.cluster.status_groups import look_at_groups
-
-    return await look_at_groups(cluster, snapshot, seconds)
 
 
 def _left_out(snapshot: ClusterSnapshot, **looked_at: bool) -> Sequence[str]:
     """What was not looked at: nobody asked for it, or brokers do not tell it."""
     looked_at["disks"] = bool(snapshot.sizes.directories)
     return [part for part, is_seen in looked_at.items() if not is_seen]
-
-
-async def _with_members(
-    seen: ConnectorsSeen, cluster: OpenCluster, snapshot: ClusterSnapshot, dated: Dated
-) -> ConnectorsSeen:
-    from ktui.tui.cli.cluster.status_connectors import with_members
-
-    return await with_members(seen, cluster, snapshot, dated)
-
-
-def _strict_verdict(wrong: ProblemsView, groups: GroupsView) -> Exit:
-    """Of groups whose broker does not answer nobody knows whether one is stuck; who may not see some is not ill."""
-    from ktui.adapters.groups.jobs import JobKind
-
-    if wrong.has_red:
-        return Exit.UNHEALTHY
-    unanswered = frozenset(JobKind)
-    return Exit.NO_CONNECTION if any(fault.what in unanswered for fault in groups.faults) else Exit.DONE
-
-
-def _worst(codes: Collection[Exit]) -> Exit:
-    """What is known to be ill counts more than what is not known."""
-    return Exit.UNHEALTHY if Exit.UNHEALTHY in codes else max(codes)
 
 
 def _print(
@@ -188,21 +165,3 @@ def _print(
         first = wrong_lines(wrong, time.time(), limit=most, not_looked_at=left_out)
         lines = status_lines(snapshot, limit=most)
         print_lines([*first, *lines, *(() if seen is None else seen.lines())])
-
-
-def _lacks_controller(snapshot: ClusterSnapshot) -> bool:
-    """There is none, or nobody said anything; who may not know it, or asks a server that does not tell, is not ill."""
-    is_unheard = snapshot.controller is None and snapshot.controller_reason is None
-    return snapshot.has_no_controller or (is_unheard and not snapshot.is_partial)
-
-
-def verdict(snapshot: ClusterSnapshot) -> Exit:
-    """Healthy enough, or not; a picture that is not whole proves only what is bad."""
-    from ktui.adapters.cluster.model import BrokerState
-
-    health = snapshot.topics.health
-    is_missing = any(broker.state is BrokerState.MISSING for broker in snapshot.brokers)
-    is_missing = is_missing or snapshot.is_unanswered
-    if health.offline or health.under_min_isr or is_missing or _lacks_controller(snapshot):
-        return Exit.UNHEALTHY
-    return Exit.NO_CONNECTION if snapshot.is_partial else Exit.DONE

@@ -26,7 +26,7 @@ def status_document(snapshot: ClusterSnapshot, *, limit: int | None) -> Json:
         "mode": str(snapshot.mode),
         "metadata_version": snapshot.metadata_version,
         "sources": list(snapshot.sources),
-        "controller": _controller(snapshot),
+        "controller": controller_document(snapshot),
         "quorum": _quorum(snapshot),
         **_migration(snapshot),
         "brokers": [_broker(broker, snapshot) for broker in snapshot.brokers],
@@ -111,7 +111,7 @@ def _problem(snapshot: ClusterSnapshot, topic: Topic, partition: Partition, whic
     }
 
 
-def _controller(snapshot: ClusterSnapshot) -> Json | None:
+def controller_document(snapshot: ClusterSnapshot) -> Json | None:
     held = snapshot.controller
     if held is None:
         return None

@@ -63,13 +63,13 @@ def _row(problem: Problem, now: float) -> tuple[str, ...]:
     return (
         str(problem.severity),
         f"{'' if problem.explained_by is None else '  '}{what(problem)}",
-        _duration(problem, now),
+        duration(problem, now),
         f"{does} ({reason})" if does and reason else does or reason,
         safe(shell_step(problem)),
     )
 
 
-def _duration(problem: Problem, now: float) -> str:
+def duration(problem: Problem, now: float) -> str:
     """Empty where nobody knows more than that it is there now."""
     seconds = now - (problem.since or now)
     if problem.is_at_least:

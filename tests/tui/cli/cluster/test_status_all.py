@@ -1,0 +1,88 @@
+"""`ktui status --all-profiles`, as a script runs it."""
+
+from __future__ import annotations
+
+import json
+import os
+import subprocess
+from pathlib import Path
+
+import click
+import pytest
+
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.connections.kio_requests import Api
+from ktui.tui.cli.root import command_line
+from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign
+from tests.support.network.strangers import black_hole, closed_port
+from tests.support.patience import PATIENCE_S
+from tests.support.programs.terminal import ktui
+from tests.tui.clusters.test_known import TYPED_PASSWORD, profile
+
+NOTHING_OPTIONAL = dict.fromkeys(OPTIONAL, MISSING)
+
+
+def status(folder: Path, config: str, *words: str, **env: str) -> subprocess.CompletedProcess[str]:
+    (folder / "ktui").mkdir(exist_ok=True)
+    (folder / "ktui" / "config.toml").write_text(config)
+    environment = {**os.environ, "XDG_CONFIG_HOME": str(folder), **env}
+    return subprocess.run(
+        ktui(*words), env=environment, capture_output=True, text=True, timeout=PATIENCE_S, check=False
+    )
+
+
+def test_each_is_asked_as_its_profile_says_and_nobody_for_a_password(tmp_path: Path) -> None:
+    with Foreign(NOTHING_OPTIONAL) as server, black_hole() as untouched:
+        config = (
+            profile("a", server.address, 'environment = "production"')
+            + profile("dead", closed_port())
+            + profile("typed", untouched.address, TYPED_PASSWORD)
+            + profile("out", untouched.address, "all_clusters = false")
+        )
+        of_one = {"KTUI_PROFILE": "typed", "KTUI_BOOTSTRAP_SERVER": untouched.address}
+        done = status(tmp_path, config, "status", "--all-profiles", "--json", **of_one)
+        assert untouched.connected_at == []
+    told = {one["profile"]: one for one in json.loads(done.stdout)["clusters"]}
+    assert (done.returncode, list(told)) == (2, ["dead", "typed", "a"])
+    assert (told["a"]["environment"], told["a"]["brokers"]) == ("production", {"up": 3, "known": 3})
+    assert (told["a"]["error"], told["a"]["worst"], told["a"]["counts"]["partitions"]) == (None, None, 2)
+    assert "refused" in told["dead"]["error"]
+    assert (told["typed"]["error"], told["typed"]["brokers"], told["typed"]["age_s"]) == (
+        "needs a login",
+        None,
+        None,
+    )
+
+
+def test_an_ill_cluster_stands_first_and_makes_the_exit_code(tmp_path: Path) -> None:
+    with Foreign(NOTHING_OPTIONAL) as well, Foreign({Api.DESCRIBE_QUORUM: MISSING}, free_percent=1) as full:
+        done = status(
+            tmp_path,
+            profile("a", well.address) + profile("b", full.address),
+            "status",
+            "--all-profiles",
+            "--strict",
+        )
+    _, first, second, _ = done.stdout.splitlines()
+    assert (done.returncode, first.split()[:3], second.split()[:3]) == (
+        1,
+        ["b", "-", "red"],
+        ["a", "-", "well"],
+    )
+    assert "nearly full" in first
+
+
+@pytest.mark.parametrize(
+    ("words", "said"),
+    [
+        (("--via", "ssh:localhost", "status"), "--via is about one cluster"),
+        (("status",), "it has no profile"),
+    ],
+)
+def test_what_cannot_be_meant_is_refused(
+    words: tuple[str, ...], said: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
+    monkeypatch.setattr("ktui.tui.cli.cluster.status_all.start_log", lambda *_: None)
+    with pytest.raises((click.UsageError, BadSettings), match=said):
+        command_line().main([*words, "--all-profiles"], standalone_mode=False)

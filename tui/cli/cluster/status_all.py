@@ -1,0 +1,238 @@
+"""`ktui status --all-profiles`: all clusters of `config.toml` at once, a line each, the worst first."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import time
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from typing import Any, Final, NoReturn
+
+import click
+
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.errors import AdapterError, BadSettings, NeedsLogin
+from ktui.adapters.connections.target import Target
+from ktui.adapters.live.advice import with_advice
+from ktui.adapters.live.one_round import OpenCluster, open_cluster
+from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.problems.model import Problem, Severity
+from ktui.adapters.watching.day import read_day
+from ktui.tui.cli.cluster.status_connectors import Dated
+from ktui.tui.cli.cluster.status_json import controller_document, counts
+from ktui.tui.cli.cluster.status_look import Look, look_at, worst_code
+from ktui.tui.cli.cluster.status_wrong import duration
+from ktui.tui.cli.colour import takes_colour
+from ktui.tui.cli.exits import Exit, run_command
+from ktui.tui.cli.log import start_log
+from ktui.tui.cli.output import is_read
+from ktui.tui.cli.printing import print_json, print_lines
+from ktui.tui.cli.target import NO_ADDRESS, OF_ONE_CLUSTER, is_typed
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.problems.document import problem_document
+from ktui.tui.problems.verdict import gaps
+from ktui.tui.problems.words import SEVERITY_TONE, effect_words, what
+from ktui.tui.profiles.config import read_config
+from ktui.tui.profiles.opening import unattended_target
+from ktui.tui.profiles.profile import Profile
+from ktui.tui.text.formats import UNKNOWN, number
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Tone
+
+log = logging.getLogger(__name__)
+
+NEEDS_LOGIN: Final = "needs a login"
+_OF_ONE: Final = (*NO_ADDRESS, *OF_ONE_CLUSTER, "profile", "connect")
+_TITLES: Final = (
+    "PROFILE",
+    "ENVIRONMENT",
+    "STATE",
+    "BROKERS",
+    "CONTROLLER",
+    "PARTITIONS",
+    "FOR",
+    "WHAT IS WRONG",
+)
+_STATES: Final = ("red", "amber", "unknown", "well")
+"""In the order of the lines."""
+
+
+@dataclass
+class Asked:
+    """What is known of one cluster now."""
+
+    profile: Profile
+    look: Look | None = None
+    """None: it cannot be seen, and `error` says why."""
+    error: str | None = "no answer yet"
+    seen_at: float | None = None
+    """`time.monotonic()` of the last look that was answered."""
+    is_told: asyncio.Event = field(default_factory=asyncio.Event)
+
+    def tell(self, look: Look | None, error: str | None = None) -> None:
+        self.look, self.error = look, error
+        self.seen_at = self.seen_at if look is None else time.monotonic()
+        self.is_told.set()
+
+    @property
+    def worst(self) -> Problem | None:
+        """Where the cluster does not know since when, a watcher may."""
+        worst = None if self.look is None else self.look.wrong.worst
+        if worst is None or not worst.is_at_least:
+            return worst
+        told = read_day(self.profile.name).current(time.time())
+        return (
+            replace(worst, since=told.since, is_at_least=False) if told and told.key == worst.key else worst
+        )
+
+    @property
+    def state(self) -> str:
+        if self.look is None:
+            return "unknown"
+        if self.look.wrong.worst is not None:
+            return "red" if self.look.wrong.worst.severity is Severity.RED else "amber"
+        return "unknown" if self.look.snapshot.is_partial else "well"
+
+
+def status_of_all(given: dict[str, Any]) -> NoReturn:
+    """From the options of `status`. Variables of the environment are about one cluster too, and count for none."""
+    context = click.get_current_context()
+    for option in context.command.params:
+        if option.name in _OF_ONE and is_typed(str(option.name)):
+            raise click.UsageError(
+                f"{option.opts[-1]} is about one cluster; --all-profiles asks each as its profile says"
+            )
+    for name, value in (context.find_root().obj or {}).items():
+        if name in given and context.get_parameter_source(name) is not click.core.ParameterSource.COMMANDLINE:
+            given[name] = value
+    start_log(given["log_file"], given["log_level"])
+    config = read_config()
+    clusters = [Asked(profile) for profile in config.profiles.values() if profile.is_in_all_clusters]
+    if not clusters:
+        why = (
+            "all its profiles say all_clusters = false"
+            if config.profiles
+            else "it has no profile; ktui makes one"
+        )
+        raise BadSettings(f"--all-profiles: {config.file}: {why}")
+    run_command(partial(_status, clusters, given))
+
+
+async def _status(clusters: Sequence[Asked], given: dict[str, Any]) -> int:
+    """Each cluster is asked by itself: with `--watch` a round waits for none but the first time."""
+    watch_s = given["watch_s"]
+    tasks: list[asyncio.Task[Any]] = [asyncio.create_task(_ask(asked, given)) for asked in clusters]
+    try:
+        told = [asyncio.create_task(asked.is_told.wait()) for asked in clusters]
+        tasks += told
+        await asyncio.wait(told, timeout=watch_s)
+        while True:
+            ordered = sorted(clusters, key=lambda asked: (_STATES.index(asked.state), asked.profile.name))
+            if given["as_json"]:
+                print_json({"clusters": list(map(_document, ordered))})
+            else:
+                print_lines(
+                    [*_lines(ordered, with_groups=given["groups_s"] is not None), *[""] * bool(watch_s)]
+                )
+            if watch_s is None or not is_read():
+                return _code(clusters, is_strict=given["is_strict"])
+            await asyncio.sleep(watch_s)
+    finally:
+        for task in tasks:
+            task.cancel()
+        await asyncio.wait(tasks, timeout=1.0)
+
+
+async def _ask(asked: Asked, given: dict[str, Any]) -> None:
+    try:
+        target = await daemon_thread.start(partial(unattended_target, asked.profile), "open a profile")
+        if isinstance(target, Exception):
+            raise target
+        async with open_cluster(replace(target, timeout_s=given["timeout_s"]), counts_hidden=True) as cluster:
+            await _look_on(asked, cluster, given["groups_s"], given["watch_s"])
+    except AdapterError as error:
+        asked.tell(None, _why(error))
+    except (
+        Exception
+    ) as error:  # What one cluster makes us stumble over is no reason to say nothing of the others.
+        log.exception("%s could not be looked at", asked.profile.name)
+        asked.tell(None, f"unexpected {type(error).__name__}; ktui status -p {asked.profile.name} tells more")
+
+
+async def _look_on(asked: Asked, cluster: OpenCluster, groups_s: float | None, watch_s: float | None) -> None:
+    watch = ProblemWatch()
+    watch.limits = cluster.target.limits
+    dated: Dated = {}
+    while True:
+        try:
+            look = await look_at(cluster.target, cluster, watch, dated, groups_s)
+        except AdapterError as error:
+            asked.tell(None, _why(error, cluster.target))
+        else:
+            silence = cluster.silence
+            asked.tell(*((look, None) if silence is None else (None, _why(silence, cluster.target))))
+        if watch_s is None:
+            return
+        await asyncio.sleep(watch_s)
+
+
+def _why(error: AdapterError, target: Target | None = None) -> str:
+    needs_person = target is not None and target.via is not None and target.via.needs_person
+    return NEEDS_LOGIN if needs_person or isinstance(error, NeedsLogin) else with_advice(error)
+
+
+def _code(clusters: Sequence[Asked], *, is_strict: bool) -> Exit:
+    codes = [asked.look.code(is_strict=is_strict) for asked in clusters if asked.look is not None]
+    return worst_code(codes) if len(codes) == len(clusters) else Exit.NO_CONNECTION
+
+
+def _brokers(snapshot: ClusterSnapshot) -> dict[str, int]:
+    return {
+        "up": sum(one.state is BrokerState.UP for one in snapshot.brokers),
+        "known": len(snapshot.brokers),
+    }
+
+
+def _document(asked: Asked) -> dict[str, Any]:
+    look, worst = asked.look, asked.worst
+    return {
+        "profile": asked.profile.name,
+        "environment": asked.profile.environment,
+        "worst": worst and problem_document(worst),
+        "brokers": look and _brokers(look.snapshot),
+        "controller": look and controller_document(look.snapshot),
+        "counts": look and counts(look.snapshot),
+        "not_known": look and list(look.wrong.not_known),
+        "age_s": None if asked.seen_at is None else round(time.monotonic() - asked.seen_at, 1),
+        "error": asked.error,
+    }
+
+
+def _lines(clusters: Sequence[Asked], *, with_groups: bool) -> Iterator[str]:
+    tones = [SEVERITY_TONE[worst.severity] if (worst := one.worst) else Tone.NORMAL for one in clusters]
+    rows = list(map(_row, clusters))
+    yield from table_lines(_TITLES, rows, right=_TITLES[3:6], tones=tones, is_coloured=takes_colour())
+    if not with_groups:
+        yield "Not looked at: groups (--groups)"
+
+
+def _row(asked: Asked) -> tuple[str, ...]:
+    first = (safe(asked.profile.name), safe(asked.profile.environment or "-"), asked.state)
+    if asked.look is None:
+        return (*first, UNKNOWN, UNKNOWN, UNKNOWN, "", safe(asked.error or ""))
+    snapshot, wrong, worst = asked.look.snapshot, asked.look.wrong, asked.worst
+    told = [] if worst is None else [": ".join(filter(None, (what(worst), effect_words(worst.effect))))]
+    told += [f"{number(len(wrong.wrong) - 1)} more wrong"] if len(wrong.wrong) > 1 else []
+    told += [f"not known: {gaps(wrong)}"] if wrong.not_known else []
+    nobody = "none" if snapshot.has_no_controller else UNKNOWN
+    return (
+        *first,
+        "{up}/{known}".format_map(_brokers(snapshot)),
+        nobody if snapshot.controller is None else str(snapshot.controller.id),
+        number(counts(snapshot)["partitions"]),
+        "" if worst is None else duration(worst, time.time()),
+        "; ".join(told),
+    )
