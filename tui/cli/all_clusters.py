@@ -60,7 +60,7 @@ class AllClusters:
         """The next one, when its console was left for another."""
         current, sentence = feed.cluster.target, ""
         try:
-            config = read_config()
+            config = _usable_config()
         except BadSettings as error:  # Somebody is editing it: the clusters go on as they were.
             config, sentence = Config() if self._known is None else self._known.config, str(error)
         if self._known is None and not sentence and not _listed(config):
@@ -98,8 +98,10 @@ class AllClusters:
             wanted, sentence = self._show(known, has_way_back=current is not None, sentence=sentence), ""
             try:
                 if (target := self._do(wanted, known, current)) is not None:
+                    if current is None:
+                        _usable_config()  # The first console reads it, and would end the program.
                     return target
-                known.follow(read_config())
+                known.follow(_usable_config())
             except BadSettings as error:
                 sentence = str(error)
 
@@ -109,6 +111,8 @@ class AllClusters:
         from ktui.tui.text.times import Times
 
         self._place = self._place or ListPlace(Times(bool(self._given.get("utc")) or known.config.uses_utc))
+        is_unlocking = self._has_options and self._given["allow_writes"]
+        self._place.warning = "--allow-writes: the next you open" if is_unlocking else ""
         look = look_of(known.config)
         app = ClustersApp(known, self._place, look=look, has_way_back=has_way_back, sentence=sentence)
         wanted = app.run()
@@ -131,12 +135,12 @@ class AllClusters:
             case EditProfile(name=name):
                 edit_profile(known.config.path, name)
             case UseTarget(target=target):
-                known.add(read_config(), replace(target, is_read_only=bool(self._given["read_only"])))
+                known.add(_usable_config(), replace(target, is_read_only=bool(self._given["read_only"])))
                 if self._place is not None:
                     self._place.chosen, self._place.filter = target.name, ""
             case ChooseOther():
                 chosen = choose_besides(self._options())
-                known.follow(read_config())
+                known.follow(_usable_config())
                 return chosen
             case _:
                 return current
@@ -147,12 +151,23 @@ class AllClusters:
 
     def _target(self, cluster: WatchedCluster) -> Target:
         """What the list asks with; else the profile is read again, and may ask for its password."""
+        from ktui.adapters.live.connect import make_cluster
+
         asked = None if self._has_options and cluster.profile is not None else cluster.target
         if asked is not None:
             return asked
         target = target_of({**self._options(), **NO_ADDRESS, "profile": cluster.name})
-        target.security_for_brokers()  # A file that cannot be used is told in the list, and ends nothing.
+        make_cluster(target)  # A file that cannot be used is told in the list, and ends nothing.
         return target
+
+
+def _usable_config() -> Config:
+    """BadSettings, also for its theme."""
+    from ktui.tui.look.themes import look_of
+
+    config = read_config()
+    look_of(config)
+    return config
 
 
 def _listed(config: Config) -> list[str]:

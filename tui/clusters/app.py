@@ -81,6 +81,8 @@ class ListPlace:
     """None: the first, whichever that is by now."""
     filter: str = ""
     order: str = ""
+    warning: str = ""
+    """Stands beside the title."""
     scroll: Scroll = field(default_factory=Scroll)
 
 
@@ -185,6 +187,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         selected = place.chosen if place.chosen in names else next(iter(names), None)
         left_out = len(self._known.left_out)
         remarks = (
+            place.warning,
             place.filter and f"/{safe(place.filter)}",
             place.order,
             left_out and f"{left_out} left out",

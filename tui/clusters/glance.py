@@ -14,6 +14,8 @@ from ktui.frozen import frozen
 
 OF_GROUPS: Final = (Kind.GROUP_STUCK, Kind.GROUP_LOSING_RECORDS, Kind.GROUP_BEHIND, Kind.OPEN_TRANSACTION)
 NEEDS_LOGIN: Final = "needs a login"
+FIRST_LOOK_S: Final = 15.0
+"""In which all is asked once of a cluster that has begun to answer."""
 FOUND_OUT_S: Final = 180.0
 """After so long we know of a group what a watcher knows: that one is stuck takes a minute or two to see."""
 
@@ -101,23 +103,34 @@ def with_watcher(glance: Glance, watcher: Day, now: float) -> Glance:
 def since_of(glance: Glance, now: float) -> tuple[float | None, bool]:
     """Since when it is as it is, by the best witness, and whether it may have been so before."""
     if glance.told is not None:
-        return glance.told.since, False
+        return began(glance.watcher, now, glance.told.state, glance.told.key) or (None, True)
     worst, state = glance.worst, STATES.get(glance.health)
     if worst is not None and not worst.is_at_least:
         return worst.since, False
     key = None if worst is None else worst.key
     found = [] if worst is None or worst.since is None else [(worst.since, True)]
-    for day in (glance.day, glance.watcher):
-        last = day.current(now)
-        if last is not None and last.state is state and (worst is None or last.key == key):
-            saw_it_begin = len(day.stretches) > 1 and day.stretches[-2].until >= last.since
-            found.append((last.since, not saw_it_begin))
+    found += filter(None, (began(day, now, state, key) for day in (glance.day, glance.watcher)))
     if worst is None and state is State.WELL:
         # One of the two may have seen what the other missed.
         ill = (one for day in (glance.day, glance.watcher) for one in day.stretches[-2:])
         ended = max((one.until for one in ill if one.state in (State.RED, State.AMBER)), default=0.0)
         found = [(since, is_open) if since >= ended else (ended, False) for since, is_open in found]
     return min(found, default=(None, True))
+
+
+def began(day: Day, now: float, state: State | None, key: str | None) -> tuple[float, bool] | None:
+    """Since when a day says so, and whether it may have been so before; None: it says something else.
+
+    A problem may have been there behind a worse one, or while the first answers were still coming in.
+    """
+    last = day.current(now)
+    if last is None or last.state is not state or key not in (None, last.key):
+        return None
+    before = day.stretches[-2] if len(day.stretches) > 1 else None
+    if before is None or before.until < last.since:
+        return last.since, True
+    was_well = before.state is State.WELL and before.until - before.since > FIRST_LOOK_S
+    return last.since, key is not None and not was_well
 
 
 def worst_first(glance: Glance) -> tuple[int, int, str]:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+import logging
 import threading
 import time
 from collections.abc import Callable
@@ -15,9 +17,18 @@ from ktui.adapters.connections.target import Target
 from ktui.adapters.groups.view import NOTHING, GroupsView, Wanted
 from ktui.adapters.live.connect import Cluster
 from ktui.adapters.live.feed import Feed
+from ktui.adapters.live.one_round import TOPICS
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.watching.day import WRITTEN_S, Day, read_day
-from ktui.tui.clusters.glance import NEEDS_LOGIN, STATES, Glance, Health, health_of, with_watcher
+from ktui.tui.clusters.glance import (
+    FIRST_LOOK_S,
+    NEEDS_LOGIN,
+    STATES,
+    Glance,
+    Health,
+    health_of,
+    with_watcher,
+)
 from ktui.tui.console.put_off import PutOff, default_path
 from ktui.tui.problems.words import what
 from ktui.tui.profiles.opening import unattended_target
@@ -25,13 +36,13 @@ from ktui.tui.profiles.profile import Profile
 from ktui.tui.text.application_rate import written
 from ktui.tui.text.header import silence
 
+log = logging.getLogger(__name__)
+
 PERIOD_S: Final = 10.0
 """In which a cluster is asked what a console asks every second."""
 CONNECTORS_PACE: Final = 5.0
-FIRST_LOOK_S: Final = 15.0
-"""For so long at most a cluster that has begun to answer is asked at the pace of a console, so that its row fills."""
 FIRST_GROUPS: Final = 200
-"""That are read at once then; the others have their turn."""
+"""That are read at the first look; the others have their turn."""
 PATIENCE_S: Final = 3.0
 """Who has said nothing by then is told as silent, long before a question runs out of time."""
 MINUTES: Final = 60
@@ -78,6 +89,9 @@ class WatchedCluster:
             feed = Feed(unattended_target(profile))
         except AdapterError as error:
             self._failure = error
+        except Exception as error:  # On this thread it would be printed over the screen.
+            log.exception("%s could not be opened", self.name)
+            self._failure = AdapterError(f"unexpected {type(error).__name__}; see the log")
         else:
             with self._turning:
                 if opening == self._openings:
@@ -93,6 +107,14 @@ class WatchedCluster:
         self.feed, self._failure, self._began_at = feed, None, time.monotonic()
         self._answered_at, self._is_slow, self._wanted = None, False, NOTHING
         feed.witness = partial(self._take, feed)
+
+        async def keep_the_day(cluster: Cluster) -> None:
+            """Of a cluster that is silent no picture comes."""
+            while True:
+                await asyncio.sleep(WRITTEN_S)
+                self._take(feed, cluster.pictures.picture)
+
+        feed.submit(keep_the_day)
 
     def lend(self, feed: Feed) -> None:
         """A console is opened on this feed, which may be a new one."""
@@ -261,7 +283,8 @@ def _judged(seen: Glance, feed: Feed) -> Glance:
         return replace(seen, is_answering=False)
     if heard_at is not None and silence(time.monotonic() - heard_at, PERIOD_S) is not None:
         return _silent(seen, "nothing is heard of it")
-    if not (snapshot.brokers_loaded and snapshot.is_loaded) and seen.problems.worst is None:
+    are_topics_told = snapshot.is_loaded or any(fault.what == TOPICS for fault in snapshot.faults)
+    if not (snapshot.brokers_loaded and are_topics_told) and seen.problems.worst is None:
         return replace(seen, health=Health.CONNECTING, is_answering=False, trouble="", reason="")
     return replace(seen, health=health_of(seen.problems), is_answering=True, trouble="", reason="")
 

@@ -138,6 +138,15 @@ def test_a_profile_with_another_address_is_a_row_of_its_own(knowing: Knowing) ->
         assert list(known.by_name) == ["a", "a at other:1"]
 
 
+def test_the_day_of_a_dead_cluster_goes_on_without_pictures(
+    knowing: Knowing, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("ktui.tui.clusters.watched.WRITTEN_S", 0.01)
+    known = knowing(profile("a", closed_port()))
+    first = becomes(known, "a", lambda glance: bool(glance.day.stretches)).day.stretches[0]
+    becomes(known, "a", lambda glance: glance.day.stretches[0].until > first.until + 0.3)
+
+
 def test_read_only_holds_for_all(knowing: Knowing) -> None:
     known = knowing(profile("a", closed_port(), "allow_writes = true"), is_read_only=True)
     assert feed_of(known, "a").cluster.target.is_read_only

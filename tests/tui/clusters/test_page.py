@@ -125,6 +125,9 @@ def test_a_watcher_knows_since_when() -> None:
     assert said(with_watcher(own, day((456, 5, State.WELL)), NOW)) == "well for 30m+"  # It runs no more.
     seen_late = answering("a", replace(MISSING, since=NOW - 5, is_at_least=True))
     assert said(seen_late) == "broker 4 is missing"
+    for before in ((2.001, 2, State.WELL), (9, 2, State.RED), (9, 2, State.BLIND)):
+        may_be_older = day(before, (2, 0, State.AMBER), key=MISSING.key)
+        assert said(with_watcher(seen_late, may_be_older, NOW)) == "broker 4 is missing for 2h+"
     watcher = day((9, 2, State.WELL), (2, 0, State.AMBER), key=MISSING.key)
     assert said(with_watcher(seen_late, watcher, NOW)) == "broker 4 is missing for 2h"
 

@@ -20,7 +20,7 @@ from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.one_round import OpenCluster, open_cluster
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.problems.model import Problem, Severity
-from ktui.adapters.watching.day import read_day
+from ktui.adapters.watching.day import State, read_day
 from ktui.tui.cli.cluster.status_connectors import Dated
 from ktui.tui.cli.cluster.status_json import controller_document, counts
 from ktui.tui.cli.cluster.status_look import Look, look_at, worst_code
@@ -32,6 +32,7 @@ from ktui.tui.cli.output import is_read
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.target import NO_ADDRESS, OF_ONE_CLUSTER, is_typed
 from ktui.tui.cli.text_table import table_lines
+from ktui.tui.clusters.glance import NEEDS_LOGIN, began
 from ktui.tui.problems.document import problem_document
 from ktui.tui.problems.verdict import gaps
 from ktui.tui.problems.words import SEVERITY_TONE, effect_words, what
@@ -44,7 +45,6 @@ from ktui.widgets.text.cells import Tone
 
 log = logging.getLogger(__name__)
 
-NEEDS_LOGIN: Final = "needs a login"
 _OF_ONE: Final = (*NO_ADDRESS, *OF_ONE_CLUSTER, "profile", "connect")
 _TITLES: Final = (
     "PROFILE",
@@ -83,10 +83,8 @@ class Asked:
         worst = None if self.look is None else self.look.wrong.worst
         if worst is None or not worst.is_at_least:
             return worst
-        told = read_day(self.profile.name).current(time.time())
-        return (
-            replace(worst, since=told.since, is_at_least=False) if told and told.key == worst.key else worst
-        )
+        told = began(read_day(self.profile.name), time.time(), State(worst.severity), worst.key)
+        return worst if told is None else replace(worst, since=told[0], is_at_least=told[1])
 
     @property
     def state(self) -> str:
