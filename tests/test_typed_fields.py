@@ -11,6 +11,7 @@ import pytest
 
 from ktui.adapters.changes.groups.reset_change import parse_only
 from ktui.adapters.changes.quotas.quota_fields import TO_SET
+from ktui.adapters.changes.reassignments.wanted import parse_moves, parse_partitions
 from ktui.adapters.changes.spec import parse_assignment, parse_configs, plain_value
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.records.filters.filter_operands import partitions_of
@@ -19,7 +20,6 @@ from ktui.adapters.typed.durations import duration_ms
 from ktui.adapters.typed.fields import Now, value_of
 from ktui.adapters.typed.sizes import size_bytes
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
-from ktui.tui.cli.partitions.changing import parse_moves, parse_partitions
 
 Chance = random.Random
 BLANKS: Final = ("", " ", "\N{NO-BREAK SPACE}", "\t ")

@@ -46,7 +46,7 @@ def test_a_broker_by_keyboard(real: Real) -> None:
         terminal.press("d")
         terminal.wait_for("set while running", PATIENCE_S)
         terminal.press("e")
-        terminal.wait_for("Only this setting changes", PATIENCE_S)
+        terminal.wait_for("Only what you name changes", PATIENCE_S)
         terminal.press("ctrl+u")
         terminal.type("log.retention.ms")
         terminal.wait_for("log.retention.ms is", PATIENCE_S)

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
+from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import replace
 from importlib import import_module
 from typing import Any
@@ -11,18 +11,19 @@ from typing import Any
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.registry import BY_NAME
-from ktui.adapters.typed.fields import Field, Now
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.typed.fields import Field, Now, Values
 from ktui.tui.actions.command_kinds import Command
 from ktui.tui.actions.kinds import kind_of
 from ktui.tui.actions.selected import Selection
 from ktui.tui.dialogs.asking import ask_and_show
-from ktui.tui.dialogs.change_form import ChangeForm, asked_for, values_typed
+from ktui.tui.dialogs.change_form import NOTHING_OFFERED, ChangeForm, asked_for, values_typed
 from ktui.tui.dialogs.host import DialogHost, show_change
 from ktui.tui.text.sanitise import safe
 
 
 async def open_change(app: DialogHost, command: Command, chosen: Selection) -> None:
-    """Runs in a worker."""
+    """Runs in a worker. What opens it may raise AdapterError: that is told as a refusal."""
     if not app.state.newest.brokers_loaded:
         app.refuse("There is no connection to the cluster yet.")
         return
@@ -32,7 +33,10 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
         return
     if command.opens:
         module, _, name = command.opens.rpartition(".")
-        await getattr(import_module(f"ktui.tui.{module}"), name)(app, chosen)
+        try:
+            await getattr(import_module(f"ktui.tui.{module}"), name)(app, chosen)
+        except AdapterError as error:
+            app.refuse(str(error))
         return
     if command.makes_new:
         chosen = Selection()
@@ -67,22 +71,43 @@ async def ask(
     if topic is not None and newest.knows_topics and newest.topics.get(topic) is None:
         app.refuse(f"There is no topic {topic} in this cluster.")
         return
-    title = operation.uses[0].what
-    title, action = title[:1].upper() + title[1:], title.partition(" ")[0].capitalize()
+    is_all = thing is not None and here.keys() <= told.keys()
+    subject = thing.text if thing is not None and is_all else ", ".join(map(str, here.values()))
+    title = _title(operation)
+    await fill_in(app, operation, here, f"{title}: {safe(subject)}" if subject else title, offered=offered)
+
+
+async def fill_in(
+    app: DialogHost,
+    operation: Operation[Any],
+    here: Values,
+    about: str,
+    *,
+    offered: Mapping[str, str] = NOTHING_OFFERED,
+    finish: Callable[[Any], Awaitable[Change]] | None = None,
+) -> None:
+    """A form with the title `about` for all fields but those `here`, then the plan.
+
+    `finish` adds to the change what only the cluster can tell.
+    """
+    title = _title(operation)
+    action = title.partition(" ")[0].capitalize()
     if not asked_for(operation, here):
         await show_change(app, operation.asked(here), title, action)
         return
     now = Now(app.state.clock_ms, app.state.times.shown_zone)
 
     def form() -> ChangeForm:
-        is_all = thing is not None and here.keys() <= told.keys()
-        subject = thing.text if thing is not None and is_all else ", ".join(map(str, here.values()))
-        about = f"{title}: {safe(subject)}" if subject else title
         return ChangeForm(operation, about, here, now, app.state.newest, offered=offered)
 
     async def change_of(typed: Mapping[str, str]) -> Change:
         read = values_typed(operation, typed, now, known=here, offered=offered)
         change: Change = await asyncio.to_thread(operation.with_files, operation.asked({**here, **read}))
-        return change
+        return change if finish is None else await finish(change)
 
     await ask_and_show(app, form, change_of, title=title, action=action)
+
+
+def _title(operation: Operation[Any]) -> str:
+    what = operation.uses[0].what
+    return what[:1].upper() + what[1:]

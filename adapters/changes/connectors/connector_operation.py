@@ -9,7 +9,7 @@ from __future__ import annotations
 from abc import abstractmethod
 from collections.abc import Mapping
 from functools import partial
-from typing import ClassVar, TypeVar
+from typing import ClassVar, Final, TypeVar
 
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import Change, ConfirmKind, Subject, SubjectKind
@@ -23,6 +23,7 @@ from ktui.adapters.common.secret import Secret
 from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.connectors.worker import NOT_FOUND, Worker
+from ktui.adapters.typed.fields import AnyField, Field
 from ktui.frozen import frozen
 
 
@@ -33,9 +34,14 @@ class ConnectorChange(Change):
 
 
 C = TypeVar("C", bound=ConnectorChange)
+CONNECTOR: Final = Field("connector", "Connector", metavar="NAME", is_needed=True, is_here=True)
+NAME_AGAIN: Final = ("NAME", "The name once more.")
 
 
 class ConnectorOperation(Operation[C]):
+    """`asked` needs `worker` beside the values of the fields."""
+
+    fields: ClassVar[tuple[AnyField, ...]] = (CONNECTOR,)
     verb: ClassVar[str]
     """Of the command: `pause`."""
     request: ClassVar[tuple[str, str]]

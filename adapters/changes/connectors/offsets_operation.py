@@ -8,7 +8,11 @@ from dataclasses import replace
 from typing import Final, TypeVar
 
 from ktui.adapters.changes.change import Confirmation
-from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
+from ktui.adapters.changes.connectors.connector_operation import (
+    NAME_AGAIN,
+    ConnectorChange,
+    ConnectorOperation,
+)
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import Draft, Outcome, Plan
 from ktui.adapters.common.errors import NothingToDo, Refused
@@ -35,6 +39,8 @@ C = TypeVar("C", bound=ConnectorOffsetsChange)
 
 
 class ConnectorOffsetsOperation(ConnectorOperation[C]):
+    typed_again = NAME_AGAIN
+
     def confirmation(self, change: C) -> Confirmation:
         return Confirmation.name(change.connector)
 

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from dataclasses import replace
+from typing import Any
 
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
 from ktui.adapters.changes.connectors.configured import has_values, refuse_invalid
 from ktui.adapters.changes.connectors.connector_operation import (
+    CONNECTOR,
     ConnectorChange,
     again,
     refuse_other_cluster,
@@ -17,8 +20,10 @@ from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.common.errors import Refused
 from ktui.adapters.connections.target import Target
+from ktui.adapters.connectors.config_file import read_config, read_initial_state
 from ktui.adapters.connectors.configuration import Values
 from ktui.adapters.connectors.worker import NOT_FOUND
+from ktui.adapters.typed.fields import Field
 from ktui.frozen import frozen
 
 
@@ -38,6 +43,12 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
     done = "created"
     verb = "create"
     request = ("POST", "")
+    fields = (CONNECTOR, Field("file", "File", metavar="FILE", is_needed=True, is_for_shell=True))
+
+    def asked(self, values: Mapping[str, Any]) -> CreateConnector:
+        file = values["file"]
+        config, state = read_config(file), read_initial_state(file)
+        return CreateConnector(values["worker"], values["connector"], config, file, state)
 
     def confirmation(self, change: CreateConnector) -> Confirmation:
         return YES

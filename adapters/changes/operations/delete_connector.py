@@ -3,7 +3,11 @@
 from __future__ import annotations
 
 from ktui.adapters.changes.change import Confirmation, DocumentedChange
-from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
+from ktui.adapters.changes.connectors.connector_operation import (
+    NAME_AGAIN,
+    ConnectorChange,
+    ConnectorOperation,
+)
 from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.model import Connector
 
@@ -20,6 +24,7 @@ class DeleteConnectorOperation(ConnectorOperation[DeleteConnector]):
     uses = (DocumentedChange("delete a connector", "connector delete"),)
     done = "deleted"
     verb = "delete"
+    typed_again = NAME_AGAIN
     request = ("DELETE", "")
 
     def confirmation(self, change: DeleteConnector) -> Confirmation:

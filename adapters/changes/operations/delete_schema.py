@@ -22,7 +22,7 @@ from ktui.adapters.changes.schemas.schema_operation import (
     SchemaOperation,
     changed_meanwhile,
 )
-from ktui.adapters.common.errors import AdapterError, NothingToDo, Refused
+from ktui.adapters.common.errors import AdapterError, BadSettings, NothingToDo, Refused
 from ktui.adapters.records.decoding.registry_client import Absent, NoSuchPath
 from ktui.adapters.schemas.subjects import (
     NotInRegistry,
@@ -31,6 +31,7 @@ from ktui.adapters.schemas.subjects import (
     in_thread,
     ranges_text,
 )
+from ktui.adapters.typed.fields import Field, whole_number
 from ktui.frozen import frozen
 
 _AT_ONCE: Final = 8
@@ -91,6 +92,17 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
     change = DeleteSchema
     uses = (DocumentedChange("delete schemas", "schema delete"),)
     done = "deleted"
+    fields = (
+        Field("subject", "Subject", metavar="SUBJECT", is_needed=True, is_here=True),
+        Field("version", "Version", metavar="[VERSION]", read=whole_number, hint="empty: all of them"),
+        Field("for_good", "For good", "Its id too: records that it wrote are lost.", option="--permanent",
+              is_flag=True, hint="yes: records that it wrote cannot be decoded any more"),
+    )  # fmt: skip
+    typed_again = ("SUBJECT", "The subject's name once more.")
+
+    def check(self, change: DeleteSchema) -> None:
+        if change.version == 0:
+            raise BadSettings("There is no version 0: the first one is 1.")
 
     def confirmation(self, change: DeleteSchema) -> Confirmation:
         return Confirmation.name(change.subject)

@@ -4,21 +4,28 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
-from typing import Final
+from typing import Any, Final
 
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
 from ktui.adapters.changes.connectors.configured import has_values, refuse_invalid
-from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, refuse_other_cluster
+from ktui.adapters.changes.connectors.connector_operation import (
+    CONNECTOR,
+    ConnectorChange,
+    refuse_other_cluster,
+)
 from ktui.adapters.changes.connectors.running_operation import RunningOperation
 from ktui.adapters.changes.endings import Proof
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import Draft
+from ktui.adapters.changes.spec import parse_configs
 from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connections.target import Target
+from ktui.adapters.connectors.config_file import read_settings
 from ktui.adapters.connectors.configuration import Configuration, Values
 from ktui.adapters.connectors.worker import configured
+from ktui.adapters.typed.fields import Field
 from ktui.frozen import frozen
 
 _UNKNOWN: Final = Configuration(declared=None)
@@ -47,6 +54,18 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
     done = "changed"
     verb = "edit"
     request = ("PUT", "/config")
+    fields = (
+        CONNECTOR,
+        Field("pairs", "Settings", metavar="[K=V]...", is_many=True),
+        Field("deletes", "Without", "Take this one away.", option="--delete-config", metavar="K", is_many=True),
+        Field("file", "File", "More values, as JSON or properties: secrets are not typed here.",
+              option="--file", metavar="FILE", is_file=True),
+    )  # fmt: skip
+
+    def asked(self, values: Mapping[str, Any]) -> EditConnector:
+        typed = {key: Secret(value) for key, value in parse_configs(values["pairs"]).items()}
+        sets = {**(read_settings(values["file"]) if values["file"] else {}), **typed}
+        return EditConnector(values["worker"], values["connector"], sets, values["deletes"])
 
     def check(self, change: EditConnector) -> None:
         if not change.sets and not change.deletes:

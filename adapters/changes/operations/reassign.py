@@ -27,6 +27,7 @@ from ktui.adapters.changes.reassignments.move_throttle import MoveThrottle, brok
 from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.throttle import CLEAR, Throttled, look_at
+from ktui.adapters.changes.reassignments.wanted import MOVE_FIELDS, NOTHING_WANTED, WantedMoves
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.changes.topics.warnings import named_brokers
@@ -43,6 +44,7 @@ from ktui.adapters.protocol.error_codes import Code
 from ktui.adapters.requests.alter_reassignments import alter_reassignments
 from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.reassignments import Reassignment
+from ktui.adapters.typed.fields import Values
 from ktui.frozen import frozen
 
 MOST: Final = 1_000
@@ -72,6 +74,8 @@ class Reassign(Change):
     """Whether the end is waited for. A throttle is only taken off by who waits."""
     drained: int | None = None
     """The broker that is to hold nothing afterwards, where that is what the moves are for."""
+    wanted: WantedMoves = NOTHING_WANTED
+    """What was typed, as long as the moves are still to be worked out from it."""
 
 
 class ReassignOperation(Operation[Reassign]):
@@ -87,9 +91,17 @@ class ReassignOperation(Operation[Reassign]):
     )
     done = "moved"
     spares_internal = False
+    fields = MOVE_FIELDS
+    intro = "Brokers are chosen by rack, then by load; you see the plan first."
+
+    def asked(self, values: Values) -> Reassign:
+        wanted = WantedMoves(values["topics"], **dict([values["how"]]))
+        if wanted.factor is not None and not wanted.topics:
+            raise BadSettings("Another replication factor needs a topic: name at least one.")
+        return Reassign({}, values["throttle"], wanted=wanted)
 
     def check(self, change: Reassign) -> None:
-        if not change.moves and change.drained is None:
+        if not change.moves and change.drained is None and change.wanted is NOTHING_WANTED:
             raise BadSettings(_NOTHING)
         if len(change.moves) > MOST:
             raise BadSettings(

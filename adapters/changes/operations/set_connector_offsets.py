@@ -6,6 +6,7 @@ import json
 from collections.abc import Iterator
 
 from ktui.adapters.changes.change import DocumentedChange
+from ktui.adapters.changes.connectors.connector_operation import CONNECTOR
 from ktui.adapters.changes.connectors.offsets_operation import (
     ConnectorOffsetsChange,
     ConnectorOffsetsOperation,
@@ -13,6 +14,8 @@ from ktui.adapters.changes.connectors.offsets_operation import (
 )
 from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.common.secret import Secret
+from ktui.adapters.connectors.offsets import parse_offsets, read_offsets, with_typed
+from ktui.adapters.typed.fields import Field, Values
 
 
 class SetConnectorOffsets(ConnectorOffsetsChange):
@@ -28,6 +31,16 @@ class SetConnectorOffsetsOperation(ConnectorOffsetsOperation[SetConnectorOffsets
     done = "set to these offsets"
     verb = "set-offsets"
     request = ("PATCH", "/offsets")
+    fields = (
+        CONNECTOR,
+        Field("file", "File", metavar="[FILE]", is_file=True),
+        Field("typed", "Offsets", "Of a sink: what it reads next.", option="--offset", metavar="T:P=O", is_many=True),
+    )  # fmt: skip
+
+    def asked(self, values: Values) -> SetConnectorOffsets:
+        saved = read_offsets(values["file"]) if values["file"] else ()
+        offsets = with_typed(saved, parse_offsets(values["typed"]))
+        return SetConnectorOffsets(values["worker"], values["connector"], offsets)
 
     def check(self, change: SetConnectorOffsets) -> None:
         if not change.offsets:

@@ -3,7 +3,12 @@
 from __future__ import annotations
 
 from ktui.adapters.changes.change import Confirmation, DocumentedChange
-from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation, again
+from ktui.adapters.changes.connectors.connector_operation import (
+    NAME_AGAIN,
+    ConnectorChange,
+    ConnectorOperation,
+    again,
+)
 from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.model import STOPPED, Connector
 
@@ -20,6 +25,7 @@ class StopConnectorOperation(ConnectorOperation[StopConnector]):
     uses = (DocumentedChange("stop a connector", "connector stop"),)
     done = "stopped"
     verb = "stop"
+    typed_again = NAME_AGAIN
     request = ("PUT", "/stop")
 
     def confirmation(self, change: StopConnector) -> Confirmation:

@@ -35,6 +35,8 @@ C = TypeVar("C", bound=SchemaChange)
 
 
 class SchemaOperation(Operation[C]):
+    """`asked` needs `registry` beside the values of the fields."""
+
     def subject(self, change: C) -> Subject:
         return Subject(SubjectKind.SCHEMA, (change.subject or ALL_SUBJECTS,))
 

@@ -1,29 +1,58 @@
-"""An empty field means all; signs alone are no empty field."""
+"""The forms of moves and of settings ask for all that the shell takes."""
 
 from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.changes.operations.reassign import ReassignOperation
+from ktui.adapters.changes.reassignments.wanted import OFF_BROKER
 from ktui.adapters.changes.topics.configs import ConfigOwner
-from ktui.tui.dialogs.asking_form import AskingForm
-from ktui.tui.views.partitions.move_form import BY_FACTOR, OFF_BROKER, MoveForm
-from ktui.tui.views.topics.edit_config import RESET, SET, EditConfigForm
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.typed.fields import Now
+from ktui.tui.cli.changes.change_command import values_given
+from ktui.tui.dialogs.change_form import ChangeForm, values_typed
+from ktui.tui.views.topics.edit_config import RESET, SET, SEVERAL, EditConfigForm
 
-FORMS: dict[str, tuple[AskingForm, dict[str, str], str]] = {
-    "move": (MoveForm((), 1), {"how": OFF_BROKER, "throttle": ""}, "topics"),
-}  # fmt: skip
+MOVE = ReassignOperation()
+NOW = Now(lambda: 0)
 
 
-@pytest.mark.parametrize("name", FORMS)
-def test_signs_alone_do_not_mean_all(name: str) -> None:
-    form, values, field = FORMS[name]
-    assert form.faults({**values, field: " "}) == {}
-    for typed in (",", " , ", ";") if name != "move" else (",", " ,, "):
-        assert field in form.faults({**values, field: typed}), typed
+def move_faults(how: str, value: str, topics: str) -> dict[str, str]:
+    form = ChangeForm(MOVE, "", {}, NOW, ClusterSnapshot())
+    return dict(form.faults({"how": how, "how value": value, "topics": topics}))
+
+
+@pytest.mark.parametrize("signs", [",", " ,, ", ";"])
+def test_signs_alone_do_not_mean_all_topics(signs: str) -> None:
+    assert move_faults(OFF_BROKER, "1", " ") == {}
+    assert move_faults(OFF_BROKER, "1", signs) == {"topics": "names nothing"}
 
 
 def test_a_factor_needs_topics() -> None:
-    assert "topics" in MoveForm((), None).faults({"how": BY_FACTOR, "throttle": "", "topics": ""})
+    assert "needs a topic" in move_faults("other replication factor", "2", "")[""]
+
+
+def test_the_shell_and_the_form_ask_for_the_same_moves() -> None:
+    moves = ("orders:0=1:2", "clicks:3=2:3")
+    given = {
+        "factor": None,
+        "from_broker": None,
+        "file": None,
+        "moves": moves,
+        "topics": ("orders", "clicks"),
+    }
+    typed = {"how": "one by one", "how value": " ".join(moves), "topics": "orders; clicks", "throttle": "20M"}
+    change = MOVE.asked(values_typed(MOVE, typed, NOW))
+    assert change == MOVE.asked(values_given(MOVE, {**given, "throttle": "20M"}))
+    assert change.wanted.told(pytest.fail) == {("orders", 0): (1, 2), ("clicks", 3): (2, 3)}
+
+
+@pytest.mark.parametrize(
+    ("more", "fault"), [("retention.ms=6", "above already"), ("segment.ms", "NAME=VALUE")]
+)
+def test_more_settings_are_checked_while_they_are_typed(more: str, fault: str) -> None:
+    form = EditConfigForm((ConfigOwner.topic("payments"),), {}, None)
+    assert fault in form.faults({"key": "retention.ms", "what": SEVERAL, "value": "5", "more": more})["more"]
 
 
 def test_a_reset_takes_no_value() -> None:

@@ -102,6 +102,8 @@ def test_each_field_has_an_option_or_is_an_argument_and_a_line_that_says_what_it
     for field in operation.fields:
         ways = field.ways if isinstance(field, OneOf) else (field,)
         assert {f"{way.name}_file" if way.is_secret else way.name for way in ways} <= names
-        assert all(way.option or way.is_needed for way in ways), "an argument must be there"
+        assert all(way.option or way.is_needed != way.metavar.startswith("[") for way in ways), (
+            "brackets: optional"
+        )
         assert all(way.help or way.is_secret for way in ways if way.option)
     assert all(field.label for field in asked_for(operation))

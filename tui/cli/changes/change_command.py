@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import time
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from importlib import import_module
 from typing import TYPE_CHECKING, Any, Final
 
@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from ktui.adapters.connections.target import Target
     from ktui.adapters.typed.fields import AnyField, Field
 
-_CONFIRMED: Final = "confirmed"
+CONFIRMED: Final = "confirmed"
 _TRIED: Final = "validate_only"
 
 
@@ -39,20 +39,35 @@ class ChangeCommand(click.Command):
 
         `in_place_of`: what the command takes for a field; `besides`: what it takes besides the change.
         """
-        super().__init__(name, help=text)
+        super().__init__(name, help=text, params=[*besides])
         self._operation, self._runs = operation, runs
-        self._in_place_of, self._besides = in_place_of or {}, besides
+        self._in_place_of = in_place_of or {}
 
     def get_params(self, ctx: click.Context) -> list[click.Parameter]:
         if self.callback is None:
             from ktui.adapters.changes.registry import BY_NAME
 
             operation = BY_NAME[self._operation]
-            self.callback = connection_options(_runner(operation, self._runs))
+            self.callback = connection_options(lambda target, **given: self.run(operation, target, given))
             own = [parameter for field in _options(operation) for parameter in self._parameters(field)]
             common = reversed(getattr(self.callback, "__click_params__", []))
-            self.params = [*own, *self._besides, *([] if self._runs else _besides(operation)), *common]
+            self.params = [*own, *([] if self._runs else _besides(operation)), *self.params, *common]
         return super().get_params(ctx)
+
+    def run(self, operation: Operation[Any], target: Target, given: dict[str, Any]) -> None:
+        """`given`: what was typed, by the names of the parameters."""
+        require_address(target)
+        if self._runs:
+            module, _, name = self._runs.rpartition(".")
+            getattr(import_module(f"ktui.tui.cli.{module}"), name)(target, given)
+            return
+        from ktui.tui.cli.changes.run_change import change_cluster
+
+        confirmed, is_tried = given.pop(CONFIRMED, None), given.pop(_TRIED, False)
+        change = operation.asked(values_given(operation, given))
+        operation.check(change)
+        could = f"{operation.subject(change).text} could be {operation.done}" if is_tried else None
+        run_command(lambda: change_cluster(target, change, confirmed=confirmed, could=could))
 
     def _parameters(self, field: Field) -> Iterable[click.Parameter]:
         own = self._in_place_of.get(field.name)
@@ -81,8 +96,8 @@ def _parameters(field: Field) -> Iterator[click.Parameter]:
         [field.option, field.name],
         metavar=None if field.is_flag else field.metavar,
         help=field.help,
-        is_flag=field.is_flag
-        or None,  # With False click takes an option without its value for one not given.
+        # With False click takes an option without its value for one not given.
+        is_flag=field.is_flag or None,
         multiple=field.is_many,
         required=field.is_needed,
     )
@@ -91,28 +106,10 @@ def _parameters(field: Field) -> Iterator[click.Parameter]:
 def _besides(operation: Operation[Any]) -> Iterator[click.Parameter]:
     metavar, text = operation.typed_again
     if text:
-        yield click.Option(["--confirm", _CONFIRMED], metavar=metavar, help=text)
+        yield click.Option(["--confirm", CONFIRMED], metavar=metavar, help=text)
     if operation.can_be_tried:
         text = "Let the cluster check it; nothing is changed."
         yield click.Option(["--validate-only", _TRIED], is_flag=True, help=text)
-
-
-def _runner(operation: Operation[Any], runs: str) -> Callable[..., None]:
-    def run(target: Target, **given: Any) -> None:
-        require_address(target)
-        if runs:
-            module, _, name = runs.rpartition(".")
-            getattr(import_module(f"ktui.tui.cli.{module}"), name)(target, given)
-            return
-        from ktui.tui.cli.changes.run_change import change_cluster
-
-        confirmed, is_tried = given.pop(_CONFIRMED, None), given.pop(_TRIED, False)
-        change = operation.asked(values_given(operation, given))
-        operation.check(change)
-        could = f"{operation.subject(change).text} could be {operation.done}" if is_tried else None
-        run_command(lambda: change_cluster(target, change, confirmed=confirmed, could=could))
-
-    return run
 
 
 def is_given(value: object) -> bool:

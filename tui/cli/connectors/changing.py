@@ -3,17 +3,42 @@
 from __future__ import annotations
 
 import time
+from dataclasses import replace
+from typing import Any
 
 from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.operations.create_connector import CreateConnector
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.common.errors import AdapterError, NothingToDo, Refused
 from ktui.adapters.connections.target import Target
+from ktui.adapters.connectors.clusters import only_one, worker_with, workers_of
 from ktui.adapters.connectors.worker import NOT_FOUND, Worker
+from ktui.tui.cli.changes.change_command import CONFIRMED, values_given
 from ktui.tui.cli.changes.change_service import change_service
+from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.connectors.reading import summary
-from ktui.tui.cli.exits import Exit, complain
+from ktui.tui.cli.exits import Exit, complain, note, run_command
 from ktui.tui.cli.printing import print_json
 from ktui.tui.cli.topics.json import fault_documents
+
+
+def change_as_given(operation: Operation[Any], target: Target, given: dict[str, Any]) -> None:
+    """What was typed is read before any worker is asked whether it has the connector."""
+    workers = workers_of(with_connect(target, given["connect"]))
+    is_new = operation.change is CreateConnector
+    first = only_one(workers) if is_new else workers[0]
+    change = operation.asked({**values_given(operation, given), "worker": first})
+    name, confirmed = change.connector, given.get(CONFIRMED)
+
+    async def run() -> int:
+        worker = first if is_new else await worker_with(workers, name, note)
+        there = replace(change, worker=worker)
+        return await change_connector(
+            target, worker, name, there, confirmed=confirmed, as_json=given["as_json"]
+        )
+
+    run_command(run)
 
 
 async def change_connector(

@@ -5,7 +5,7 @@ from __future__ import annotations
 import click
 
 from ktui.adapters.connections.target import Target
-from ktui.tui.cli.amounts import Bytes
+from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.options import connection_options, require_address
 
@@ -29,49 +29,17 @@ def elect(target: Target, partitions: tuple[str, ...], *, is_all: bool) -> None:
     run_command(lambda: elect(target, partitions))
 
 
-@partition.command("reassign")
-@click.option(
-    "--topic", "topics", multiple=True, metavar="T", help="Only partitions of this topic; again for more."
+reassign = ChangeCommand(
+    "reassign",
+    "reassign",
+    "Move partitions: another replication factor, off a broker, or as told one by one.",
+    runs="partitions.changing.reassign_as_given",
+    besides=(
+        click.Option(["--execute", "is_real"], is_flag=True, help="Do it; without, the plan is shown."),
+        click.Option(["--no-wait"], is_flag=True, help="Do not wait until the partitions have arrived."),
+    ),
 )
-@click.option("--replication-factor", "factor", type=int, metavar="N", help="Give each partition N replicas.")
-@click.option("--from-broker", type=int, metavar="ID", help="Move everything off this broker.")
-@click.option("--move", "moves", multiple=True, metavar="T:P=ID:ID", help="One partition, to these brokers.")
-@click.option(
-    "--reassignment-json-file", metavar="FILE", help="Moves as kafka-reassign-partitions reads them."
-)
-@click.option(
-    "--throttle",
-    type=Bytes(min=1),
-    metavar="BYTES",
-    help="Bytes a second that each broker may use for it: 20M.",
-)
-@click.option("--execute", "is_real", is_flag=True, help="Do it; without, the plan is shown.")
-@click.option("--no-wait", is_flag=True, help="Do not wait until the partitions have arrived.")
-@connection_options
-def reassign(
-    target: Target,
-    topics: tuple[str, ...],
-    *,
-    factor: int | None,
-    from_broker: int | None,
-    moves: tuple[str, ...],
-    reassignment_json_file: str | None,
-    throttle: int | None,
-    is_real: bool,
-    no_wait: bool,
-) -> None:
-    """Move partitions: another replication factor, off a broker, or as told one by one."""
-    from ktui.tui.cli.partitions.changing import WantedMoves, reassign
-
-    wanted = WantedMoves(topics, factor, from_broker, moves, reassignment_json_file)
-    if wanted.ways != 1:
-        raise click.UsageError(
-            "Give one of --replication-factor, --from-broker, --move or --reassignment-json-file."
-        )
-    if factor is not None and not topics:
-        raise click.UsageError("--replication-factor needs --topic.")
-    require_address(target)
-    run_command(lambda: reassign(target, wanted, throttle=throttle, is_real=is_real, waits=not no_wait))
+partition.add_command(reassign)
 
 
 @partition.command("reassignments")

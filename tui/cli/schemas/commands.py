@@ -12,11 +12,13 @@ import click
 from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.connections.target import Target
 from ktui.adapters.schemas.rules import INHERITED, RULES
+from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand, values_given
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.options import connection_options
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.change import Change
+    from ktui.adapters.changes.operation import Operation
     from ktui.adapters.schemas.subjects import SubjectRegistry
 
 R = TypeVar("R")
@@ -207,30 +209,25 @@ def compatibility(
     _change(target, SetCompatibility(registry, subject, rule), confirmed=confirmed)
 
 
-@schema.command("delete")
-@_subject
-@click.argument("version", metavar="[VERSION]", type=_VERSION, required=False)
-@click.option("--permanent", "for_good", is_flag=True, help="Its id too: records that it wrote are lost.")
-@click.option("--confirm", "confirmed", metavar="SUBJECT", help="The subject's name once more.")
-@_registry_option
-@connection_options
-def delete(
-    target: Target,
-    schema_registry: str | None,
-    subject: str,
-    version: int | None,
-    *,
-    for_good: bool,
-    confirmed: str | None,
-) -> None:
+class _SchemaChange(ChangeCommand):
+    """The registry is asked, so the cluster need not be named."""
+
+    def run(self, operation: Operation[Any], target: Target, given: dict[str, Any]) -> None:
+        values = values_given(operation, given)
+        change = operation.asked({**values, "registry": _registry(given["schema_registry"], target)})
+        operation.check(change)
+        _change(target, change, confirmed=given.get(CONFIRMED))
+
+
+delete = _SchemaChange(
+    "delete",
+    "delete-schema",
     """Delete a subject or one version of it, unless other schemas refer to it.
 
     Records stay readable, and the same schema can be registered again, unless it is --permanent.
-    """
-    from ktui.adapters.changes.operations.delete_schema import DeleteSchema
-
-    registry = _registry(schema_registry, target)
-    _change(target, DeleteSchema(registry, subject, version, for_good), confirmed=confirmed)
+    """,
+)
+schema.add_command(_registry_option(delete))
 
 
 def _change(target: Target, change: Change, *, confirmed: str | None = None) -> None:

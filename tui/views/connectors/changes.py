@@ -15,7 +15,7 @@ from ktui.adapters.changes.operations.resume_connector import ResumeConnector
 from ktui.adapters.changes.operations.stop_connector import StopConnector
 from ktui.adapters.changes.plan import Outcome
 from ktui.adapters.changes.registry import operation_of
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.connectors.clusters import worker_at
 from ktui.adapters.connectors.configuration import Configuration
 from ktui.adapters.connectors.worker import Worker
@@ -44,25 +44,24 @@ Kind = Callable[[Worker, str], ConnectorChange]
 NONE_HERE: Final = "There is no connector here."
 
 
+def _connector(chosen: Selection) -> ConnectorHere:
+    here = chosen.one(ConnectorHere)
+    if here is None:
+        raise BadSettings(NONE_HERE)
+    return here
+
+
 def _at_once(kind: Kind, doing: str) -> Open:
     async def change(app: DialogHost, chosen: Selection) -> None:
-        here = chosen.one(ConnectorHere)
-        if here is None:
-            app.refuse(NONE_HERE)
-            return
-        name = here.name
+        here = _connector(chosen)
 
         async def make(cluster: Cluster) -> Outcome:
-            plan = await cluster.operator.plan(kind(worker_at(cluster.target, here.connect), name))
+            plan = await cluster.operator.plan(kind(worker_at(cluster.target, here.connect), here.name))
             return await cluster.operator.apply(plan)
 
         app.opens_no_more()
-        app.say(f"{doing} {safe(name)}…")
-        try:
-            outcome = await on_feed(app.state.feed, make)
-        except AdapterError as error:
-            app.refuse(safe(str(error)))
-            return
+        app.say(f"{doing} {safe(here.name)}…")
+        outcome = await on_feed(app.state.feed, make)
         tell = app.say if outcome.is_done else app.refuse
         tell(safe(" ".join((outcome.sentence, *outcome.notes))))
 
@@ -71,42 +70,30 @@ def _at_once(kind: Kind, doing: str) -> Open:
 
 def _confirmed(kind: Kind, title: str, action: str) -> Open:
     async def change(app: DialogHost, chosen: Selection) -> None:
-        here = chosen.one(ConnectorHere)
-        if here is None:
-            app.refuse(NONE_HERE)
-            return
-        name = here.name
+        here = _connector(chosen)
 
         async def worker(cluster: Cluster) -> Worker:
             return worker_at(cluster.target, here.connect)
 
-        await show_change(app, kind(await on_feed(app.state.feed, worker), name), title, action)
+        await show_change(app, kind(await on_feed(app.state.feed, worker), here.name), title, action)
 
     return change
 
 
 async def edit(app: DialogHost, chosen: Selection) -> None:
-    here = chosen.one(ConnectorHere)
-    if here is None:
-        app.refuse(NONE_HERE)
-        return
-    name = here.name
+    here = _connector(chosen)
 
     async def ask(cluster: Cluster) -> tuple[Worker, Configuration]:
         worker = worker_at(cluster.target, here.connect)
-        return worker, await worker.configuration(name)
+        return worker, await worker.configuration(here.name)
 
-    try:
-        worker, now = await on_feed(app.state.feed, ask)
-    except AdapterError as error:
-        app.refuse(safe(str(error)))
-        return
+    worker, now = await on_feed(app.state.feed, ask)
 
     def change_of(typed: Values) -> EditConnector:
-        return EditConnector(worker, name, values_of(typed, now), emptied(typed, now))
+        return EditConnector(worker, here.name, values_of(typed, now), emptied(typed, now))
 
     await _ask_for(
-        app, lambda attempt: EditConnectorForm(name, now, attempt), change_of, "Change a connector"
+        app, lambda attempt: EditConnectorForm(here.name, now, attempt), change_of, "Change a connector"
     )
 
 
@@ -117,11 +104,7 @@ async def create(app: DialogHost, chosen: Selection) -> None:
         worker = worker_at(cluster.target, None if here is None else here.connect)
         return worker, await worker.kinds()
 
-    try:
-        worker, kinds = await on_feed(app.state.feed, ask)
-    except AdapterError as error:
-        app.refuse(safe(str(error)))
-        return
+    worker, kinds = await on_feed(app.state.feed, ask)
 
     def change_of(typed: Values) -> CreateConnector:
         return CreateConnector(worker, typed[NAME].strip(), values_of(typed))

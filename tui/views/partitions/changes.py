@@ -2,30 +2,27 @@
 
 from __future__ import annotations
 
+import asyncio
 from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
-from ktui.adapters.changes.operations.reassign import Reassign
+from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
 from ktui.adapters.changes.reassignments.partition_selection import (
     Running,
-    moves_off,
-    moves_to_factor,
     not_preferred,
 )
 from ktui.adapters.changes.reassignments.progress import running_moves
-from ktui.adapters.common.errors import Refused
+from ktui.adapters.changes.reassignments.wanted import OFF_BROKER
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.asking import on_feed
-from ktui.tui.dialogs.amounts import parse_bytes
-from ktui.tui.dialogs.asking import ask_and_show
-from ktui.tui.dialogs.asking_form import Values
 from ktui.tui.dialogs.host import PATIENCE_S, DialogHost, show_change
+from ktui.tui.dialogs.opening import fill_in
 from ktui.tui.kinds.brokers import BrokerHere
+from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.partitions.move_form import OFF_BROKER, MoveForm
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import Cluster
@@ -38,11 +35,7 @@ async def elect(app: DialogHost, chosen: Selection) -> None:
         app.refuse("The topics are not known yet, or may not be seen.")
         return
     if not partitions:
-        try:
-            partitions = not_preferred(newest, chosen.topics or None, broker)
-        except Refused as error:
-            app.refuse(str(error))
-            return
+        partitions = not_preferred(newest, chosen.topics or None, broker)
     if not partitions:
         whose = f" of {', '.join(map(safe, chosen.topics))}" if chosen.topics else ""
         if broker is not None:
@@ -53,22 +46,24 @@ async def elect(app: DialogHost, chosen: Selection) -> None:
 
 
 async def move(app: DialogHost, chosen: Selection) -> None:
-    async def change_of(values: Values) -> Change:
-        names = tuple(name.strip() for name in values.get("topics", "").split(",") if name.strip())
-        topics = chosen.partitions or names
-        number = int(values["number"])
-        running = await on_feed(app.state.feed, _running)
-        drained = number if values["how"] == OFF_BROKER and not topics else None
-        if values["how"] == OFF_BROKER:
-            moves = moves_off(app.state.newest, number, topics or None, running)
-        else:
-            moves = moves_to_factor(app.state.newest, topics, number, running)
-        return Reassign(moves, parse_bytes(values["throttle"]), drained=drained)
+    """Of partitions that were chosen no topics are asked for."""
 
-    def form() -> MoveForm:
-        return MoveForm(chosen.topics, _broker(chosen), sum(map(len, chosen.partitions.values())))
+    async def finish(asked: Reassign) -> Change:
+        moves = await asyncio.to_thread(asked.wanted.told, notes.append)
+        if moves is None:
+            moves = asked.wanted.chosen(app.state.newest, await on_feed(app.state.feed, _running))
+        if notes:
+            app.say(safe(notes.pop()))
+        return Reassign(moves, asked.throttle, drained=asked.wanted.drained)
 
-    await ask_and_show(app, form, change_of, title="Move partitions", action="Move")
+    notes: list[str] = []
+    offered = {"topics": ", ".join(map(safe, chosen.topics))}
+    if (broker := _broker(chosen)) is not None:
+        offered |= {"how": OFF_BROKER, "how value": str(broker)}
+    count = sum(map(len, chosen.partitions.values()))
+    here = {"topics": chosen.partitions} if count else {}
+    about = f"Move {counted(count, 'partition') if count else 'partitions'}"
+    await fill_in(app, ReassignOperation(), here, about, offered=offered, finish=finish)
 
 
 async def _running(cluster: Cluster) -> Running:

@@ -4,25 +4,25 @@ from __future__ import annotations
 
 from typing import Final
 
+from ktui import old_names_of
 from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.operations.delete_schema import DeleteSchema
+from ktui.adapters.changes.operations.delete_schema import DeleteSchemaOperation
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibility
 from ktui.adapters.changes.schemas.schema_operation import ALL_SUBJECTS
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.schemas.rules import INHERITED, RULES
 from ktui.adapters.schemas.subjects import SubjectRegistry, in_thread
 from ktui.tui.actions.selected import Selection
 from ktui.tui.dialogs.asking import ask_and_show
 from ktui.tui.dialogs.asking_form import AskingForm, Values
 from ktui.tui.dialogs.host import DialogHost
+from ktui.tui.dialogs.opening import fill_in
 from ktui.tui.kinds.schemas import SubjectHere
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 
 TIMEOUT_S: Final = 10.0
 NONE_HERE: Final = "There is no schema here."
-FOR_GOOD: Final = "for good"
-NOT_FOR_GOOD: Final = "until it is registered again"
 
 
 class CompatibilityForm(AskingForm):
@@ -43,29 +43,9 @@ class CompatibilityForm(AskingForm):
         return {"rule": "the registry needs one of its own"} if is_empty else {}
 
 
-class DeleteSchemaForm(AskingForm):
-    def __init__(self, subject: str) -> None:
-        fields = (
-            FieldSpec("version", "Version", kind=FieldKind.INT, hint="empty: all of them"),
-            FieldSpec("how", "Deleted", kind=FieldKind.CHOICE, choices=(NOT_FOR_GOOD, FOR_GOOD),
-                      value=NOT_FOR_GOOD, hint="for good: records that it wrote cannot be decoded any more"),
-        )  # fmt: skip
-        super().__init__(f"Delete {safe(subject)}", fields)
-
-    def faults(self, values: Values) -> Values:
-        return {"version": "must be a version's number"} if values["version"].strip() == "0" else {}
-
-
 async def set_compatibility(app: DialogHost, chosen: Selection) -> None:
-    registry, subject = _registry(app), _subject(chosen)
-    if registry is None or subject is None:
-        app.refuse(NONE_HERE)
-        return
-    try:
-        rule = await in_thread(lambda: registry.own_rule(subject)) or INHERITED
-    except AdapterError as error:
-        app.refuse(str(error))
-        return
+    registry, subject = _here(app, chosen)
+    rule = await in_thread(lambda: registry.own_rule(subject)) or INHERITED
 
     async def change_of(values: Values) -> Change:
         whose = None if values["whose"] == ALL_SUBJECTS else subject
@@ -76,26 +56,17 @@ async def set_compatibility(app: DialogHost, chosen: Selection) -> None:
 
 
 async def delete_schema(app: DialogHost, chosen: Selection) -> None:
-    registry, subject = _registry(app), _subject(chosen)
-    if registry is None or subject is None:
-        app.refuse(NONE_HERE)
-        return
-
-    async def change_of(values: Values) -> Change:
-        version = int(values["version"]) if values["version"].strip() else None
-        return DeleteSchema(registry, subject, version, values["how"] == FOR_GOOD)
-
-    title = "Delete a schema"
-    await ask_and_show(app, lambda: DeleteSchemaForm(subject), change_of, title=title, action="Delete")
+    registry, subject = _here(app, chosen)
+    here = {"registry": registry, "subject": subject}
+    await fill_in(app, DeleteSchemaOperation(), here, f"Delete {safe(subject)}")
 
 
-def _subject(chosen: Selection) -> str | None:
-    here = chosen.one(SubjectHere)
-    return None if here is None else here.name
+def _here(app: DialogHost, chosen: Selection) -> tuple[SubjectRegistry, str]:
+    settings, subject = app.state.settings, chosen.one(SubjectHere)
+    if settings.schema_registry is None or subject is None:
+        raise BadSettings(NONE_HERE)
+    registry = SubjectRegistry(settings.schema_registry, TIMEOUT_S, settings.via, settings.registry_trust)
+    return registry, subject.name
 
 
-def _registry(app: DialogHost) -> SubjectRegistry | None:
-    settings = app.state.settings
-    if settings.schema_registry is None:
-        return None
-    return SubjectRegistry(settings.schema_registry, TIMEOUT_S, settings.via, settings.registry_trust)
+__getattr__ = old_names_of(__name__)

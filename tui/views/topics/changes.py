@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Mapping
-from typing import TYPE_CHECKING, Final
+from collections.abc import Awaitable, Callable, Mapping
+from typing import TYPE_CHECKING, Final, TypeVar
 
 from ktui.adapters.changes.admin_client import Defaults
 from ktui.adapters.changes.change import Change
@@ -30,11 +30,12 @@ from ktui.tui.kinds.brokers import BrokerHere
 from ktui.tui.views.messages import Go, TopicGone
 from ktui.tui.views.topics.create_topic import CreateTopicForm, Model
 from ktui.tui.views.topics.delete_topic import DeleteTopicDialog
-from ktui.tui.views.topics.edit_config import RESET, EditConfigForm
+from ktui.tui.views.topics.edit_config import RESET, EditConfigForm, more_settings
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import Cluster
 
+T = TypeVar("T")
 LOOK_S: Final = 0.05
 
 
@@ -50,9 +51,6 @@ async def create_like(app: DialogHost, chosen: Selection) -> None:
 async def _create(app: DialogHost, name: str, like: str | None, *, again: CreateTopic | None = None) -> None:
     """Ask for what is offered as values, show the form, then the topic."""
     state = app.state
-    if not state.newest.brokers_loaded:
-        app.refuse("There is no connection to the cluster yet.")
-        return
     defaults, model, known = await asyncio.gather(_defaults(state), _model(state, like), _settings(state))
     form = CreateTopicForm(state, defaults, name=name, like=model, again=again, known=known)
     sent = await app.push_screen_wait(form)
@@ -137,14 +135,16 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
     if len(owners) > MOST:
         app.refuse(f"{len(owners)} topics are marked; at most {MOST} are changed at once.")
         return
-    known = await _known_settings(app, owners[0])
+    known = await _settings(app.state, owners[0])
 
     async def change_of(values: Values) -> Change:
         key, everyone = values["key"].strip(), ConfigOwner.all_brokers()
         whose = (everyone,) if values.get("whose") == everyone.text else owners
         if values["what"] == RESET:
             return alter_configs_of(whose, {}, (key,))
-        return alter_configs_of(whose, {key: plain_value(key, values["value"].strip())})
+        return alter_configs_of(
+            whose, {key: plain_value(key, values["value"].strip()), **more_settings(values)}
+        )
 
     def form() -> EditConfigForm:
         return EditConfigForm(owners, known, chosen.setting)
@@ -159,43 +159,26 @@ def _owners(chosen: Selection) -> tuple[ConfigOwner, ...]:
     return tuple(map(ConfigOwner.topic, chosen.topics))
 
 
-async def _known_settings(app: DialogHost, owner: ConfigOwner) -> Mapping[str, ConfigValue]:
-    """With their documentation; nothing when they cannot be read in time: the form opens all the same."""
-
-    async def ask(cluster: Cluster) -> Mapping[str, ConfigValue]:
-        return await read_configs(cluster.operator.admin, owner, with_documentation=True)
-
-    try:
-        return await asyncio.wait_for(on_feed(app.state.feed, ask), PATIENCE_S)
-    except (AdapterError, TimeoutError):
-        return {}
-
-
-async def _defaults(state: ConsoleState) -> Defaults:
-    try:
-        return await asyncio.wait_for(on_feed(state.feed, _ask_defaults), PATIENCE_S)
-    except (AdapterError, TimeoutError):
-        return Defaults()
-
-
-async def _settings(state: ConsoleState) -> Mapping[str, ConfigValue]:
-    """What a topic can be set to, with the broker's words: read of any topic, for all have the same."""
-    topic = next(iter(state.newest.topics), None)
-    if topic is None:
-        return {}
-    owner = ConfigOwner.topic(topic.name)
-
-    async def ask(cluster: Cluster) -> Mapping[str, ConfigValue]:
-        return await read_configs(cluster.operator.admin, owner, with_documentation=True)
-
+async def _in_time(state: ConsoleState, ask: Callable[[Cluster], Awaitable[T]], otherwise: T) -> T:
+    """For what a form would like to know: it opens all the same."""
     try:
         return await asyncio.wait_for(on_feed(state.feed, ask), PATIENCE_S)
     except (AdapterError, TimeoutError):
+        return otherwise
+
+
+async def _settings(state: ConsoleState, owner: ConfigOwner | None = None) -> Mapping[str, ConfigValue]:
+    """With the broker's words. Without an owner those of any topic, for all have the same."""
+    owner = owner or next((ConfigOwner.topic(topic.name) for topic in state.newest.topics), None)
+    if owner is None:
         return {}
+    return await _in_time(
+        state, lambda cluster: read_configs(cluster.operator.admin, owner, with_documentation=True), {}
+    )
 
 
-async def _ask_defaults(cluster: Cluster) -> Defaults:
-    return await cluster.operator.defaults()
+async def _defaults(state: ConsoleState) -> Defaults:
+    return await _in_time(state, lambda cluster: cluster.operator.defaults(), Defaults())
 
 
 async def _model(state: ConsoleState, like: str | None) -> Model | None:

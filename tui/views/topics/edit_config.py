@@ -1,12 +1,13 @@
-"""The form that changes one setting: its name completed, with what the broker says of it."""
+"""The form that changes a setting, or several: its name completed, with what the broker says of it."""
 
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.changes.spec import plain_value
+from ktui.adapters.changes.spec import parse_configs, plain_value
 from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.requests.config_values import ConfigType, ConfigValue, ResourceType
 from ktui.tui.dialogs.asking_form import Values
 from ktui.tui.dialogs.settings_help import about
@@ -16,6 +17,7 @@ from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 from ktui.widgets.text.cells import Run, Tone, line
 
 SET: Final = "set"
+SEVERAL: Final = "set, and more with it"
 RESET: Final = "reset to what it inherits"
 _NUMBERS: Final = frozenset({ConfigType.INT, ConfigType.LONG, ConfigType.SHORT})
 
@@ -25,8 +27,13 @@ _MEANT_FIRST: Final = frozenset(
 """What is meant by `ret`, of all that begins so."""
 
 
+def more_settings(values: Values) -> dict[str, str]:
+    """Those that are set in the same step. BadSettings."""
+    return parse_configs(pair for pair in values.get("more", "").splitlines() if pair.strip())
+
+
 class EditConfigForm(FormScreen):
-    """Its result is what was filled in: `key`, `what` and `value`; of a broker also `whose`."""
+    """Its result is what was filled in: `key`, `what`, `value` and `more`; of a broker also `whose`."""
 
     def __init__(
         self,
@@ -46,8 +53,12 @@ class EditConfigForm(FormScreen):
                 "key", "Setting", value=key or "", required=True, suggestions=names,
                 hint="→ takes what is suggested",
             ),
-            FieldSpec("what", "Do", kind=FieldKind.CHOICE, choices=(SET, RESET), value=SET),
+            FieldSpec("what", "Do", kind=FieldKind.CHOICE, choices=(SET, RESET, SEVERAL), value=SET),
             FieldSpec("value", "Value", value=text),
+            FieldSpec(
+                "more", "More settings", kind=FieldKind.LINES, hint="NAME=VALUE, one a line; ctrl+n completes",
+                suggestions=names, when=("what", frozenset({SEVERAL})),
+            ),
         )  # fmt: skip
         if first.kind is ResourceType.BROKER:
             whose = (first.text, ConfigOwner.all_brokers().text)
@@ -61,7 +72,7 @@ class EditConfigForm(FormScreen):
             check=self.faults,
             preview=self._about,
             action="Show the difference",
-            intro=(line(Run("Only this setting changes; all others stay as they are.", Tone.MUTED)),),
+            intro=(line(Run("Only what you name changes; all other settings stay.", Tone.MUTED)),),
         )
 
     def faults(self, values: Values) -> Values:
@@ -70,6 +81,11 @@ class EditConfigForm(FormScreen):
         known = self._known.get(key)
         if self._known and known is None and key:
             return {"key": "there is no such setting that can be changed here"}
+        try:
+            if key in more_settings(values):
+                return {"more": f"{safe(key)} stands above already"}
+        except BadSettings as error:
+            return {"more": safe(str(error))}
         if values["what"] == RESET:
             is_typed = values["value"].strip() not in ("", self._offered)
             return {"value": f'goes with "Do: {SET}"; a reset takes none'} if is_typed else {}

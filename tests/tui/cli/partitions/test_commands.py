@@ -12,6 +12,7 @@ import pytest
 
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.reassignments.throttle import Throttled
+from ktui.adapters.changes.reassignments.wanted import WantedMoves, parse_moves, parse_partitions
 from ktui.adapters.changes.watch import Patience
 from ktui.adapters.cluster.model import NONE_TOLD, ClusterSnapshot, Fault
 from ktui.adapters.common.errors import BadSettings, Refused
@@ -96,9 +97,9 @@ async def test_of_told_moves_only_those_of_the_topic_are_made(
     rows = [{"topic": name, "partition": 0, "replicas": [3, 1]} for name in ("orders", "others")]
     file.write_text(json.dumps({"version": 1, "partitions": rows}))
     wanted = (
-        partition_changing.WantedMoves(("orders",), file=str(file))
+        WantedMoves(("orders",), file=str(file))
         if is_in_a_file
-        else partition_changing.WantedMoves(("orders",), moves=("orders:0=3:1", "others:0=3:1"))
+        else WantedMoves(("orders",), moves=("orders:0=3:1", "others:0=3:1"))
     )
     await partition_changing.reassign(Target(), wanted, throttle=None, is_real=True, waits=False)
     assert "1 partition is being moved." in capsys.readouterr().out
@@ -107,11 +108,11 @@ async def test_of_told_moves_only_those_of_the_topic_are_made(
 @pytest.mark.parametrize(
     "wanted",
     [
-        partition_changing.WantedMoves(("Orders",), moves=("orders:0=3:1",)),
-        partition_changing.WantedMoves(("orders", "Orders"), moves=("orders:0=3:1",)),
+        WantedMoves(("Orders",), moves=("orders:0=3:1",)),
+        WantedMoves(("orders", "Orders"), moves=("orders:0=3:1",)),
     ],
 )
-async def test_a_topic_that_no_move_is_about(wanted: partition_changing.WantedMoves) -> None:
+async def test_a_topic_that_no_move_is_about(wanted: WantedMoves) -> None:
     with pytest.raises(BadSettings, match=r"No move is about topic Orders.*about: orders\."):
         await partition_changing.reassign(Target(), wanted, throttle=None, is_real=True, waits=False)
 
@@ -120,12 +121,12 @@ async def test_a_topic_that_no_move_is_about(wanted: partition_changing.WantedMo
 def test_an_empty_word_names_no_topic(word: str) -> None:
     """A variable of the shell that is not set."""
     with pytest.raises(BadSettings, match="names no topic"):
-        partition_changing.parse_partitions((word,))
+        parse_partitions((word,))
 
 
 def test_a_partition_is_moved_once() -> None:
     with pytest.raises(BadSettings, match="orders-0 is moved twice"):
-        partition_changing.parse_moves(("orders:0=1", "orders:1=1", "orders:0=2"))
+        parse_moves(("orders:0=1", "orders:1=1", "orders:0=2"))
 
 
 async def test_a_file_without_moves_moves_nothing(
@@ -133,7 +134,7 @@ async def test_a_file_without_moves_moves_nothing(
 ) -> None:
     file = tmp_path / "moves.json"
     file.write_text('{"version": 1, "partitions": []}')
-    wanted = partition_changing.WantedMoves(file=str(file))
+    wanted = WantedMoves(file=str(file))
     assert await partition_changing.reassign(Target(), wanted, throttle=None, is_real=True, waits=False) == 0
     assert "Nothing is to be moved" in capsys.readouterr().out
 

@@ -1,0 +1,119 @@
+"""Partitions and their moves as people ask for them, in the shell and in a form."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+from typing import Final
+
+from ktui.adapters.changes.reassignments.move_file import read_moves
+from ktui.adapters.changes.reassignments.partition_selection import (
+    Running,
+    Topics,
+    moves_off,
+    moves_to_factor,
+)
+from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.typed.fields import Field, OneOf, bytes_a_second, whole_number
+from ktui.frozen import frozen
+
+ChosenPartitions = dict[str, tuple[int, ...]]
+_MOST_NAMES: Final = 5
+OFF_BROKER: Final = "off a broker"
+MOVE_FIELDS: Final = (
+    OneOf("how", "Move", (
+        Field("factor", "other replication factor", "Give each partition N replicas.", option="--replication-factor",
+              metavar="N", read=whole_number, hint="the replication factor"),
+        Field("from_broker", OFF_BROKER, "Move everything off this broker.", option="--from-broker", metavar="ID",
+              read=whole_number, hint="the broker's id"),
+        Field("moves", "one by one", "One partition, to these brokers.", option="--move", metavar="T:P=ID:ID",
+              is_many=True, hint="orders:0=1:2"),
+        Field("file", "as a file says", "Moves as kafka-reassign-partitions reads them.",
+              option="--reassignment-json-file", metavar="FILE", is_file=True, hint="a file"),
+    )),
+    Field("topics", "Topics", "Only partitions of this topic; again for more.", option="--topic", metavar="T",
+          is_many=True, hint="empty: all topics; another factor needs one"),
+    Field("throttle", "Throttle", "Bytes a second that each broker may use for it: 20M.", option="--throttle",
+          metavar="BYTES", read=bytes_a_second, hint="bytes a second for each broker, as 20M; empty: none"),
+)  # fmt: skip
+
+
+@frozen
+class WantedMoves:
+    """What was asked for, one way of several."""
+
+    topics: Topics = ()
+    factor: int | None = None
+    from_broker: int | None = None
+    moves: tuple[str, ...] = ()
+    file: str | None = None
+
+    @property
+    def drained(self) -> int | None:
+        """The broker that is to hold nothing afterwards."""
+        return None if self.topics else self.from_broker
+
+    def told(self, note: Callable[[str], object]) -> Mapping[PartitionKey, Replicas] | None:
+        """The moves that were told one by one, of the topics asked for; None: they are to be chosen."""
+        if self.file is None and not self.moves:
+            return None
+        told = parse_moves(self.moves) if self.file is None else read_moves(Path(self.file), note)
+        there = {topic for topic, _ in told}
+        for topic in self.topics:
+            if topic not in there:
+                names = ", ".join(sorted(there)[:_MOST_NAMES]) or "none"
+                raise BadSettings(f"No move is about topic {topic}. Those given are about: {names}.")
+        return {key: replicas for key, replicas in told.items() if not self.topics or key[0] in self.topics}
+
+    def chosen(self, snapshot: ClusterSnapshot, running: Running) -> Mapping[PartitionKey, Replicas]:
+        """The moves to another replication factor, or off a broker."""
+        if self.factor is not None:
+            return moves_to_factor(snapshot, self.topics, self.factor, running)
+        assert self.from_broker is not None
+        return moves_off(snapshot, self.from_broker, self.topics or None, running)
+
+
+NOTHING_WANTED: Final = WantedMoves()
+
+
+def parse_partitions(words: Sequence[str]) -> ChosenPartitions:
+    """`orders` and `orders:0,3`; BadSettings says what is wrong. A topic that is named without indexes has none."""
+    chosen: ChosenPartitions = {}
+    whole = set[str]()
+    for word in words:
+        topic, colon, rest = word.partition(":")
+        topic = topic.strip()
+        if not topic:
+            raise BadSettings(f"{word!r} names no topic: write orders, or orders:0,3.")
+        indexes = tuple(_index(part, word) for part in rest.split(",")) if colon else ()
+        if not colon:
+            whole.add(topic)
+        chosen[topic] = tuple(dict.fromkeys((*chosen.get(topic, ()), *indexes)))
+    return {topic: () if topic in whole else indexes for topic, indexes in chosen.items()}
+
+
+def parse_moves(words: Sequence[str]) -> dict[PartitionKey, Replicas]:
+    """`orders:0=1:2:3`; BadSettings says what is wrong."""
+    moves: dict[PartitionKey, Replicas] = {}
+    for word in words:
+        which, equals, brokers = word.partition("=")
+        topic, colon, index = which.partition(":")
+        topic = topic.strip()
+        if not (equals and colon and topic):
+            raise BadSettings(f"Move {word!r}: write TOPIC:PARTITION=BROKER:BROKER, as orders:0=1:2.")
+        key = topic, _index(index, word)
+        if key in moves:
+            raise BadSettings(f"{topic}-{key[1]} is moved twice: give one --move for it.")
+        moves[key] = tuple(_index(part, word) for part in brokers.split(":"))
+    return moves
+
+
+def _index(text: str, word: str) -> int:
+    bare = text.strip()
+    if not (bare.isascii() and bare.isdigit()):
+        raise BadSettings(
+            f"{word!r}: {bare!r} is not a number." if bare else f"{word!r}: a number is missing."
+        )
+    return int(bare)

@@ -1,0 +1,42 @@
+"""What the shell can ask for, a form can too."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from textual import events
+
+from ktui.adapters.connections.kio_requests import Api
+from tests.tui.views.administration import Stage, on_topics, opened
+
+
+async def test_single_partitions_move_as_they_are_told(tmp_path: Path) -> None:
+    stage = Stage(tmp_path)
+    async with on_topics(stage) as ui:
+        await opened(ui, "G", "M")
+        await ui.press("right", "right", "tab")
+        await ui.type("payments:4=3:1")
+        await ui.press("ctrl+s")
+        await ui.until(lambda: "payments-4   1,2,3 → 3,1" in ui.text)
+        await ui.type("yes")
+        await ui.press("enter")
+        await ui.until(lambda: "Moved 1 partition." in ui.text)
+
+
+async def test_several_settings_are_one_change(tmp_path: Path) -> None:
+    stage = Stage(tmp_path)
+    async with on_topics(stage) as ui:
+        await opened(ui, "G", "e")
+        await ui.type("retention.ms")
+        await ui.press("tab", "left", "tab")
+        await ui.type("5s")
+        await ui.press("tab")
+        ui.app.post_message(events.Paste("cleanup.policy=compact"))
+        await ui.until(lambda: "policy=compact" in ui.text)
+        await ui.press("ctrl+s")
+        await ui.until(lambda: "→ compact" in ui.text and "→ 5000" in ui.text)
+        await ui.type("yes")
+        await ui.press("enter")
+        await ui.until(lambda: "Changed " in ui.text)
+        assert len(stage.sent(Api.INCREMENTAL_ALTER_CONFIGS)) == 1
+        assert stage.little.topics["payments"] == {"retention.ms": "5000", "cleanup.policy": "compact"}
