@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import re
 import ssl
-from enum import Enum
+from enum import Enum, auto
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.authentication.store_kinds import StoreKind, advice_for, kind_of
+from ktui.adapters.authentication.certificate_times import lifetime_of
 from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.common.text_files import is_utf_16, read_data, text_of
 
@@ -22,6 +22,12 @@ _OTHER_FORMS: Final = {
     "CMS": "openssl pkcs7 -print_certs -in {path} -out {stem}.pem",
 }
 """PEM blocks with certificates that the ssl module does not read, and what converts them."""
+_JKS: Final = (b"\xfe\xed\xfe\xed", b"\xce\xce\xce\xce")
+_SEQUENCE: Final = 0x30
+_SIGNED_DATA: Final = b"\x06\x09\x2a\x86\x48\x86\xf7\x0d\x01\x07\x02"
+_TEXT: Final = re.compile(rb"[\t\n\r\x20-\x7e]*")
+_OWN_TYPES: Final = frozenset({"", "PEM", "JKS", "PKCS12"})
+"""Types whose files are known by their first bytes."""
 
 
 class StorePurpose(Enum):
@@ -83,3 +89,72 @@ def _wrapped(label: str, body: str) -> str:
         packed = "".join(body.split())
         lines = [packed[start : start + _LINE] for start in range(0, len(packed), _LINE)]
     return "\n".join([f"-----BEGIN {label}-----", *lines, f"-----END {label}-----", ""])
+
+
+# What a store is that holds no PEM, by its first bytes, and how to make PEM of it.
+class StoreKind(Enum):
+    """Of a file without a PEM block."""
+
+    EMPTY = auto()
+    JKS = auto()
+    PKCS12 = auto()
+    CERTIFICATE = auto()
+    """One, in DER, as Windows exports it first."""
+    KEY = auto()
+    PKCS7 = auto()
+    TEXT = auto()
+    OTHER = auto()
+
+
+def kind_of(data: bytes, given_type: str | None) -> StoreKind:
+    """The type that somebody gave counts only where the bytes say nothing."""
+    if not data.strip():
+        return StoreKind.EMPTY
+    if data.startswith(_JKS):
+        return StoreKind.JKS
+    if data[0] == _SEQUENCE and len(data) > 1 and data[1] >= 0x80:
+        return _der_kind(data)
+    is_own = (given_type or "").upper() in _OWN_TYPES
+    return StoreKind.TEXT if is_own and _TEXT.fullmatch(data) else StoreKind.OTHER
+
+
+def _der_kind(data: bytes) -> StoreKind:
+    """By what the outermost sequence begins with (RFC 7292, 5958 and 2315)."""
+    if lifetime_of(data) is not None:
+        return StoreKind.CERTIFICATE
+    inside = data[2 + (data[1] & 0x7F) :]
+    if inside.startswith((b"\x02\x01\x00", b"\x02\x01\x01")):
+        return StoreKind.KEY
+    return StoreKind.PKCS7 if inside.startswith(_SIGNED_DATA) else StoreKind.PKCS12
+
+
+def advice_for(kind: StoreKind, path: str, given_type: str | None, *, has_key: bool) -> str:
+    """What it is and what to do, after the file's name; `has_key`: a private key is wanted from it."""
+    pem = f"{Path(path).stem}.pem"
+    match kind:
+        case StoreKind.EMPTY:
+            return "is empty"
+        case StoreKind.TEXT:
+            return "holds no PEM block: the line -----BEGIN …----- is missing"
+        case StoreKind.CERTIFICATE:
+            return "is a certificate in DER form, without its private key; one PEM file must hold both"
+        case StoreKind.KEY:
+            how = f"openssl pkey -inform DER -in {path} -out {pem}"
+            return (
+                f"is a private key in DER form; convert it ({how}) and add its certificate to the .pem file"
+            )
+        case StoreKind.PKCS7:
+            how = f"openssl pkcs7 -inform DER -print_certs -in {path} -out {pem}"
+            return f"is a PKCS7 file; convert it ({how}) and name the .pem file"
+        case _:
+            return _conversion(kind, path, given_type, pem, has_key=has_key)
+
+
+def _conversion(kind: StoreKind, path: str, given_type: str | None, pem: str, *, has_key: bool) -> str:
+    name = (given_type or "JKS").upper() if kind is StoreKind.OTHER else kind.name
+    pkcs12 = path if kind is StoreKind.PKCS12 else f"{Path(path).stem}.p12"
+    to_pkcs12 = f"keytool -importkeystore -srckeystore {path} -destkeystore {pkcs12} -deststoretype PKCS12"
+    to_pem = f"openssl pkcs12 {'' if has_key else '-nokeys '}-in {pkcs12} -out {pem}"
+    steps = to_pem if kind is StoreKind.PKCS12 else f"{to_pkcs12}; {to_pem}"
+    how = f"convert it ({steps}) and name the .pem file with type PEM"
+    return f"is a {name} store, which is not read here; {how}; if openssl says unsupported, add -legacy"

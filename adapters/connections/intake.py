@@ -7,14 +7,15 @@ is five times the work, most of it for memory that the system has to give and ta
 from __future__ import annotations
 
 import asyncio
+import socket
 import sys
 from collections import deque
 from collections.abc import Callable
+from contextlib import suppress
 from time import monotonic
-from typing import Final
+from typing import Any, Final
 
 from ktui.adapters.connections.reasons import StrayBytes
-from ktui.adapters.connections.wake_mark import WakeMark
 
 _LENGTH: Final = 4
 """Bytes in front of a frame that say how long it is."""
@@ -28,6 +29,10 @@ _MOST_KEPT: Final = 1 << 23
 _WIDEST: Final = 2
 """So many times as long as an answer the memory may be that it is received into: what is over is lost."""
 _used: Final[deque[bytearray]] = deque(maxlen=4)
+_MOST: Final = 1 << 23
+_PART: Final = 3
+"""Of the room that the system has for what came, one in so many parts at most is waited for: packets take more room
+than what is in them, and what does not fit would never come."""
 
 
 class AnswerFrame:
@@ -174,3 +179,33 @@ async def end_of(reader: asyncio.StreamReader) -> Exception:
         if not strays:
             return error
     return StrayBytes(strays)
+
+
+# How much of a large answer must be there before the system wakes the program: once in place of hundreds of times.
+class WakeMark:
+    """Of one connection; does nothing where the system cannot do it."""
+
+    def __init__(self, transport: asyncio.BaseTransport) -> None:
+        # What TLS has taken from the socket already is not told, so it is not known how much is still to come there.
+        is_plain = transport.get_extra_info("sslcontext") is None
+        self._socket: Any = transport.get_extra_info("socket") if is_plain else None
+        self._now = 1
+        self._most = 0
+        """0: not known yet."""
+
+    def wait_for(self, count: int) -> None:
+        """At least so many bytes are still to come of an answer; 1: nobody knows."""
+        if self._socket is None or (count == 1 == self._now):
+            return
+        with suppress(OSError):
+            if not self._most:
+                self._set(_MOST * _PART)  # Linux makes room for as much as it is to wait for.
+                room = self._socket.getsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF)
+                self._most = max(1, min(_MOST, room // _PART))
+            wanted = min(count, self._most)
+            if wanted != self._now:
+                self._set(wanted)
+                self._now = wanted
+
+    def _set(self, count: int) -> None:
+        self._socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVLOWAT, count)

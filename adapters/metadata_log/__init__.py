@@ -1,6 +1,6 @@
 """Follows the metadata log of KRaft controllers, live or from a folder, as events.
 
-Fetch and FetchSnapshot with replica id -1: the leader keeps no state for such a reader. `log_end.py` holds
+Fetch and FetchSnapshot with replica id -1: the leader keeps no state for such a reader. `follower.Tail` holds
 back what is above the high watermark, because a new leader may withdraw it. When the log has moved on past
 ktui, a newer snapshot is loaded beside the old state and the difference is reported after a `Gap`.
 

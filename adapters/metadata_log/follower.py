@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Sequence
+from collections import deque
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, Gap, SourceName, Stamp
@@ -14,11 +15,16 @@ from ktui.adapters.common.errors import BadAnswer
 from ktui.adapters.common.garbage import MANY, WORTH_KEEPING, kept
 from ktui.adapters.common.steps import in_steps
 from ktui.adapters.connections.link import Link
-from ktui.adapters.metadata_log.decoding.batches import Damaged, LogBatch
+from ktui.adapters.metadata_log.decoding.batches import (
+    SIZE_TOLD,
+    Damaged,
+    LogBatch,
+    batch_at,
+    batches,
+    size_of,
+)
 from ktui.adapters.metadata_log.image import MetadataImage
 from ktui.adapters.metadata_log.leading import Leading
-from ktui.adapters.metadata_log.log_end import Tail
-from ktui.adapters.metadata_log.snapshot_load import FetchSlice, load_snapshot
 from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.polling.poller import PollState
 from ktui.adapters.requests.metadata_log import (
@@ -32,6 +38,8 @@ from ktui.adapters.requests.metadata_log import (
 WAIT_S: Final = 1.0
 """An idle log grows twice a second; so long without an answer and the leader is asked for a sign of life."""
 _UNKNOWN: Final = -1
+FetchSlice = Callable[[int], Awaitable[SnapshotSlice]]
+"""Asks for the bytes from a position on."""
 
 
 class LogFollower:
@@ -200,3 +208,105 @@ class LogFollower:
 
     def _stamp(self) -> Stamp:
         return Stamp(SourceName.METADATA_LOG, time.time(), position=self._tail.applied - 1)
+
+
+# The end of the log as one leader after the other has told it: what is committed is given out, the rest is held.
+class Tail:
+    """Reads from an offset on; `epoch` is that of the last record before it."""
+
+    def __init__(self, offset: int, epoch: int) -> None:
+        self.applied = offset
+        """Everything below this offset was given out."""
+        self._applied_epoch = epoch
+        self._held: deque[LogBatch] = deque()
+
+    @property
+    def next_offset(self) -> int:
+        """Where to read on."""
+        return self._held[-1].last_offset + 1 if self._held else self.applied
+
+    @property
+    def last_epoch(self) -> int:
+        """The leader epoch of the last record that was read."""
+        return self._held[-1].epoch if self._held else self._applied_epoch
+
+    def read(self, records: bytes | memoryview) -> None:
+        """Take an answer's batches; those that were read before are passed over. Raises Damaged."""
+        for batch in batches(records):
+            if batch.last_offset < self.next_offset:
+                continue
+            if batch.base_offset != self.next_offset or batch.epoch < self.last_epoch:
+                raise Damaged(0, f"batch {batch.base_offset} does not follow offset {self.next_offset}")
+            self._held.append(batch)
+
+    def committed(self, high_watermark: int) -> list[LogBatch]:
+        """What became committed, in its order; it is not held any more."""
+        ready: list[LogBatch] = []
+        while self._held and self._held[0].last_offset < high_watermark:
+            batch = self._held.popleft()
+            self.applied, self._applied_epoch = batch.last_offset + 1, batch.epoch
+            ready.append(batch)
+        return ready
+
+    def diverge(self, end_offset: int, epoch: int) -> bool:
+        """Withdraw what this leader does not have; False: that reaches below what was given out."""
+        while self._held and (self._held[-1].last_offset >= end_offset or self._held[-1].epoch > epoch):
+            self._held.pop()
+        return self.next_offset <= end_offset and self.last_epoch <= epoch
+
+
+# Reading a snapshot: the next slice is on its way while the one before is decoded.
+async def load_snapshot(
+    fetch: FetchSlice, image: MetadataImage, on_received: Callable[[], None] = lambda: None
+) -> int:
+    """Fill an image that is empty; returns the bytes read. Raises BadAnswer for a snapshot that is not whole.
+
+    `on_received` is called when all of it is there: the last of it is still to be decoded.
+    """
+    pending, position, last = b"", 0, None
+    arriving = asyncio.ensure_future(fetch(0))
+    try:
+        while True:
+            part = await arriving
+            if part.position != position or (not part.records and position < part.size):
+                raise BadAnswer("FetchSnapshot: the answer does not go on where it was asked to")
+            position += len(part.records)
+            if position < part.size:
+                arriving = asyncio.ensure_future(fetch(position))
+            else:
+                on_received()
+            for piece in _from_batches(pending, part.records):
+                pending, last = await _load(piece, image, last)
+            if position >= part.size:
+                break
+    finally:
+        arriving.cancel()
+    if pending or last is None or not last.is_control:
+        raise BadAnswer("FetchSnapshot: the snapshot has no end")
+    return position
+
+
+def _from_batches(pending: bytes, records: memoryview) -> Iterator[memoryview]:
+    """The batch that was cut off by the end of the slice before, and the rest, of which nothing is copied."""
+    if pending:
+        missing = size_of(pending + records[:SIZE_TOLD]) - len(pending)
+        yield memoryview(pending + records[:missing])
+        records = records[missing:]
+    if records:
+        yield records
+
+
+async def _load(
+    data: memoryview, image: MetadataImage, last: LogBatch | None
+) -> tuple[bytes, LogBatch | None]:
+    """Load the whole batches; returns what is left and the last batch."""
+    position = 0
+    while True:
+        try:
+            batch, position = batch_at(data, position)
+        except Damaged as damage:
+            raise BadAnswer(f"FetchSnapshot: {damage}") from damage
+        if batch is None:
+            return bytes(data[position:]), last
+        await in_steps(image.loading(batch))
+        last = batch

@@ -6,9 +6,10 @@ import asyncio
 import logging
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from math import ceil
+from time import monotonic
 from typing import Final
 
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp
@@ -19,7 +20,6 @@ from ktui.adapters.connections.lane import LaneTraffic
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.connections.target import Target
-from ktui.adapters.polling.allowance import Allowance
 from ktui.adapters.polling.log_coverage import LogStanding
 
 log = logging.getLogger(__name__)
@@ -33,6 +33,8 @@ LATE_S: Final = 0.1
 """By so much a busy loop may have begun late."""
 QUICK_S: Final = 2.0
 """Time for an answer that a node gives from memory."""
+SAVED_S: Final = 5.0
+"""What was not spent is kept for so long."""
 
 
 @dataclass(slots=True)
@@ -232,3 +234,23 @@ def next_beat(started: float, period_s: float) -> float:
     if period_s > BEAT_S:
         return ceil((due_at - LATE_S) / BEAT_S) * BEAT_S
     return (due_at + LATE_S) // BEAT_S * BEAT_S
+
+
+# What asking again and again may move, where the user has set a limit.
+class Allowance:
+    """A mean of bytes a second, both directions: what was spent beyond it is waited for before more is asked."""
+
+    def __init__(self, bytes_per_s: float, *, clock: Callable[[], float] = monotonic) -> None:
+        self._bytes_per_s = bytes_per_s
+        self._clock = clock
+        self._at = clock()
+        self._left = bytes_per_s * SAVED_S
+        self._moved = 0
+
+    def wait_s(self, moved: int) -> float:
+        """How long nothing more may be asked, when so many bytes have been moved in all."""
+        now = self._clock()
+        earned = self._left + (now - self._at) * self._bytes_per_s
+        self._left = min(earned, self._bytes_per_s * SAVED_S) - (moved - self._moved)
+        self._at, self._moved = now, moved
+        return max(0.0, -self._left / self._bytes_per_s)

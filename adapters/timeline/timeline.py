@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import time
 from base64 import urlsafe_b64encode
-from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
@@ -25,7 +26,6 @@ from ktui.adapters.timeline.kinds import Kind
 from ktui.adapters.timeline.moves import Moves, MoveStep
 from ktui.adapters.timeline.steps import NO_TIES, PossibleCauses
 from ktui.adapters.timeline.story import TimelineView
-from ktui.adapters.timeline.topics_told import TopicsTold
 
 LIMIT_BYTES: Final = 32 * 1024 * 1024
 BURST_S: Final = 1.0
@@ -247,3 +247,49 @@ def _configs(settings: TopicSettings) -> dict[str, str | None]:
 def _id_text(topic_id: bytes | None) -> str | None:
     """As Kafka's own tools write it."""
     return None if topic_id is None else urlsafe_b64encode(topic_id).rstrip(b"=").decode("ascii")
+
+
+# The topics as they were told of last, and what is different now, whichever source owns them.
+#
+# While one source owns them, the pairs that it changed are all there is. When another one takes over, the two are
+# compared once: what a lagging or differing source says is not a storm of changes.
+@dataclass(slots=True)
+class TopicsTold:
+    """`source` is None before the first complete load, which is not a change."""
+
+    source: SourceName | None = None
+    _topics: TopicMap = field(default_factory=TopicMap)
+
+    def follow(
+        self,
+        owner: SourceName,
+        before: TopicMap,
+        after: TopicMap,
+        pairs: Sequence[Pair],
+        *,
+        may_take_over: bool,
+    ) -> Sequence[Pair]:
+        """Pairs of what is different. `before`, `after` and `pairs` are the owner's, around one event.
+
+        `may_take_over`: whether an owner that is not the one before is known to be up to date.
+        """
+        if owner is self.source and self._topics is before:
+            self._topics = after
+            return pairs
+        if self.source is None:
+            self.source, self._topics = owner, after
+            return ()
+        if owner is not self.source and not may_take_over:
+            return ()
+        told, self.source, self._topics = self._topics, owner, after
+        return list(_compared(told, after))
+
+
+def _compared(told: TopicMap, topics: TopicMap) -> Iterator[Pair]:
+    held = {topic.name: topic for topic in told}
+    for topic in topics:
+        old = held.pop(topic.name, None)
+        if old is not topic:
+            yield Pair(old, topic)
+    for old in held.values():
+        yield Pair(old, None)

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+import re
 import time
-from itertools import zip_longest
+from collections.abc import Callable, Iterator
+from html import escape
+from itertools import accumulate, zip_longest
 from math import inf
 from typing import ClassVar, Final
 
@@ -17,7 +20,6 @@ from textual.widget import Widget
 
 from ktui.widgets.charts.chart_data import ChartData
 from ktui.widgets.charts.chart_picture import ChartPicture, PictureLine, chart_picture
-from ktui.widgets.charts.chart_svg import svg_text
 from ktui.widgets.charts.plotting import Ink
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.tables.regions import line_regions
@@ -30,6 +32,13 @@ SERIES_CLASS: Final = "chart--series-{}"
 SERIES_COUNT: Final = len(SERIES_COLOURS[""])
 DEFAULT_SIZE: Final = Size(80, 24)
 """Of an exported chart that is not on a screen."""
+CELL_WIDTH: Final = 8.4
+LINE_HEIGHT: Final = 18
+FONT_SIZE: Final = 14
+BASELINE: Final = 14
+MARGIN: Final = 12
+_WORDS: Final = re.compile(r"[^ ]+(?: [^ ]+)*")
+FONTS: Final = "'DejaVu Sans Mono', 'Fira Code', Menlo, Consolas, monospace"
 
 
 def _series_css() -> str:
@@ -166,3 +175,35 @@ class Chart(Widget):
 
 def _css_colour(colour: Color | None, own: str) -> str:
     return own if colour is None or colour.is_default else colour.get_truecolor(SVG_EXPORT_THEME).hex
+
+
+# A picture as an SVG document of text in a grid of cells.
+def svg_text(picture: ChartPicture, colour: Callable[[Ink], str], *, background: str) -> str:
+    """A document that needs nothing from elsewhere; colours are written as CSS understands them."""
+    width = picture.width * CELL_WIDTH + 2 * MARGIN
+    height = len(picture.lines) * LINE_HEIGHT + 2 * MARGIN
+    texts = "\n".join(_texts(picture, colour))
+    return (
+        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width:g} {height:g}"'
+        f' width="{width:g}" height="{height:g}">\n'
+        f'<rect width="100%" height="100%" fill="{background}"/>\n'
+        f'<g font-family="{FONTS}" font-size="{FONT_SIZE}">\n{texts}\n</g>\n</svg>\n'
+    )
+
+
+def _texts(picture: ChartPicture, colour: Callable[[Ink], str]) -> Iterator[str]:
+    """One element for words in a row; each character is placed, so that columns stay whatever the font."""
+    for row, line in enumerate(picture.lines):
+        column = 0
+        for text, ink in line:
+            for words in _WORDS.finditer(text):
+                places = _places(words[0], column + text_width(text[: words.start()]))
+                y = MARGIN + row * LINE_HEIGHT + BASELINE
+                weight = ' font-weight="bold"' if ink is Tone.TITLE else ""
+                yield f'<text x="{places}" y="{y:g}" fill="{colour(ink)}"{weight}>{escape(words[0])}</text>'
+            column += text_width(text)
+
+
+def _places(words: str, column: int) -> str:
+    columns = accumulate((text_width(character) for character in words[:-1]), initial=column)
+    return " ".join(f"{MARGIN + at * CELL_WIDTH:g}" for at in columns)

@@ -14,14 +14,16 @@ from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.common.errors import AdapterError, Refused
 from ktui.adapters.common.steps import StepPace, Steps, in_steps
-from ktui.adapters.connections.link import Lane
+from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.groups.causes.facts import OpenTransaction, PartFacts
-from ktui.adapters.groups.causes.holders import holder_of
-from ktui.adapters.groups.causes.retention import Kept, kept_by, size_of
 from ktui.adapters.groups.causes.unread_records import Next, next_record, next_since
 from ktui.adapters.groups.model import PartKey
 from ktui.adapters.records.batches.fetch import FetchedTopic
+from ktui.adapters.requests.describe_producers import describe_producers
+from ktui.adapters.requests.log_dirs import describe_log_dirs
+from ktui.adapters.requests.topic_configs import describe_topic_configs
+from ktui.adapters.requests.transactions import transactions_of
 
 MOST: Final = 20
 """Partitions that are looked at closer."""
@@ -32,6 +34,11 @@ _BEGINS_S: Final = 10.0
 """So long after a rebalance a member may ask where to begin."""
 _NEVER_S: Final = 300.0
 """Who commits nothing at all for so long keeps its offsets elsewhere: max.poll.interval.ms ends who is stuck."""
+_OPEN: Final = frozenset({"Ongoing", "PrepareCommit", "PrepareAbort"})
+_AGE: Final = "retention.ms"
+_SIZE: Final = "retention.bytes"
+_SEGMENT: Final = "segment.bytes"
+_POLICY: Final = "cleanup.policy"
 
 
 class _Held(NamedTuple):
@@ -234,6 +241,58 @@ def _behind(parts: Sequence[PartFacts]) -> Steps[list[PartFacts]]:
 def _is_new(part: PartFacts) -> bool:
     """A member has it, nothing was committed, and there are records."""
     return part.committed is None and part.owner is not None and (part.end or 0) > (part.start or 0)
+
+
+# Whose open transaction holds up the readers of a partition.
+async def holder_of(
+    leader: Link, coordinators: Sequence[Link], topic: str, partition: int
+) -> OpenTransaction | None:
+    """The transaction with the first open record there; None: it has ended by now. AdapterError."""
+    told = (await describe_producers(leader, {topic: [partition]}))[topic, partition]
+    if isinstance(told, Refused):
+        raise told
+    open_ones = [(one.open_since_offset, one) for one in told if one.open_since_offset is not None]
+    if not open_ones:
+        return None
+    offset, producer = min(open_ones)
+    known = (await transactions_of(coordinators, {producer.id})).get(producer.id)
+    if known is None or known.state not in _OPEN:
+        return OpenTransaction(producer.id, offset, producer.last_write_ms / 1000)
+    return OpenTransaction(producer.id, offset, known.started_at, known.transactional_id, known.timeout_s)
+
+
+# When a topic's oldest records are deleted: by their age, and by the size of their partition.
+class Kept(NamedTuple):
+    """None: they are not deleted by it, or it is not known."""
+
+    for_s: float | None = None
+    most_bytes: int | None = None
+    """What is above `retention.bytes` goes when it makes up a whole segment."""
+
+
+async def kept_by(link: Link, topics: Sequence[str]) -> dict[str, Kept | Refused]:
+    """By topic. AdapterError."""
+    told = await describe_topic_configs(link, topics, (_AGE, _SIZE, _SEGMENT, _POLICY))
+    return {
+        topic: values
+        if isinstance(values, Refused)
+        else kept({k: one.value or "" for k, one in values.items()})
+        for topic, values in told.items()
+    }
+
+
+def kept(settings: Mapping[str, str]) -> Kept:
+    """By the values in force."""
+    if "delete" not in settings.get(_POLICY, ""):
+        return Kept()
+    age_ms, size, segment = (int(settings.get(key) or -1) for key in (_AGE, _SIZE, _SEGMENT))
+    return Kept(age_ms / 1000 if age_ms >= 0 else None, size + max(0, segment) if size >= 0 else None)
+
+
+async def size_of(link: Link, topic: str, partition: int) -> int | None:
+    """Bytes of its replica on that broker; None: it has none. AdapterError."""
+    told = await describe_log_dirs(link, {topic: [partition]})
+    return told.replica_bytes.get(topic, {}).get(partition)
 
 
 __getattr__ = old_names_of(__name__)

@@ -4,27 +4,31 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from itertools import groupby
+from operator import itemgetter
 from typing import Final, TypeVar
 
-from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
+from ktui.adapters.cluster.partitions import Column, column, partition_at
+from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, NotSupported, Refused
 from ktui.adapters.common.steps import StepPace, Steps, in_steps
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.groups.causes.closer import PartitionInspector
-from ktui.adapters.groups.causes.facts import BrokerTrouble, GroupFacts, OffsetMove, PartFacts
-from ktui.adapters.groups.causes.from_past import past_moves, past_rosters, past_sessions
-from ktui.adapters.groups.causes.history import MemberHistory, PartHistory
+from ktui.adapters.groups.causes.facts import BrokerTrouble, GroupFacts, OffsetMove, PartFacts, Roster
+from ktui.adapters.groups.causes.history import MemberHistory, PartHistory, names
 from ktui.adapters.groups.causes.offsets import Bounds, bounds, past_ends
-from ktui.adapters.groups.causes.troubles import coordinator_trouble, leaderless
 from ktui.adapters.groups.causes.unsettled import LONGEST_S, is_unsettled
 from ktui.adapters.groups.ends import Parts, by_leaders
 from ktui.adapters.groups.model import GroupListed, GroupType, Member, PartKey
 from ktui.adapters.groups.one_look import GroupReader, no_such_group
+from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.log_reading import ReadLimits, read_past
 from ktui.adapters.groups.past.model import GroupPast
+from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
 from ktui.adapters.groups.reading import GroupTold, read_groups
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 
@@ -299,3 +303,67 @@ class Inspection:
             ends=tuple(history.ends),
             watched_s=look.now - self._began_at,
         )
+
+
+# What the log of a group's commits tells, in the shape of what is seen when looking. Pure.
+def past_moves(commits: Commits) -> Iterator[OffsetMove]:
+    """Oldest first."""
+    return (OffsetMove(one.at_ms / 1000, one.offset) for one in commits if one.offset is not None)
+
+
+def past_rosters(past: GroupPast) -> list[Roster]:
+    """The members of each generation, where they are known."""
+    return [
+        Roster(one.at_ms / 1000, names(one.members)) for one in past.generations if one.members is not None
+    ]
+
+
+def past_sessions(past: GroupPast) -> dict[str, float]:
+    """After how many seconds of silence each member is none any more, by its id."""
+    return {
+        member.id: member.session_s
+        for one in past.generations
+        for member in one.members or ()
+        if member.session_s is not None
+    }
+
+
+# Brokers that a group needs and that are not there, as the picture of the cluster tells. Pure.
+def leaderless(snapshot: ClusterSnapshot, keys: Collection[PartKey]) -> Iterator[BrokerTrouble]:
+    """Partitions that nobody leads, each with the replica that is missing."""
+    for name, some in groupby(sorted(keys), itemgetter(0)):
+        topic = snapshot.topics.get(name)
+        if topic is None:
+            continue
+        leaders = column(topic.table, Column.LEADER)
+        for _, index in some:
+            if index < len(leaders) and leaders[index] < 0:
+                yield _without_leader(snapshot, topic, index)
+
+
+def _without_leader(snapshot: ClusterSnapshot, topic: Topic, index: int) -> BrokerTrouble:
+    key = topic.name, index
+    replicas = partition_at(topic.table, index).replicas
+    missing = [
+        broker for broker in snapshot.brokers if broker.id in replicas and broker.state is not BrokerState.UP
+    ]
+    if not missing:
+        return BrokerTrouble(None, "no replica may lead", None, key)
+    latest = max(missing, key=lambda broker: broker.since or 0)
+    return BrokerTrouble(latest.id, "it has the partition and is not there", latest.since, key)
+
+
+def coordinator_trouble(
+    snapshot: ClusterSnapshot, group: str, faults: Sequence[Fault]
+) -> BrokerTrouble | None:
+    """Why nobody lists the group: the partition that keeps it has no leader, or its leader does not answer."""
+    topic = snapshot.topics.get(OFFSETS)
+    if topic is None or not topic.partition_count:
+        return None
+    index = partition_of(group, topic.partition_count)
+    leader = column(topic.table, Column.LEADER)[index]
+    if leader < 0:
+        return _without_leader(snapshot, topic, index)
+    reason = next((fault.reason for fault in faults if fault.where == f"broker {leader}"), None)
+    since = next((broker.since for broker in snapshot.brokers if broker.id == leader), None)
+    return None if reason is None else BrokerTrouble(leader, reason, since)

@@ -10,9 +10,9 @@ import contextlib
 import math
 import random
 import time
-from collections.abc import Awaitable, Callable, Collection, Iterator
+from collections.abc import AsyncGenerator, Awaitable, Callable, Collection, Iterator, Sequence
 from contextlib import aclosing
-from typing import Final
+from typing import Final, NamedTuple
 
 from ktui.adapters.common.errors import NotPermitted
 from ktui.adapters.common.garbage import MANY, kept
@@ -22,7 +22,6 @@ from ktui.adapters.zookeeper.decode import CLUSTER_ID, DELETE_TOPICS, TOPICS, Un
 from ktui.adapters.zookeeper.fault_report import SourceReport, listed
 from ktui.adapters.zookeeper.in_order import in_order
 from ktui.adapters.zookeeper.topics.changed_topics import ChangedTopics
-from ktui.adapters.zookeeper.topics.own_nodes import own_nodes
 from ktui.adapters.zookeeper.topics.pipe import MOST, Pipe
 from ktui.adapters.zookeeper.topics.topic_records import NODES_AT_ONCE, NodesQuestion
 from ktui.adapters.zookeeper.topics.topic_store import TopicStore
@@ -47,6 +46,7 @@ SAFETY_S: Final = 300.0
 """With a watch everything is still read again this often, slowly."""
 JITTER_S: Final = 0.3
 """After a break consoles do not all read everything at the same moment."""
+AT_ONCE: Final = 400
 
 
 class TopicsFollower:
@@ -302,3 +302,33 @@ class TopicsFollower:
                 await self._wake.wait()
         except TimeoutError:
             pass
+
+
+# The own nodes of topics, piece by piece: the next piece is under way while one is worked on.
+class NodesPiece(NamedTuple):
+    names: Sequence[str]
+    answer: bytes
+    """One node for each name, in the form of a MultiRead's answer."""
+    is_last: bool
+
+
+async def own_nodes(session: ZkSession, names: Sequence[str]) -> AsyncGenerator[NodesPiece, None]:
+    """In the order of the names. NoAnswer when the connection breaks."""
+    starts = range(0, len(names), AT_ONCE)
+    pieces = [names[start : start + AT_ONCE] for start in starts]
+    ahead: asyncio.Task[bytes] | None = None
+    try:
+        for number, some in enumerate(pieces):
+            asked = ahead or asyncio.create_task(_read(session, some))
+            is_last = number + 1 == len(pieces)
+            ahead = None if is_last else asyncio.create_task(_read(session, pieces[number + 1]))
+            await asyncio.sleep(0)  # it is sent before this piece is worked on
+            yield NodesPiece(some, await asked, is_last)
+    finally:
+        if ahead is not None:
+            ahead.cancel()
+            await asyncio.gather(ahead, return_exceptions=True)
+
+
+async def _read(session: ZkSession, names: Sequence[str]) -> bytes:
+    return await session.read_many([f"{TOPICS}/{name}" for name in names])

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.metadata_log.decoding.batches import Damaged
-from ktui.adapters.metadata_log.log_end import Tail
+from ktui.adapters.metadata_log.follower import Tail
 from tests.adapters.metadata_log.plain_log import Record, batch_of
 
 NO_OP = Record(20, {})

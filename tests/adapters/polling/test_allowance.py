@@ -4,7 +4,7 @@ import random
 
 import pytest
 
-from ktui.adapters.polling.allowance import SAVED_S, Allowance
+from ktui.adapters.polling.poller import SAVED_S, Allowance
 
 
 class Clock:

@@ -18,7 +18,7 @@ from kio.static.primitive import i32, i32Timedelta
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.connections.target import Target
 from ktui.adapters.live.broker_source import PollSource
-from ktui.adapters.polling.allowance import SAVED_S
+from ktui.adapters.polling.poller import SAVED_S
 from tests.adapters.connections.stub import Asked, Stub, running
 from tests.adapters.polling.poll_states import Told
 from tests.adapters.requests.metadata.answers import answer, topic

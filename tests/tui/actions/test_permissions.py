@@ -12,7 +12,7 @@ from ktui.adapters.changes.registry import BY_NAME
 from ktui.tui.actions.permissions import DESCRIBE_CLUSTER, SEEING, changing, document
 from ktui.tui.actions.screens import SCREENS
 from ktui.tui.cli.root import LazyGroup, command_line
-from ktui.tui.views.help.permissions_help import permissions_lines
+from ktui.tui.views.help.view import permissions_lines
 from tests.adapters.changes.examples import EXAMPLES
 
 ROOT = Path(__file__).parents[3]

@@ -11,10 +11,9 @@ import pytest
 from textual.strip import Strip
 
 from ktui.widgets.charts import chart as chart_module
-from ktui.widgets.charts.chart import Chart
+from ktui.widgets.charts.chart import CELL_WIDTH, MARGIN, Chart
 from ktui.widgets.charts.chart_data import ChartData, ChartSeries
 from ktui.widgets.charts.chart_picture import ChartPicture, chart_picture
-from ktui.widgets.charts.chart_svg import CELL_WIDTH, MARGIN
 from ktui.widgets.charts.sparklines import Glyphs
 from tests.support.patience import PATIENCE_S
 from tests.widgets.doubles import WidgetApp, shown_lines

@@ -2,22 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from enum import StrEnum
+from pathlib import Path
 from typing import ClassVar
 
 from textual import on
 
+from ktui.adapters.changes.groups.offsets_file import offsets_text
 from ktui.adapters.cluster.model import Fault
-from ktui.adapters.groups.model import GroupDetail, GroupListed
+from ktui.adapters.groups.model import GroupDetail, GroupListed, GroupPart
 from ktui.adapters.groups.view import Wanted
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.kinds.groups import GroupHere
+from ktui.tui.text.chart_data import file_stem
+from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.groups import group_rows as present
-from ktui.tui.views.groups.export import export_offsets
 from ktui.tui.views.groups.notes import kept_in
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Go, Say
@@ -162,3 +165,16 @@ class GroupView(TabbedView):
             return super().tail_here()
         start = "" if part.committed is None else f"+{part.committed}"
         return Place(ScreenName.TAIL, part.topic, f"partition={part.index}", start)
+
+
+# The committed offsets of a group, written into a file of the current directory that `R` and Kafka's tool read.
+def export_offsets(group: str, parts: Iterable[GroupPart], now: float) -> str:
+    """Says what became of it. A file that is there already is left alone."""
+    offsets = {(part.topic, part.index): part.committed for part in parts if part.committed is not None}
+    path = Path(f"{file_stem(group, now)}.csv")
+    try:
+        with path.open("x", encoding="utf-8", newline="") as file:
+            file.write(offsets_text({group: offsets}))
+    except OSError as error:
+        return f"Not written: {safe(str(path))}: {safe(error.strerror or str(error))}."
+    return f"Written to {safe(str(Path.cwd()))}: {counted(len(offsets), 'offset')} in {path.name}"

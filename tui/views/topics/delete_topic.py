@@ -2,12 +2,19 @@
 
 from __future__ import annotations
 
-from ktui.adapters.changes.plan import Plan
+from collections.abc import Iterator
+from typing import Final
+
+from ktui.adapters.changes.plan import Impact, Plan
 from ktui.adapters.changes.spec import DeleteTopic
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_dialog import ChangeDialog
-from ktui.tui.views.topics.deletion import deletion_lines
-from ktui.widgets.text.cells import Line
+from ktui.tui.dialogs.change_plan import refusal_lines, warning_lines, where_line
+from ktui.tui.text.formats import UNKNOWN, age, counted, number, rate, size_in_words, topic_id
+from ktui.widgets.text.cells import Line, Run, Tone, line
+
+_BUSY_S: Final = 60.0
+"""A topic that was written to so lately is in use."""
 
 
 class DeleteTopicDialog(ChangeDialog):
@@ -20,3 +27,50 @@ class DeleteTopicDialog(ChangeDialog):
         settings = self._state.settings
         per_s = self._state.newest_rates.per_s(self._topic_name)
         return deletion_lines(plan, settings.name, settings.environment, per_s=per_s, now=self._state.now())
+
+
+# The end of a topic in words: what dies with it, from the plan.
+def deletion_lines(
+    plan: Plan, cluster: str, environment: str | None, *, per_s: float | None, now: float
+) -> tuple[Line, ...]:
+    """`per_s`: records a second by the newest measurement; `now` in seconds since the epoch."""
+    return tuple(_lines(plan, cluster, environment, per_s, now))
+
+
+def _lines(
+    plan: Plan, cluster: str, environment: str | None, per_s: float | None, now: float
+) -> Iterator[Line]:
+    yield where_line(plan.name, cluster, environment)
+    yield from refusal_lines(plan)
+    impact = plan.impact or Impact(None, None)
+    facts = [f"RF {number(impact.replication_factor)}", f"size {size_in_words(impact.size_bytes)}"]
+    if impact.partitions is not None:
+        facts.insert(0, counted(impact.partitions, "partition"))
+    yield line("   ".join(facts))
+    yield line(f"{rate(per_s)} msg/s now   {_records(impact, now)}")
+    if impact.topic_id is not None:
+        yield line(Run(f"id {topic_id(impact.topic_id)}, deleted by this id", Tone.MUTED))
+    if impact.is_internal:
+        yield (Run("▲ Kafka itself keeps its state in this topic.", Tone.BAD),)
+    if per_s:
+        yield (Run("▲ It is being written to right now.", Tone.BAD),)
+    elif _was_busy(impact, now):
+        yield (Run("▲ It was written to within the last minute.", Tone.BAD),)
+    yield from warning_lines(plan)
+    if not plan.refusals:
+        yield line("Its definition will be saved, its data will not.")
+
+
+def _records(impact: Impact, now: float) -> str:
+    """`newest record from 3m ago   1,200 offsets`: whoever writes a record may give it any time."""
+    if impact.is_empty:
+        return "no records"
+    held = "" if impact.offsets is None else f"   {counted(impact.offsets, 'offset')}"
+    if impact.last_write_ms is None:
+        return f"newest record {UNKNOWN}{held}"
+    passed = now - impact.last_write_ms / 1000
+    return f"newest record from {'the future' if passed < -_BUSY_S else f'{age(passed)} ago'}{held}"
+
+
+def _was_busy(impact: Impact, now: float) -> bool:
+    return impact.last_write_ms is not None and abs(now - impact.last_write_ms / 1000) < _BUSY_S

@@ -12,9 +12,8 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NoAnswer, Refused
 from ktui.adapters.groups.causes import closer as module
-from ktui.adapters.groups.causes.closer import PartitionInspector
+from ktui.adapters.groups.causes.closer import Kept, PartitionInspector
 from ktui.adapters.groups.causes.facts import PartFacts, Unread
-from ktui.adapters.groups.causes.retention import Kept
 from ktui.adapters.groups.causes.unread_records import Next
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 
 import pytest
 
-from ktui.adapters.groups.causes.retention import Kept, kept
+from ktui.adapters.groups.causes.closer import Kept, kept
 
 SEGMENT = {"segment.bytes": "100"}
 

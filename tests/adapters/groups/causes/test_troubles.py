@@ -6,7 +6,7 @@ from dataclasses import replace
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.groups.causes.facts import BrokerTrouble
-from ktui.adapters.groups.causes.troubles import OFFSETS, coordinator_trouble, leaderless
+from ktui.adapters.groups.causes.inspection import OFFSETS, coordinator_trouble, leaderless
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 GONE = "it has the partition and is not there"

@@ -4,7 +4,7 @@ import pytest
 
 from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.screens import SCREENS
-from ktui.tui.views.help.screen_help import screen_lines
+from ktui.tui.views.help.view import screen_lines
 from ktui.tui.views.pages import view_of
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import small

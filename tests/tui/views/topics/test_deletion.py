@@ -9,7 +9,7 @@ from ktui.adapters.changes.plan import Impact, Outcome, OutcomeState, Plan
 from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.changes.topics.definition import Definition
 from ktui.tui.dialogs.change_plan import outcome_lines, plan_lines
-from ktui.tui.views.topics.deletion import deletion_lines
+from ktui.tui.views.topics.delete_topic import deletion_lines
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import small
 
