@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
 
 from ktui.adapters.common.errors import BadAnswer
 from ktui.adapters.connections.kio_requests import Api, exchange
@@ -22,6 +23,18 @@ async def describe_broker_configs(
 
     `broker_id` None: what was set for all brokers at once, and nothing else; any broker answers.
     """
+    return config_values(await broker_entries(link, broker_id, keys, documented=include_documentation))
+
+
+async def broker_entries(
+    link: Link,
+    broker_id: int | None,
+    keys: Iterable[str] | None,
+    *,
+    synonyms: bool = False,
+    documented: bool = False,
+) -> Sequence[Any]:
+    """As kio reads them. Raises NotPermitted without DescribeConfigs on Cluster."""
     request = {
         "resources": [
             {
@@ -30,12 +43,12 @@ async def describe_broker_configs(
                 "configuration_keys": None if keys is None else tuple(keys),
             }
         ],
-        "include_synonyms": False,
-        "include_documentation": include_documentation,
+        "include_synonyms": synonyms,
+        "include_documentation": documented,
     }
     answer = await exchange(link, Api.DESCRIBE_CONFIGS, request)
     if not answer.results:
         raise BadAnswer(f"DescribeConfigs: the answer does not tell of broker {broker_id}")
     result = answer.results[0]
     check(result.error_code, result.error_message, needs="DescribeConfigs on Cluster")
-    return config_values(result.configs)
+    return tuple(result.configs)

@@ -5,12 +5,10 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import BadAnswer
-from ktui.adapters.connections.kio_requests import Api, exchange
 from ktui.adapters.connections.link import Link
-from ktui.adapters.protocol.error_codes import check
 from ktui.adapters.protocol.topic_settings import BROKER_NAMES, broker_settings
-from ktui.adapters.requests.config_values import ConfigSource, ResourceType, source_of
+from ktui.adapters.requests.broker_configs import broker_entries
+from ktui.adapters.requests.config_values import ConfigSource, source_of
 
 _IN_FILES: Final = frozenset({ConfigSource.STATIC, ConfigSource.DEFAULT})
 
@@ -20,24 +18,8 @@ async def describe_broker_defaults(link: Link, broker_id: int) -> TopicSettings:
 
     Only the broker itself answers. Raises NotPermitted without DescribeConfigs on Cluster.
     """
-    request = {
-        "resources": [
-            {
-                "resource_type": ResourceType.BROKER,
-                "resource_name": str(broker_id),
-                "configuration_keys": tuple(BROKER_NAMES),
-            }
-        ],
-        "include_synonyms": True,
-        "include_documentation": False,
-    }
-    answer = await exchange(link, Api.DESCRIBE_CONFIGS, request)
-    if not answer.results:
-        raise BadAnswer(f"DescribeConfigs: the answer does not tell of broker {broker_id}")
-    result = answer.results[0]
-    check(result.error_code, result.error_message, needs="DescribeConfigs on Cluster")
     told: dict[str, str] = {}
-    for entry in result.configs:
+    for entry in await broker_entries(link, broker_id, BROKER_NAMES, synonyms=True):
         for synonym in entry.synonyms:
             if source_of(synonym.source) in _IN_FILES and synonym.value is not None:
                 told.setdefault(synonym.name, synonym.value)

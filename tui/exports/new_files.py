@@ -8,8 +8,11 @@ from pathlib import Path
 from ktui.tui.text.sanitise import safe
 
 
-def write_new(stem: str, contents: Mapping[str, Iterable[str]]) -> str:
-    """One file for each ending; one that is there already is left alone, and nothing more is written."""
+def write_new(stem: str, contents: Mapping[str, Iterable[str]], what: str = "") -> str:
+    """One file for each ending; one that is there already is left alone, and nothing more is written.
+
+    `what` stands before their names in the sentence.
+    """
     written: list[str] = []
     for ending, parts in contents.items():
         path = Path(f"{stem}.{ending}")
@@ -19,4 +22,4 @@ def write_new(stem: str, contents: Mapping[str, Iterable[str]]) -> str:
         except OSError as error:
             return f"Not written: {safe(str(path))}: {safe(error.strerror or str(error))}."
         written.append(path.name)
-    return f"Written to {safe(str(Path.cwd()))}: {' and '.join(written)}"
+    return f"Written to {safe(str(Path.cwd()))}: {what}{' and '.join(written)}"

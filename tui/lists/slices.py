@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Generator
+from collections.abc import Callable
 from time import perf_counter
-from typing import Final, TypeVar
+from typing import Final
 
-T = TypeVar("T")
+from ktui.adapters.common.steps import Steps, at_once
 
-Steps = Generator[None, None, T]
-"""Yields after each slice, of at most a few milliseconds, and returns the result."""
+__all__ = ("BUDGET_S", "SlicedRun", "Steps", "at_once")
 
 BUDGET_S: Final = 0.004
 
@@ -35,13 +34,3 @@ class SlicedRun:
             self.is_done = True
             self.result = stop.value
         return self.is_done
-
-
-def at_once(steps: Steps[T]) -> T:
-    """The result, however long it takes."""
-    while True:
-        try:
-            next(steps)
-        except StopIteration as stop:
-            result: T = stop.value
-            return result

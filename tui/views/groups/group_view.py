@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping, Sequence
 from enum import StrEnum
-from pathlib import Path
 from typing import ClassVar
 
 from textual import on
@@ -16,6 +15,7 @@ from ktui.adapters.groups.view import Wanted
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.exports.new_files import write_new
 from ktui.tui.kinds.groups import GroupHere
 from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.formats import counted
@@ -171,10 +171,5 @@ class GroupView(TabbedView):
 def export_offsets(group: str, parts: Iterable[GroupPart], now: float) -> str:
     """Says what became of it. A file that is there already is left alone."""
     offsets = {(part.topic, part.index): part.committed for part in parts if part.committed is not None}
-    path = Path(f"{file_stem(group, now)}.csv")
-    try:
-        with path.open("x", encoding="utf-8", newline="") as file:
-            file.write(offsets_text({group: offsets}))
-    except OSError as error:
-        return f"Not written: {safe(str(path))}: {safe(error.strerror or str(error))}."
-    return f"Written to {safe(str(Path.cwd()))}: {counted(len(offsets), 'offset')} in {path.name}"
+    stem, text = file_stem(group, now), offsets_text({group: offsets})
+    return write_new(stem, {"csv": (text,)}, f"{counted(len(offsets), 'offset')} in ")
