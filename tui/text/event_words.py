@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import Final
 
+from ktui import old_names_of
 from ktui.adapters.timeline.entries import Entry, Value
 from ktui.adapters.timeline.kinds import OF_CONNECTORS, OF_ISR, OF_LEADERS, OF_MOVES, OF_TOPICS, Kind
 from ktui.adapters.timeline.story import Story
@@ -76,7 +77,7 @@ def subject(entry: Entry) -> str:
     return "" if entry.broker is None else f"broker {entry.broker}"
 
 
-def deed(entry: Entry) -> str:
+def what_happened(entry: Entry) -> str:
     """What happened to the subject."""
     kind, detail = entry.kind, safe(entry.detail or "")
     if kind in _OF_BROKERS:
@@ -93,7 +94,7 @@ def deed(entry: Entry) -> str:
     if kind in OF_TOPICS:
         words = {Kind.TOPIC_CREATED: "topic created", Kind.TOPIC_DELETED: "topic deleted"}
         return f"partitions {_change(entry)}" if kind not in words else _with(words[kind], detail)
-    return _deed_of_the_rest(entry, detail)
+    return _what_else_happened(entry, detail)
 
 
 def _move(entry: Entry) -> str:
@@ -104,7 +105,7 @@ def _move(entry: Entry) -> str:
     return f"{'being moved' if is_start else 'moved'} {_change(entry)}"
 
 
-def _deed_of_the_rest(entry: Entry, detail: str) -> str:
+def _what_else_happened(entry: Entry, detail: str) -> str:
     match entry.kind:
         case Kind.CONTROLLER_MOVED:
             return _with(f"controller {_change(entry)}", detail)
@@ -208,7 +209,7 @@ def _left(entry: Entry) -> frozenset[int]:
 
 def _single(entry: Entry) -> str:
     about = subject(entry)
-    return f"{about}  {deed(entry)}" if about else deed(entry)
+    return f"{about}  {what_happened(entry)}" if about else what_happened(entry)
 
 
 def _broker_word(story: Story, head: Entry) -> str:
@@ -303,3 +304,6 @@ def folded(story: Story) -> str:
     if not rest:
         return title(story)
     return f"{title(story)}{'' if story.head is None else ':'} {rest}"
+
+
+__getattr__ = old_names_of(__name__)

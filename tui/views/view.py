@@ -23,10 +23,10 @@ from ktui.tui.text.chart_data import subject_of
 from ktui.tui.text.faults import SHOWN, fault_lines
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views.breadcrumbs import breadcrumb_line
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.keys import NOTHING_FIRST, WHILE_FILTERING, KeyEntry
 from ktui.tui.views.messages import OffersChanged, TaskFailed
-from ktui.tui.views.trail import trail_line
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
@@ -202,7 +202,7 @@ class View(Vertical):
 
     def show_title(self) -> None:
         segments = [StatusSegment(self.title())]
-        segments.append(StatusSegment(trail_line(self.places), rank=1, grow_right=True))
+        segments.append(StatusSegment(breadcrumb_line(self.places), rank=1, grow_right=True))
         segments += [StatusSegment(remark, grow_right=True) for remark in self.remarks()]
         self.title_line.show(segments)
 

@@ -8,7 +8,7 @@ from ktui.adapters.cluster.events import ConfigsChanged, MovingChanged, SourceNa
 from ktui.adapters.timeline.entries import Entry
 from ktui.adapters.timeline.kinds import Kind
 from ktui.adapters.timeline.story import Story
-from ktui.tui.text.event_words import consequences, deed, folded, outcome, story_tone, subject, title
+from ktui.tui.text.event_words import consequences, folded, outcome, story_tone, subject, title, what_happened
 from ktui.widgets.text.cells import Tone
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ScriptedCluster, topic, without
@@ -73,7 +73,7 @@ def test_partitions_that_are_moved_are_counted_with_where_they_leave() -> None:
 
 def test_single_entries_say_what_happened_to_whom() -> None:
     story = healed()
-    said = {f"{subject(entry)} {deed(entry)}" for entry in map(story.entry, range(story.size))}
+    said = {f"{subject(entry)} {what_happened(entry)}" for entry in map(story.entry, range(story.size))}
     assert {
         "broker 2 left",
         "broker 2 joined",
@@ -90,7 +90,7 @@ def test_a_move_whose_aim_is_not_known_yet_names_none() -> None:
         scripted.tell(MovingChanged(scripted.stamp(), moving))
         scripted.wait(5)
     (story,) = scripted.stories
-    said = [f"{subject(entry)} {deed(entry)}" for entry in map(story.entry, range(story.size))]
+    said = [f"{subject(entry)} {what_happened(entry)}" for entry in map(story.entry, range(story.size))]
     assert said == ["a-0 being moved", "a-0 moved no more, stays on 1,2,3"]
 
 
@@ -127,10 +127,10 @@ def test_configuration(kind: str, name: str, changes: dict[str, str | None], sai
 def test_a_source_that_is_stale_is_named_once() -> None:
     told = "zookeeper: ZooKeeper does not answer; its values are stale"
     assert (
-        deed(Entry(Kind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail=told))
+        what_happened(Entry(Kind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail=told))
         == "zookeeper stale: does not answer"
     )
     assert (
-        deed(Entry(Kind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail="poll: no broker answers"))
+        what_happened(Entry(Kind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail="poll: no broker answers"))
         == "poll stale: no broker answers"
     )

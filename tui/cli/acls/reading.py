@@ -14,7 +14,7 @@ from ktui.tui.cli.exits import Exit
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import screen_lines, table_lines
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.acls import rows as present
+from ktui.tui.views.acls import rows as acl_rows
 
 Resource = tuple[ResourceKind, str]
 
@@ -34,7 +34,7 @@ async def list_acls(
     if as_json:
         print_json({"acls": [acl_document(entry) for entry in found]})
     else:
-        print_lines(screen_lines(present.ACL_COLUMNS, present.acl_rows(found, _all, "principal")))
+        print_lines(screen_lines(acl_rows.ACL_COLUMNS, acl_rows.acl_rows(found, _all, "principal")))
     return Exit.DONE
 
 
@@ -54,7 +54,7 @@ async def check_access(
         )
         return Exit.DONE
     rows = [(which.value, verdict.answer.value, safe(verdict.sentence)) for which, verdict in told.items()]
-    print_lines([*table_lines(("OPERATION", "ANSWER", "WHY"), rows), present.SUPER_USERS])
+    print_lines([*table_lines(("OPERATION", "ANSWER", "WHY"), rows), acl_rows.SUPER_USERS])
     return Exit.DONE
 
 

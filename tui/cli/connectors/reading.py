@@ -28,7 +28,7 @@ from ktui.tui.cli.text_table import table_lines
 from ktui.tui.cli.topics.json import fault_documents
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.connectors import lines as present
+from ktui.tui.views.connectors import lines as connector_lines
 from ktui.tui.views.connectors.order import by_trouble
 from ktui.widgets.text.cells import Line, plain
 
@@ -62,9 +62,9 @@ async def describe_connector(target: Target, name: str, *, as_json: bool) -> int
         print_json({"connectors": [description(found, lags)]})
         return Exit.DONE
     lines: Iterable[Line] = (
-        *present.detail_lines(found, lambda at: iso(at) or ""),
-        *present.config_lines(found),
-        *present.trace_lines(found),
+        *connector_lines.detail_lines(found, lambda at: iso(at) or ""),
+        *connector_lines.config_lines(found),
+        *connector_lines.trace_lines(found),
     )
     print_lines([safe(found.name), *(plain(line) for line in lines)])
     return Exit.DONE
@@ -151,15 +151,15 @@ def _print_table(connectors: Sequence[Connector], lags: Lags, *, names_connect: 
         *more,
         "STATE",
     ]
-    states = [present.state_cell(each) for each in connectors]
+    states = [connector_lines.state_cell(each) for each in connectors]
     table = [
         (
             safe(each.name),
             *((safe(each.connect),) if names_connect else ()),
             safe(each.kind),
-            present.tasks_cell(each).text,
+            connector_lines.tasks_cell(each).text,
             safe(each.worker),
-            present.topics_text(each),
+            connector_lines.topics_text(each),
             *(lag_texts(lags.get(each.group or "")) if lags else ()),
             *((iso(each.worst_since) or UNKNOWN,) if has_times else ()),
             state.text,

@@ -10,7 +10,7 @@ from ktui.adapters.cluster.model import Fault
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import number
-from ktui.tui.views.acls import rows as present
+from ktui.tui.views.acls import rows as acl_rows
 from ktui.tui.views.fresh_reader import FreshReader
 from ktui.tui.views.table_view import TableView
 from ktui.widgets.tables.rows import Row, RowModel, TupleModel
@@ -65,7 +65,7 @@ class AccessView(TableView, Generic[T]):
     def empty_text(self, model: RowModel) -> str:
         if self.reader.value is None or self.reader.error is not None:
             no_authorizer = has_no_authorizer(self.reader.error)
-            return present.absence(self.reader.error, no_authorizer=no_authorizer, what=self.TITLE)
+            return acl_rows.absence(self.reader.error, no_authorizer=no_authorizer, what=self.TITLE)
         if not self.name_filter.is_empty:
             return super().empty_text(model)
         return self.NONE

@@ -11,7 +11,7 @@ from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.acls.questions import fetch_acls
 from ktui.tui.actions.selected import Selection
 from ktui.tui.kinds.acls import RuleHere
-from ktui.tui.views.acls import rows as present
+from ktui.tui.views.acls import rows as acl_rows
 from ktui.tui.views.acls.access_view import AccessView
 from ktui.tui.views.help_page import HelpPage
 from ktui.widgets.tables.big_table import BigTable
@@ -30,8 +30,8 @@ class AclsView(AccessView[AclEntry]):
         ),
         (("add-rule", "a new rule"), ("delete", "the rule under the cursor")),
     )
-    COLUMNS = present.ACL_COLUMNS
-    SORTS = present.ACL_SORTS
+    COLUMNS = acl_rows.ACL_COLUMNS
+    SORTS = acl_rows.ACL_SORTS
     TITLE = "Access rules"
     NONE = "There is no rule; allow.everyone.if.no.acl.found decides, and super.users may do everything."
 
@@ -39,7 +39,7 @@ class AclsView(AccessView[AclEntry]):
         return await fetch_acls(cluster.pool)
 
     def rows(self, values: tuple[AclEntry, ...]) -> list[Row]:
-        return present.acl_rows(values, self.name_filter.matches, self.sort[0])
+        return acl_rows.acl_rows(values, self.name_filter.matches, self.sort[0])
 
     def topic_here(self) -> str | None:
         key = self.table.cursor_key

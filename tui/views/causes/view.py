@@ -23,7 +23,7 @@ from ktui.tui.kinds.groups import GroupHere
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.causes import rows as present
+from ktui.tui.views.causes import rows
 from ktui.tui.views.causes.words import all_is_well, began_at, without_masked_keys
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.fresh_reader import FreshReader
@@ -66,7 +66,7 @@ class CausesView(DetailedTableView):
         "history": "past",
         "reset-offsets": "reset offsets",
     }
-    COLUMNS = present.COLUMNS
+    COLUMNS = rows.COLUMNS
     HAS_FILTER = False
 
     def __init__(self, state: ConsoleState) -> None:
@@ -136,18 +136,18 @@ class CausesView(DetailedTableView):
 
     @property
     def _selected(self) -> Finding | None:
-        return next((one for one in self._found if present.key_of(one) == self.table.cursor_key), None)
+        return next((one for one in self._found if rows.key_of(one) == self.table.cursor_key), None)
 
     def build(self) -> Steps[RowModel]:
         yield from ()
-        return TupleModel(present.rows(self._found, self.state.times, self.state.now()))
+        return TupleModel(rows.rows(self._found, self.state.times, self.state.now()))
 
     def details(self) -> Steps[Sequence[Line]]:
         yield from ()
         selected, seen = self._selected, self._seen
         if selected is None or seen is None:
             return ()
-        return tuple(present.details(selected, seen.facts.now, self.size.width))
+        return tuple(rows.details(selected, seen.facts.now, self.size.width))
 
     def title(self) -> Line:
         name = Run(f"Why is {safe(exact(self._group))} behind?", Tone.TITLE)
@@ -201,11 +201,11 @@ class CausesView(DetailedTableView):
 
     def tail_here(self) -> Place:
         """The partition from where the group stands."""
-        place = None if self._selected is None else present.leads_to(self._selected, self._group)
+        place = None if self._selected is None else rows.leads_to(self._selected, self._group)
         return place if place is not None and place.screen == ScreenName.TAIL else super().tail_here()
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
         event.stop()
         if self._selected is not None:
-            self.post_message(Go(present.leads_to(self._selected, self._group)))
+            self.post_message(Go(rows.leads_to(self._selected, self._group)))

@@ -20,7 +20,7 @@ from ktui.tui.console.asking import on_feed
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.kinds.connectors import ConnectorHere
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.connectors import page_rows as present
+from ktui.tui.views.connectors import page_rows
 from ktui.tui.views.connectors.lines import failures
 from ktui.tui.views.connectors.view import ON_CONNECTOR, unknown_text
 from ktui.tui.views.fresh_reader import FreshReader
@@ -48,11 +48,11 @@ class ConnectorTab(StrEnum):
 
 
 _COLUMNS: Final[Mapping[ConnectorTab, tuple[ColumnSpec, ...]]] = {
-    ConnectorTab.TASKS: present.TASK_COLUMNS,
-    ConnectorTab.TRACE: present.TRACE_COLUMNS,
-    ConnectorTab.TOPICS: present.TOPIC_COLUMNS,
-    ConnectorTab.OFFSETS: present.OFFSET_COLUMNS,
-    ConnectorTab.CONFIGURATION: present.SETTING_COLUMNS,
+    ConnectorTab.TASKS: page_rows.TASK_COLUMNS,
+    ConnectorTab.TRACE: page_rows.TRACE_COLUMNS,
+    ConnectorTab.TOPICS: page_rows.TOPIC_COLUMNS,
+    ConnectorTab.OFFSETS: page_rows.OFFSET_COLUMNS,
+    ConnectorTab.CONFIGURATION: page_rows.SETTING_COLUMNS,
 }
 
 
@@ -127,7 +127,7 @@ class ConnectorView(TabbedView):
 
     def update_view(self) -> None:
         connector = self._connector
-        self.show_facts(() if connector is None else tuple(present.facts(connector, self.state.groups)))
+        self.show_facts(() if connector is None else tuple(page_rows.facts(connector, self.state.groups)))
         if self.tab in self._readers and connector is not None and not self._reads_group:
             self._readers[self.tab].keep_fresh()
         self._show_rows()
@@ -143,7 +143,7 @@ class ConnectorView(TabbedView):
         connector, table = self._connector, self.table
         table.empty_text = self._empty_text(connector)
         if self.tab == ConnectorTab.OFFSETS:
-            table.set_columns(group_rows.PARTITION_COLUMNS if self._reads_group else present.OFFSET_COLUMNS)
+            table.set_columns(group_rows.PARTITION_COLUMNS if self._reads_group else page_rows.OFFSET_COLUMNS)
         table.show(TupleModel([] if connector is None else self._rows(connector)))
         is_sink = connector is not None and connector.group is not None and self.state.player is None
         has_record = is_sink and self.tab == ConnectorTab.TASKS and "open" in self.offers()
@@ -154,17 +154,17 @@ class ConnectorView(TabbedView):
         told = None if self.tab not in self._readers else self._readers[self.tab].value
         match self.tab:
             case ConnectorTab.TASKS:
-                return present.task_rows(connector, state.times, state.now(), matches)
+                return page_rows.task_rows(connector, state.times, state.now(), matches)
             case ConnectorTab.TRACE:
-                return present.trace_rows(connector, self.room - _MARGINS, matches)
+                return page_rows.trace_rows(connector, self.room - _MARGINS, matches)
             case ConnectorTab.TOPICS:
-                return present.topic_rows(connector, told or (), state.snapshot.topics, matches)
+                return page_rows.topic_rows(connector, told or (), state.snapshot.topics, matches)
             case ConnectorTab.OFFSETS if self._reads_group:
                 return group_rows.partition_rows(() if self._lag is None else self._lag.parts or (), matches)
             case ConnectorTab.OFFSETS:
-                return present.offset_rows(told or (), matches)
+                return page_rows.offset_rows(told or (), matches)
             case _:
-                return present.setting_rows({} if told is None else told.config, matches)
+                return page_rows.setting_rows({} if told is None else told.config, matches)
 
     def _empty_text(self, connector: Connector | None) -> str:
         view = self.state.connectors
@@ -192,7 +192,7 @@ class ConnectorView(TabbedView):
     # What a view answers
 
     def title(self) -> Line:
-        return present.title(self.subject, self._connector)
+        return page_rows.title(self.subject, self._connector)
 
     def faults(self) -> Sequence[Fault]:
         view, reader = self.state.connectors, self._readers.get(self.tab)
@@ -225,7 +225,7 @@ class ConnectorView(TabbedView):
     def _trace_here(self, found: Connector) -> str | None:
         """Of the task under the cursor."""
         key = self.table.cursor_key
-        if key == present.ITSELF:
+        if key == page_rows.ITSELF:
             return found.trace
         return next((task.trace for task in found.tasks if task.id == key), None)
 

@@ -40,9 +40,9 @@ def story_lines(story: Story, look: EventLook, width: int, height: int) -> Seque
         (
             Run(f"{_INDENT}{time_words(entry, look.times, look.now)}  ", Tone.MUTED),
             Run(fit(about, room_for_names)),
-            Run(f"  {deed}", _tone(entry.kind)),
+            Run(f"  {what}", _tone(entry.kind)),
         )
-        for entry, about, deed in cells
+        for entry, about, what in cells
     ]
     left = story.size - shown
     if left:

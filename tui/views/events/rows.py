@@ -18,12 +18,12 @@ from ktui.tui.lists.slices import Steps
 from ktui.tui.text.event_words import (
     OBSERVED,
     consequences,
-    deed,
     entry_tone,
     short_outcome,
     story_tone,
     subject,
     title,
+    what_happened,
 )
 from ktui.tui.text.formats import counted, number
 from ktui.tui.text.times import Times
@@ -164,8 +164,8 @@ class EventRows:
 
 
 def in_two_cells(entry: Entry) -> tuple[str, str]:
-    """What it is about and what became of it; where the deed says both, its first word stands for the former."""
-    about, what = subject(entry), deed(entry)
+    """What it is about and what became of it; where one text says both, its first word stands for the former."""
+    about, what = subject(entry), what_happened(entry)
     if about:
         return about, what
     first, _, rest = what.partition(" ")

@@ -20,7 +20,7 @@ from ktui.tui.kinds.groups import GroupHere
 from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.groups import group_rows as present
+from ktui.tui.views.groups import group_rows
 from ktui.tui.views.groups.notes import kept_in
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Go, Say
@@ -65,7 +65,10 @@ class GroupView(TabbedView):
     }
 
     def __init__(self, state: ConsoleState) -> None:
-        columns = {GroupTab.PARTITIONS: present.PARTITION_COLUMNS, GroupTab.MEMBERS: present.MEMBER_COLUMNS}
+        columns = {
+            GroupTab.PARTITIONS: group_rows.PARTITION_COLUMNS,
+            GroupTab.MEMBERS: group_rows.MEMBER_COLUMNS,
+        }
         super().__init__(state, {tab: BigTable(shown) for tab, shown in columns.items()})
 
     @property
@@ -79,7 +82,7 @@ class GroupView(TabbedView):
     def update_view(self) -> None:
         group, detail = self._group, self._detail
         kept_for = kept_in(self.state.snapshot.topics)
-        lines = present.facts(group, detail, kept_for) if group is not None else ()
+        lines = group_rows.facts(group, detail, kept_for) if group is not None else ()
         self.show_facts(lines)
         self.show_tabs()
         self.table.empty_text = self._empty_text(group, detail)
@@ -92,8 +95,8 @@ class GroupView(TabbedView):
             return EMPTY_MODEL
         if self.tab == GroupTab.MEMBERS:
             members = detail.seen.members if detail.seen is not None else ()
-            return TupleModel(present.member_rows(members, matches))
-        return present.PartitionRows(present.those_behind_first(detail.parts or ()), matches)
+            return TupleModel(group_rows.member_rows(members, matches))
+        return group_rows.PartitionRows(group_rows.those_behind_first(detail.parts or ()), matches)
 
     def _empty_text(self, group: GroupListed | None, detail: GroupDetail | None) -> str:
         if group is None:
@@ -118,7 +121,7 @@ class GroupView(TabbedView):
         return (*super().faults(), *self.state.groups.faults)
 
     def title(self) -> Line:
-        return present.title(self.subject, self._group)
+        return group_rows.title(self.subject, self._group)
 
     def offers(self) -> frozenset[str]:
         offered = {"next-tab", "copy", "filter"} | ({"history"} if self.state.player is None else set())

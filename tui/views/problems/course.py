@@ -16,10 +16,10 @@ from ktui.tui.text.event_words import (
     OBSERVED,
     consequences,
     counted_changes,
-    deed,
     subject,
     time_words,
     title,
+    what_happened,
 )
 from ktui.tui.text.times import Times
 from ktui.tui.views.detailed_table import heading
@@ -86,7 +86,7 @@ def _steps(story: Story, times: Times, now: float) -> Iterator[Step]:
         yield time_words(story.head, times, now), title(story), _more(story, story.head)
     if story.size <= _FEW and not story.dropped:
         for entry in map(story.entry, range(story.head is not None, story.size)):
-            about, what = subject(entry), deed(entry)
+            about, what = subject(entry), what_happened(entry)
             yield time_words(entry, times, now), about or what, what if about else ""
         return
     first: dict[Kind, Entry] = {}

@@ -12,7 +12,7 @@ from ktui.tui.actions.selected import Selection
 from ktui.tui.kinds.quotas import QuotaHere
 from ktui.tui.views.acls.access_view import AccessView
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.quotas import rows as present
+from ktui.tui.views.quotas import rows
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import Row
 
@@ -38,7 +38,7 @@ class QuotasView(AccessView[Quota]):
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {"add-rule": "new", "edit-config": "limits", "delete": "delete"}
-    COLUMNS = present.QUOTA_COLUMNS
+    COLUMNS = rows.QUOTA_COLUMNS
     TITLE = "Quotas"
     NONE = "There are no quotas."
 
@@ -46,11 +46,11 @@ class QuotasView(AccessView[Quota]):
         return await fetch_quotas(cluster.pool)
 
     def rows(self, values: tuple[Quota, ...]) -> list[Row]:
-        return present.quota_rows(values, self.name_filter.matches)
+        return rows.quota_rows(values, self.name_filter.matches)
 
     def _here(self) -> QuotaHere | None:
         key = self.table.cursor_key
-        quota = next((each for each in self.reader.value or () if present.key_of(each) == key), None)
+        quota = next((each for each in self.reader.value or () if rows.key_of(each) == key), None)
         return QuotaHere(quota) if quota is not None and QuotaHere.knows(quota) else None
 
     def offers(self) -> frozenset[str]:

@@ -10,7 +10,7 @@ from ktui.adapters.timeline.entries import Entry
 from ktui.adapters.timeline.story import Story, TimelineView
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import Steps
-from ktui.tui.text.event_words import deed, entry_tone, time_words, title
+from ktui.tui.text.event_words import entry_tone, time_words, title, what_happened
 from ktui.tui.views.events.rows import EventLook
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
@@ -63,7 +63,7 @@ class HistorySearch:
         return tuple(numbers)
 
     def _is_wanted(self, story: Story, number: int) -> bool:
-        return self._matches(f"{deed(story.entry(number))} {because(story, story.entry(number))}")
+        return self._matches(f"{what_happened(story.entry(number))} {because(story, story.entry(number))}")
 
 
 class HistoryRows:
@@ -87,7 +87,7 @@ class HistoryRows:
         cells = (
             Run(time_words(entry, self._look.times, self._look.now), Tone.MUTED),
             Run(partition),
-            Run(deed(entry), entry_tone(entry.kind)),
+            Run(what_happened(entry), entry_tone(entry.kind)),
             Run(because(story, entry), Tone.MUTED),
         )
         return Row((story.id, number), cells)

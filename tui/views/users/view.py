@@ -11,7 +11,7 @@ from ktui.tui.actions.selected import Selection
 from ktui.tui.kinds.users import UserHere
 from ktui.tui.views.acls.access_view import AccessView
 from ktui.tui.views.help_page import HelpPage
-from ktui.tui.views.users import rows as present
+from ktui.tui.views.users import rows
 from ktui.widgets.tables.rows import Row
 
 if TYPE_CHECKING:
@@ -30,7 +30,7 @@ class UsersView(AccessView[ScramUser]):
             ("delete", "the user under the cursor"),
         ),
     )
-    COLUMNS = present.USER_COLUMNS
+    COLUMNS = rows.USER_COLUMNS
     TITLE = "SCRAM users"
     NONE = "There are no users with SCRAM credentials."
     KEYS: ClassVar[Mapping[str, str]] = {
@@ -43,7 +43,7 @@ class UsersView(AccessView[ScramUser]):
         return await fetch_users(cluster.pool)
 
     def rows(self, values: tuple[ScramUser, ...]) -> list[Row]:
-        return present.user_rows(values, self.name_filter.matches)
+        return rows.user_rows(values, self.name_filter.matches)
 
     def offers(self) -> frozenset[str]:
         on_user = _ON_USER if self.table.cursor_key is not None else frozenset()

@@ -10,7 +10,7 @@ from ktui.adapters.acls.questions import fetch_acls, has_no_authorizer
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.acls import rows as present
+from ktui.tui.views.acls import rows as acl_rows
 from ktui.tui.views.fresh_reader import FreshReader
 from ktui.tui.views.topic.tabs.tab import TabContext, TopicTab
 from ktui.widgets.forms.confirm import Notice
@@ -25,7 +25,7 @@ PERIOD_S: Final = 5.0
 
 class AccessTab(TopicTab):
     NAME = "access"
-    COLUMNS = present.TOPIC_COLUMNS
+    COLUMNS = acl_rows.TOPIC_COLUMNS
 
     def __init__(self, context: TabContext) -> None:
         super().__init__(context)
@@ -40,7 +40,7 @@ class AccessTab(TopicTab):
             return
         self._reader.keep_fresh()
         entries = self._reader.value or ()
-        rows = present.topic_rows(entries, topic.name, self.name_filter.matches)
+        rows = acl_rows.topic_rows(entries, topic.name, self.name_filter.matches)
         self.table.empty_text = self._empty_text()
         self.table.show(TupleModel(rows))
 
@@ -48,7 +48,7 @@ class AccessTab(TopicTab):
         reader = self._reader
         if reader.value is None or reader.error is not None:
             no_authorizer = has_no_authorizer(reader.error)
-            return present.absence(reader.error, no_authorizer=no_authorizer, what="Access rules")
+            return acl_rows.absence(reader.error, no_authorizer=no_authorizer, what="Access rules")
         if not self.name_filter.is_empty:
             return self.name_filter.nothing_text
         return "No rule is about this topic: allow.everyone.if.no.acl.found decides."
@@ -57,14 +57,14 @@ class AccessTab(TopicTab):
         return self._reader.faults("Access rules")
 
     def note(self) -> Line:
-        return self.legend(present.LEGEND)
+        return self.legend(acl_rows.LEGEND)
 
     def offers(self) -> frozenset[str]:
         return frozenset({"add-rule", *({"open"} if self.table.cursor_key is not None else ())})
 
     def open_row(self) -> None:
         principal = str(self.table.cursor_key)
-        lines = present.why_lines(self._reader.value or (), principal, self.topic_name)
+        lines = acl_rows.why_lines(self._reader.value or (), principal, self.topic_name)
         title = f"What {safe(principal)} may do with {safe(self.topic_name)}"
         self.table.app.push_screen(Notice(title, "From any host, by the rules that there are:", lines))
 

@@ -5,14 +5,14 @@ from __future__ import annotations
 import pytest
 
 from ktui.tui.actions.page_stack import Place
-from ktui.tui.views.trail import trail_line
+from ktui.tui.views.breadcrumbs import breadcrumb_line
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import small
 from tests.tui.harness import console
 
 
 @pytest.mark.parametrize(
-    ("places", "trail"),
+    ("places", "text"),
     [
         ([Place("groups")], ""),
         ([Place("groups"), Place("group", "reports"), Place("why", "reports")], "Groups › reports › why"),
@@ -23,8 +23,8 @@ from tests.tui.harness import console
         ([Place("topics"), *(Place("topic", name) for name in "abcd")], "… › a › b › c › d"),
     ],
 )
-def test_the_way_is_named(places: list[Place], trail: str) -> None:
-    assert plain(trail_line(places)) == trail
+def test_the_way_is_named(places: list[Place], text: str) -> None:
+    assert plain(breadcrumb_line(places)) == text
 
 
 async def test_it_stands_beside_the_title_and_goes_where_one_came_straight() -> None:

@@ -18,7 +18,7 @@ NAME: Final = 30
 _THINGS: Final = frozenset(kind.page for kind in KINDS)
 
 
-def trail_line(places: Sequence[Place]) -> Line:
+def breadcrumb_line(places: Sequence[Place]) -> Line:
     """Nothing where one came straight to what is shown."""
     if len(places) < 2:
         return ()
