@@ -51,8 +51,6 @@ def modules(folder: str) -> list[str]:
 
 
 def test_version_loads_no_library() -> None:
-    if not (ROOT / "tui/cli").exists() and not (ROOT / "tui/cli.py").exists():
-        pytest.skip("there is no command line yet")
     printed, loaded = loaded_by(RUN_KTUI, "--version")
     assert "0." in printed
     assert loaded.isdisjoint((*TERMINAL, *KAFKA, "click", "cramjam", "platformdirs", "asyncio"))
