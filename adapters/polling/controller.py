@@ -146,6 +146,8 @@ class ControllerPoller(Poller):
     async def _ask_quorum(self) -> None:
         await self._check_named()
         if self._favourite is not None:
+            # At a slow pace nobody was asked for long, which is not their silence.
+            self._answered_at = max(self._answered_at, time.monotonic() - PERIOD_S)
             try:
                 self._take(await self._describe(self._favourite), self._favourite)
             except AdapterError as error:

@@ -107,6 +107,20 @@ async def test_when_the_leader_is_gone_everybody_is_asked_and_the_new_one_counts
     assert controller(told) == (101, 8)
 
 
+async def test_the_rest_between_two_slow_rounds_is_not_taken_for_silence(
+    voices: Voices, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(module, "PATIENCE_S", PATIENCE_S)
+    room, told = state()
+    question = ControllerPoller(room)
+    voices.says = {1: answer(102, 7, tells_listeners=False)}
+    await question.ask()
+    question._answered_at -= 2 * PATIENCE_S
+    voices.says = dict.fromkeys((1, 2, 3), NoAnswer("a moment late"))
+    await question.ask()
+    assert controller(told) == (102, 7)
+
+
 async def test_a_leader_of_the_past_is_not_believed(voices: Voices) -> None:
     room, told = state()
     question = ControllerPoller(room)
