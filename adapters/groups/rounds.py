@@ -30,7 +30,7 @@ class Rounds:
         self.due_at = time.monotonic() + START_S
         self.asked = 0
         """Partitions in this round."""
-        self.lasts_s = self._least_s = least_s
+        self.lasts_s = self.least_s = least_s
         self._ends_at = 0.0
         self._left: dict[int, list[GroupListed]] = {}
 
@@ -53,7 +53,7 @@ class Rounds:
                 left[group.coordinator].append(group)
             if not left:
                 return []
-            self.lasts_s = max(self._least_s, min(ROUND_S, self.asked / _USUAL_PER_S))
+            self.lasts_s = max(self.least_s, min(ROUND_S, self.asked / _USUAL_PER_S))
             self._left, self._ends_at, self.asked = dict(left), now + self.lasts_s * max(1.0, pace), 0
         broker = next(filter(is_free, self._left), None)
         if broker is None:

@@ -63,7 +63,7 @@ class GroupWatch:
         read_habits: ReadHabits | None = None,
     ) -> None:
         self.snapshot = snapshot
-        self.pace = 1.0
+        self.pace, self.idle_step_s = 1.0, IDLE_STEP_S
         self._pool = pool
         self._book = GroupStore()
         self._wanted = NOTHING
@@ -75,7 +75,7 @@ class GroupWatch:
         """Groups and partitions whose ends are to be asked of each leader."""
         self._unread: dict[int, set[str]] = {}
         """Groups whose first unread records are to be read from each leader."""
-        self._rounds = Rounds(LEAST_ROUND_S)
+        self.rounds = Rounds(LEAST_ROUND_S)
         self._late_rounds = Rounds(LATE_ROUND_S)
         self._late: set[str] = set()
         """Groups out of sight that may be stuck, or are new: members and first unread records are asked for as well."""
@@ -112,7 +112,7 @@ class GroupWatch:
                 self._woken.clear()
                 self._step()
                 try:
-                    async with asyncio.timeout(IDLE_STEP_S if self._wanted.is_nothing else STEP_S):
+                    async with asyncio.timeout(self.idle_step_s if self._wanted.is_nothing else STEP_S):
                         await self._woken.wait()
                 except TimeoutError:
                     continue
@@ -121,14 +121,14 @@ class GroupWatch:
 
     def _step(self) -> None:
         is_idle = self._wanted.is_nothing
-        if is_idle and not self._late and time.monotonic() < self._rounds.due_at:
+        if is_idle and not self._late and time.monotonic() < self.rounds.due_at:
             return
         brokers = self._brokers()
         for gone in self._asked.keys() - set(brokers):
             del self._asked[gone]
             self._jobs.forget_broker(gone)
         for broker in brokers:
-            period_s = self._rounds.lasts_s if is_idle else LIST_S
+            period_s = self.rounds.lasts_s if is_idle else LIST_S
             if self._book.awaits_list(broker):
                 period_s = SETTLES_S
             if self._is_due(CoordinatorJob(JobKind.LIST, broker), period_s):
@@ -147,7 +147,7 @@ class GroupWatch:
         listed = self.view.listed if self.view.is_listed else ()
         late = [group for name in sorted(self._late) if (group := self.view.by_name.get(name)) is not None]
         self._late = {group.name for group in late}
-        turns = ((self._late_rounds, late, frozenset[str]()), (self._rounds, listed, self._late))
+        turns = ((self._late_rounds, late, frozenset[str]()), (self.rounds, listed, self._late))
         for rounds, groups, others in turns:
             some = rounds.next(groups, self._wanted.groups | others, is_free, self.pace)
             if some:
@@ -235,7 +235,7 @@ class GroupWatch:
         if job.kind is JobKind.LIST:
             self._book.fail_list(job.broker, fault, self._brokers())
         elif job.kind is JobKind.ROUND:
-            self._rounds.skip(job.broker)
+            self.rounds.skip(job.broker)
             self._late_rounds.skip(job.broker)
         else:
             self._book.put_fault(fault)

@@ -22,7 +22,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Mode, SandboxSpec
 from ktui.tui.clusters.known import KnownClusters
 from ktui.tui.profiles.config import Config, read_config
-from tests.benchmarks.process_costs import core_share, resident_mb, speed
+from tests.benchmarks.process_costs import core_share, resident_mb, usual_cores
 from tests.integration.test_all_clusters import configured
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.writers import Writers
@@ -38,7 +38,7 @@ REAL, MADE_UP = 18, 2
 TOPICS, PARTITIONS, GROUPS = 100, 10, 20
 WRITTEN: Final = 20
 """Topics, each with ten messages a second."""
-SETTLED_S, MEASURED_S = 45.0, 60.0
+SETTLED_S, MEASURED_S = 60.0, 60.0
 CORE_PERCENT, MOST_MB, DELAY_MS = 5.0, 200.0, 100.0
 ROUNDS: Final = 15
 
@@ -122,14 +122,15 @@ def test_what_they_cost(twenty: list[str], in_trouble: list[str], tmp_path: Path
         share, resident = core_share(terminal.pid, MEASURED_S), resident_mb(terminal.pid)
         screen = terminal.screen
     report("twenty clusters: all are told with their groups", f"{took_s:.1f} s")
+    usual = usual_cores(share)
     report(
         "twenty clusters: of a core",
-        f"{share:.1f} % (speed of this one: {speed():.2f})",
+        f"{usual:.1f} % of a usual one, {share:.1f} % of this one",
         f"< {CORE_PERCENT:.0f} %",
     )
     report("twenty clusters: memory", f"{resident:.0f} MB", f"< {MOST_MB:.0f} MB")
     assert screen.count(f"{GROUPS} well") == REAL, screen
-    assert share < CORE_PERCENT
+    assert usual < CORE_PERCENT
     assert resident < MOST_MB
 
 

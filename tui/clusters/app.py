@@ -38,6 +38,8 @@ from ktui.widgets.text.fitting import fit, text_width
 
 _ANY_WIDTH: Final = 1_000
 _PAGE: Final = 10
+_DRAWN_A_SECOND: Final = 5
+_LATEST_S: Final = 4.0
 _QUIT: Final = ("q", "quit")
 _ORDERS: Final[Mapping[str, Callable[[Glance], Any]]] = {
     "": worst_first,
@@ -155,7 +157,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
     def on_mount(self) -> None:
         self._known.on_news = self._wake
         self._heartbeat = Heartbeat(self, PictureGap())
-        self.tick()
+        self._look()
         if self._sentence:
             self.refuse(self._sentence)
 
@@ -172,9 +174,16 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
             self._is_woken = True
             self.post_message(_News())
 
+    def tick(self) -> None:
+        """A second has passed. What is better or worse is shown at once; the figures of many may wait a little."""
+        if abs(time.time() - self._facts.now) + 0.5 >= min(
+            len(self._facts.everything) / _DRAWN_A_SECOND, _LATEST_S
+        ):
+            self._look()
+
     @on(_News)
     @on(ClusterBoard.Resized)
-    def tick(self) -> None:
+    def _look(self) -> None:
         self._is_woken = False
         now = time.time()
         self._facts = replace(self._facts, everything=self._known.glances(now), now=now)
@@ -279,7 +288,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
                 name in self._known.config.profiles
             )
             self.remark(f"{name} is not asked until ktui ends.{for_good}")
-            self.tick()
+            self._look()
 
     def action_others(self) -> None:
         self.exit(ChooseOther())

@@ -98,6 +98,8 @@ class KnownClusters:
 
     def _add(self, name: str, profile: Profile | None) -> WatchedCluster:
         cluster = self.by_name[name] = WatchedCluster(name, profile, self._tell)
+        for each in self.by_name.values():
+            each.among = len(self.by_name)
         return cluster
 
     def _tell(self) -> None:

@@ -14,7 +14,9 @@ from typing import Final
 
 from ktui.adapters.common.errors import AdapterError, LoginRefused, NeedsLogin, WrongCluster
 from ktui.adapters.connections.target import Target
+from ktui.adapters.groups.rounds import LEAST_ROUND_S, ROUND_S
 from ktui.adapters.groups.view import NOTHING, GroupsView, Wanted
+from ktui.adapters.groups.watcher import IDLE_STEP_S
 from ktui.adapters.live.connect import Cluster
 from ktui.adapters.live.feed import Feed
 from ktui.adapters.live.one_round import TOPICS
@@ -41,6 +43,8 @@ log = logging.getLogger(__name__)
 PERIOD_S: Final = 10.0
 """In which a cluster is asked what a console asks every second."""
 CONNECTORS_PACE: Final = 5.0
+GROUPS_ROUND_S: Final = 3.0
+"""For each cluster of the list: reading groups is most of what the list costs."""
 FIRST_GROUPS: Final = 200
 """That are read at the first look; the others have their turn."""
 PATIENCE_S: Final = 3.0
@@ -60,6 +64,8 @@ class WatchedCluster:
         self.name = name
         self.profile = profile
         self.feed: Feed | None = None
+        self.among = 1
+        """How many clusters the list has."""
         self._on_news = on_news
         self._seen = Glance(name)
         self._failure: AdapterError | None = None
@@ -126,6 +132,11 @@ class WatchedCluster:
             feed.look_at_groups(NOTHING)
             feed.wish()
             feed.pace(1.0)
+
+            async def as_usual(cluster: Cluster) -> None:
+                _read_groups_in(cluster, LEAST_ROUND_S)
+
+            feed.submit(as_usual)
 
     def take_back(self) -> None:
         """The console was left: nothing is in sight any more, and what was unlocked there is locked again."""
@@ -210,7 +221,7 @@ class WatchedCluster:
             feed.look_at_groups(wanted)
         if is_over or (wanted.is_nothing and written(picture.rates).by_applications is not None):
             self._is_slow = True
-            _slow_down(feed.cluster)
+            _slow_down(feed.cluster, self.among)
 
     # What the list shows
 
@@ -253,12 +264,18 @@ class WatchedCluster:
         return None if is_refused and self.profile is not None else self.feed.cluster.target
 
 
-def _slow_down(cluster: Cluster) -> None:
-    """On the feed's thread. Groups keep their pace, which is slow already: a stuck one must not be told later."""
+def _slow_down(cluster: Cluster, among: int) -> None:
+    """On the feed's thread. Groups that look well take turns as those of one large cluster do; late ones as ever."""
     cluster.set_pace(PERIOD_S)
     cluster.groups.pace = 1.0
+    _read_groups_in(cluster, min(max(GROUPS_ROUND_S * among, LEAST_ROUND_S), ROUND_S))
     if cluster.connectors is not None:
         cluster.connectors.set_pace(CONNECTORS_PACE)
+
+
+def _read_groups_in(cluster: Cluster, round_s: float) -> None:
+    cluster.groups.rounds.least_s = round_s
+    cluster.groups.idle_step_s = IDLE_STEP_S * round_s / LEAST_ROUND_S
 
 
 def _not_read(groups: GroupsView) -> Wanted:
