@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import field
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.problems.model import Kind as ProblemKind
@@ -26,10 +27,16 @@ class GroupHere(Thing):
     name: str
     is_stuck: bool = False
     """Whether it stands still at the next record of the partition that is chosen."""
+    record: str = field(default="", compare=False)
+    """That record, in a few words."""
 
     @property
     def values(self) -> Mapping[str, Any]:
         return {"group": self.name}
+
+    @property
+    def text(self) -> str:
+        return f"{self.name}, at {self.record}" if self.record else self.name
 
 
 GROUP: Final = Argument("GROUP", "a group's name", about=lambda name: Selection(thing=GroupHere(name)))

@@ -11,6 +11,7 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, NoAnswer
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.groups.causes.facts import BrokerTrouble, BusyKey, GroupFacts
+from ktui.tui.actions.page_stack import Place
 from ktui.tui.kinds.groups import GroupHere
 from ktui.tui.views.causes import view as causes_view
 from tests.adapters.groups.causes.made_facts import NOW, commits, group, member, part, unread, written
@@ -71,6 +72,20 @@ async def test_a_stuck_record_and_the_way_there(told: list[GroupFacts | AdapterE
         await ui.press("R")
         await ui.until(lambda: "orders:1" in ui.text)
         assert "skip one record" in ui.line_with("To  ")
+        assert "billing, at orders-1 @ 7" in ui.text
+
+
+async def test_the_record_is_still_known_after_a_look_at_another_group(
+    told: list[GroupFacts | AdapterError],
+) -> None:
+    async with console(small(), cluster=CLUSTER) as ui:
+        await open_causes(ui)
+        await ui.until(lambda: "stuck at one record" in ui.text)
+        told[:] = [group(part(1, end=50, committed=7, owner=None))]
+        for name in ("archiver", "billing"):
+            await ui.app.dispatch.go(Place("why", name))
+            await ui.pass_time(3)
+        await ui.until(lambda: "stopped at orders-1 @ 7: R skips it" in ui.text)
 
 
 async def test_the_record_is_still_known_when_the_members_were_stopped_to_skip_it(
@@ -82,7 +97,7 @@ async def test_the_record_is_still_known_when_the_members_were_stopped_to_skip_i
         await open_causes(ui)
         await ui.until(lambda: "stuck at one record" in ui.text)
         await ui.pass_time(3)
-        await ui.until(lambda: "stopped at orders-1: R skips the record" in ui.text)
+        await ui.until(lambda: "stopped at orders-1 @ 7: R skips it" in ui.text)
         chosen = ui.app.pages.view.chosen()
         assert (chosen.partitions, chosen.thing) == ({"orders": (1,)}, GroupHere("billing", is_stuck=True))
         await ui.pass_time(3)

@@ -38,6 +38,7 @@ if TYPE_CHECKING:
 
 PERIOD_S: Final = 2.0
 ANSWER_S: Final = 5.0
+_KEY_BYTES: Final = 20
 
 
 class Judged(NamedTuple):
@@ -75,8 +76,8 @@ class CausesView(DetailedTableView):
         self._inspection: Inspection | None = None
         self._masks = Masks(state.settings.mask_rules)
         self._unknown_since = 0.0
-        self._stuck: tuple[Finding, int | None] | None = None
-        """The record that it was stuck at last, and what was committed then."""
+        self._stuck: dict[str, tuple[Finding, int | None]] = {}
+        """By group: the record that it was stuck at last, and what was committed then."""
         self._reader: FreshReader[Judged] = FreshReader(
             state, self, self._took, self._look, period_s=PERIOD_S
         )
@@ -85,7 +86,6 @@ class CausesView(DetailedTableView):
         if str(place.subject) != self._group:
             self._group, self._inspection, self._reader.error = str(place.subject), None, None
             self._unknown_since = self.state.now()
-            self._stuck = None
             self._reader.make_stale()
         super().show_place(place)
 
@@ -102,7 +102,11 @@ class CausesView(DetailedTableView):
     def _took(self) -> None:
         stuck = next((one for one in self._found if one.cause is LagCause.STUCK_RECORD), None)
         if stuck is not None:
-            self._stuck = stuck, self._committed(stuck)
+            self._stuck[self._group] = stuck, self._committed(stuck)
+        elif self._seen is not None and self._group in self._stuck:
+            found, committed = self._stuck[self._group]
+            if self._committed(found) not in (committed, None):
+                del self._stuck[self._group]
         if self.is_shown:
             super().update_view()
 
@@ -129,9 +133,9 @@ class CausesView(DetailedTableView):
     @property
     def _stopped_at(self) -> Finding | None:
         """What it was stuck at, when its members were stopped to skip that, until it has moved."""
-        if self._stuck is None or self._seen is None or self._seen.facts.members:
+        if self._group not in self._stuck or self._seen is None or self._seen.facts.members:
             return None
-        found, committed = self._stuck
+        found, committed = self._stuck[self._group]
         return found if self._committed(found) == committed else None
 
     @property
@@ -162,8 +166,9 @@ class CausesView(DetailedTableView):
     def remarks(self) -> Sequence[Line]:
         seen, stopped = self._seen, self._stopped_at
         if stopped is not None:
-            where = f"stopped at {safe(str(stopped.topic))}-{stopped.partition}"
-            return ((Run(f"{where}: {self.state.key('reset-offsets')} skips the record", Tone.WARN),),)
+            at = "" if stopped.offset is None else f" @ {stopped.offset:,}"
+            where = f"stopped at {safe(str(stopped.topic))}-{stopped.partition}{at}"
+            return ((Run(f"{where}: {self.state.key('reset-offsets')} skips it", Tone.WARN),),)
         if seen is None or not seen.is_unsettled:
             return ()
         return ((Run(f"watching for {age(seen.facts.watched_s)}…", Tone.MUTED),),)
@@ -191,7 +196,8 @@ class CausesView(DetailedTableView):
             return Selection(thing=GroupHere(self._group))
         partitions = {} if found.partition is None else {found.topic: (found.partition,)}
         is_stuck = found.cause is LagCause.STUCK_RECORD
-        return Selection((found.topic,), partitions, thing=GroupHere(self._group, is_stuck))
+        group = GroupHere(self._group, is_stuck, _record_of(found) if is_stuck else "")
+        return Selection((found.topic,), partitions, thing=group)
 
     def history_here(self) -> Place | None:
         return Place(ScreenName.GROUP_HISTORY, self._group)
@@ -209,3 +215,10 @@ class CausesView(DetailedTableView):
         event.stop()
         if self._selected is not None:
             self.post_message(Go(rows.leads_to(self._selected, self._group)))
+
+
+def _record_of(found: Finding) -> str:
+    """`payments-2 @ 55, key c40`."""
+    at = "" if found.offset is None else f" @ {found.offset:,}"
+    key = "" if found.key is None else f", key {found.key[:_KEY_BYTES].decode('utf-8', 'backslashreplace')}"
+    return f"{found.topic}-{found.partition}{at}{key}"
