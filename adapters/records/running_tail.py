@@ -35,11 +35,13 @@ class RunningTail(Protocol):
         partitions) are read from where the tail started. Begun anew it has an empty window, and runs after an end too.
         """
 
-    def around(self, partition: int, offset: int, *, before: int, after: int) -> Future[tuple[Record, ...]]:
+    def around(
+        self, partition: int, offset: int, *, before: int, after: int, topic: str = ""
+    ) -> Future[tuple[Record, ...]]:
         """The record at this offset and its neighbours on the partition, whole and whatever the filter says.
 
         So many before and after it, fewer where the partition ends. `before=0, after=0` brings the one record.
-        AdapterError as the future's exception. The tail itself is not disturbed.
+        AdapterError as the future's exception. The tail itself is not disturbed. `topic`: which one of several.
         """
 
     def stop(self) -> None:

@@ -29,6 +29,7 @@ class TailSpec:
     """Frozen; a running tail shows the one that is in force in its view."""
 
     topic: str
+    """A name; for a search names and patterns, with commas between them."""
     start: Start = LATEST
     filter: Filter = EVERYTHING
     follows: bool = True

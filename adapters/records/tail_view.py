@@ -117,6 +117,19 @@ class TailProgress:
     total: int = 0
     seconds_left: float | None = None
     """At the pace of the last seconds; None: not known."""
+    bytes: int | None = None
+    """Of the total, about, by the records that were fetched so far; None: not known."""
+
+    @classmethod
+    def at_pace(
+        cls, done: int, total: int, size: int | None, per_s: float, budget: int | None
+    ) -> TailProgress:
+        """`per_s`: records, of late. It is no quicker than the budget of bytes a second allows."""
+        left = total - done
+        times = [left / per_s] if per_s > 0 else []
+        if budget and size:
+            times.append(size * left / total / budget)
+        return cls(done, total, max(times, default=None), size)
 
     @property
     def part(self) -> float | None:
@@ -192,6 +205,10 @@ class TailSnapshot:
     """Why it ended, in words for people."""
     filter_revision: int = 0
     """Goes up when another filter, or another start, is in force: the window was made anew."""
+    is_read_through: bool = False
+    """Whether all has been looked at that was there when it began, of the partitions that are read."""
+    topics: tuple[TailSnapshot, ...] = ()
+    """Of a search in several topics one for each, without a window. Places and evidence are theirs then."""
 
     @property
     def partitions_read(self) -> tuple[int, ...]:
@@ -200,7 +217,16 @@ class TailSnapshot:
     @property
     def is_complete(self) -> bool:
         """Whether nothing that the filter could match was left out: false while a learned partitioner is trusted."""
-        return self.evidence.partition is None
+        return self.evidence.partition is None and all(
+            topic.is_complete and topic.stopped is not StopReason.FAILED for topic in self.topics
+        )
+
+    @property
+    def topics_without(self) -> tuple[str, ...]:
+        """Those of a search that were read through and have no match: where a record did not get to."""
+        if self.stopped is StopReason.MAX:
+            return ()  # What was found beyond the maximum was not counted.
+        return tuple(one.spec.topic for one in self.topics if one.is_read_through and not one.counts.matched)
 
 
 __getattr__ = old_names_of(__name__)

@@ -111,6 +111,10 @@ class MixedRecords(Sequence[Record]):
     def size(self) -> Size:
         return self._size
 
+    def topics(self) -> Iterator[str]:
+        """Of each record, which is not made for that."""
+        return (origin.topic for origin in self._origins)
+
 
 def _made(origin: Origin, raw: Raw) -> Record:
     topic, partition, kind = origin

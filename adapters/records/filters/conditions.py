@@ -8,6 +8,7 @@ from dataclasses import field
 from typing import Final, NamedTuple, Protocol
 
 from ktui.adapters.records.filters.needles import needles_of, zigzag
+from ktui.adapters.records.filters.traces import is_same, traces_of
 from ktui.adapters.typed.expressions import is_found
 from ktui.adapters.typed.json_fields import ABSENT, Expression, json_of
 from ktui.frozen import frozen
@@ -283,6 +284,22 @@ class HeaderMatches:
 
 
 @frozen
+class HasTrace:
+    """A header that carries traces or correlation ids has this one, written with these bytes."""
+
+    id: str
+    written: bytes
+
+    @property
+    def needles(self) -> tuple[bytes, ...]:
+        return (self.written,)
+
+    def holds(self, record: Contents) -> bool:
+        near = [(name, value) for name, value in record.headers if value and self.written in value]
+        return bool(near) and any(is_same(trace.id, self.id) for trace in traces_of(near))
+
+
+@frozen
 class Within:
     """The timestamp lies in this range of milliseconds since the epoch; None: open at this end.
 
@@ -367,7 +384,7 @@ OF_KEYS = KeyIs | KeyStarts | KeyContains | KeyMatches | KeyReads
 Condition = (
     KeyIs | KeyStarts | KeyContains | KeyMatches | KeyReads | ValueIs | ValueContains | ValueMatches | AnyContains
     | ValueReads | HasHeader | HeaderIs | HeaderContains | HeaderMatches | Within | JsonHolds | Without | AllOf
-    | AnyOf
+    | AnyOf | HasTrace
 )  # fmt: skip
 
 

@@ -12,6 +12,7 @@ from ktui.adapters.records.filters.escaped import forms_of
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.filter_operands import compiled, partitions_of
 from ktui.adapters.records.filters.filter_words import SIGN_FOLLOWS, Operand, Words
+from ktui.adapters.records.filters.traces import typed_id, written_forms
 from ktui.adapters.records.keys import KeyFormat, key_bytes
 from ktui.adapters.records.typed_times import moment_ms
 from ktui.adapters.typed.json_field_text import (
@@ -29,6 +30,7 @@ _FIELD: Final = re.compile(
     + SIGN_FOLLOWS
 )
 _HEADER: Final = re.compile(r"(?i:headers?)\.([^\s=~^*!<>()]+)(?=[\s)]|$)")
+_TRACE: Final = re.compile(r"(?i:trace:id)" + SIGN_FOLLOWS)
 _TOMBSTONE: Final = re.compile(r"(?i:tombstone)(?=[\s)]|&&|\|\||$)")
 _PATH: Final = re.compile(r"[.\[]|\$[.\[]")
 _BARE_PATH: Final = re.compile(
@@ -50,7 +52,7 @@ _ELSEWHERE: Final = {
     "partitions": "write partition=0,4-6; .partitions is a field of values",
     "header": "name the header, as in header.trace=abc; .header is a field of values",
     "headers": "name the header, as in header.trace=abc; .headers is a field of values",
-    "topic": "one topic is read; .topic is a field of values",
+    "topic": "name the topics behind tail, as order*,payments; .topic is a field of values",
     "tombstone": "write tombstone alone, or !tombstone; .tombstone is a field of values",
 }
 
@@ -88,6 +90,10 @@ def term_at(words: Words, now: Now) -> Term:
         return _of_record(words, field, now)
     if (header := words.take(_HEADER)) is not None:
         return _one(c.HasHeader(header[1]))
+    if words.take(_TRACE) is not None:
+        if words.sign() != "=":
+            raise ValueError("trace:id takes =, as in trace:id=4bf92f3577b34da6")
+        return _one(of_trace(_as_it_stands(words.operand("trace:id="))), TermEnd.OPERAND)
     if words.take(_TOMBSTONE) is not None:
         return _one(c.ValueIs(None))
     if words.sees(_PATH) is not None:
@@ -102,6 +108,13 @@ def term_at(words: Words, now: Now) -> Term:
     if quoted is not None:
         return _one(_containing(c.AnyContains, unquoted(quoted)))
     return _of_word(words)
+
+
+def of_trace(text: str) -> c.Condition:
+    """Records of this trace or correlation id, whichever header has it. ValueError."""
+    wanted = typed_id(text)
+    forms = tuple(c.HasTrace(wanted, written) for written in written_forms(wanted))
+    return forms[0] if len(forms) == 1 else c.AnyOf(forms)
 
 
 def _one(condition: c.Condition, kind: TermEnd = TermEnd.OTHER) -> Term:

@@ -65,9 +65,19 @@ class Engine:
 
     async def run(self) -> None:
         """Until it ends or is cancelled."""
-        keep_memory()
         publishing = asyncio.create_task(self._publish())
         handing_on = asyncio.create_task(hand_on(self.state))
+        try:
+            await self.read()
+        finally:
+            publishing.cancel()
+            await asyncio.wait([publishing, handing_on])
+            self.state.state = TailState.ENDED
+            self._tell()
+
+    async def read(self) -> None:
+        """The same where somebody else hands the records on, and makes the views."""
+        keep_memory()
         try:
             await self._coordinate()
         except AdapterError as error:
@@ -78,17 +88,14 @@ class Engine:
                 AdapterError(f"unexpected {type(error).__name__}: {error}; the log has the details")
             )
         finally:
-            publishing.cancel()
             tasks = [task for _, task in self._readers.values()]
             for task in tasks:
                 task.cancel()
-            await asyncio.wait([publishing, *tasks])
+            if tasks:
+                await asyncio.wait(tasks)
             if self.state.stopped is None:
                 self.state.finish(StopReason.INTERRUPT, "It was stopped.")
             self.state.found.set()
-            await asyncio.wait([handing_on])
-            self.state.state = TailState.ENDED
-            self._tell()
 
     def begin_again(self, pool: BrokerPool, lookup: Lookup) -> None:
         """After an end, over new connections."""
@@ -111,7 +118,7 @@ class Engine:
             run.choose()
             self._staff()
             self._finish_if_done()
-            self._name_state()
+            self.name_state()
             if run.stopped is None:
                 await self._wait()
 
@@ -182,7 +189,8 @@ class Engine:
             if cursor is None:
                 if before and not run.spec.follows:
                     continue
-                cursor = run.cursors[partition.index] = PartitionCursor(partition.index, is_added=before > 0)
+                cursor = PartitionCursor(partition.index, is_added=before > 0, patience_s=run.patience_s)
+                run.cursors[partition.index] = cursor
             is_newer = partition.leader_epoch >= cursor.leader_epoch
             if is_newer or cursor.leader < 0 or cursor.failures >= _DOUBTED:
                 cursor.leader, cursor.leader_epoch = partition.leader, partition.leader_epoch
@@ -276,7 +284,7 @@ class Engine:
             self.state.fail(UnreadablePartitions(troubled))
         self.state.wake.set()
 
-    def _name_state(self) -> None:
+    def name_state(self) -> None:
         run = self.state
         if run.stopped is not None:
             return
@@ -296,7 +304,7 @@ class Engine:
         while True:
             has_pace = self.state.mark()
             if self.state.is_dirty or has_pace:
-                self._name_state()
+                self.name_state()
                 self._tell()
             await asyncio.sleep(VIEW_S)
 

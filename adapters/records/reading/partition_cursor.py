@@ -27,6 +27,8 @@ class PartitionCursor:
     """A tail that does not follow reads up to here."""
     end: int | None = None
     """What can be read now: the high watermark, or the last stable offset when only committed records are read."""
+    first_end: int | None = None
+    """What that was when the reading began."""
     high_watermark: int | None = None
     log_start: int | None = None
     last_epoch: int = NOTHING
@@ -57,6 +59,7 @@ class PartitionCursor:
     trouble: str | None = None
     silent_since: float | None = None
     """Loop time since which nothing comes though something was asked for; None: it answers, or was not asked."""
+    patience_s: float = SILENT_S
 
     def node(self, now: float) -> int:
         """Who is to be asked; negative: nobody."""
@@ -68,6 +71,12 @@ class PartitionCursor:
     def is_done(self) -> bool:
         """Whether everything up to where it stops has been fetched."""
         return self.stop is not None and self.position is not None and self.position >= self.stop
+
+    @property
+    def is_read_through(self) -> bool:
+        """Whether all that was there at the beginning has been worked through."""
+        reached = self.position if self.pending_from is None else self.pending_from
+        return reached is not None and self.first_end is not None and reached >= self.first_end
 
     @property
     def is_cut_short(self) -> bool:
@@ -110,7 +119,7 @@ class PartitionCursor:
         return self.is_read and (self.position is None or self.behind > 0)
 
     def _is_silent(self, now: float) -> bool:
-        return self.silent_since is not None and now - self.silent_since > SILENT_S
+        return self.silent_since is not None and now - self.silent_since > self.patience_s
 
     def asked(self, now: float) -> None:
         """An answer for it is waited for, or it is known that none can come."""

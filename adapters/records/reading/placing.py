@@ -129,6 +129,7 @@ def _put(
         return
     cursor.works()
     cursor.log_start, cursor.end, cursor.high_watermark = earliest, latest, latest
+    cursor.first_end = latest
     wanted = earliest if cursor.is_added else _first(start, cursor.partition, earliest, latest, since)
     cursor.start = cursor.position = min(max(wanted, earliest), max(latest, earliest))
     cursor.reaches_back = isinstance(start, Back) and earliest < cursor.start < latest

@@ -250,6 +250,7 @@ class BrokerReader:
             if part.end > part.start:
                 cursor.max_bytes = min(_LARGEST_FETCH, 2 * max(cursor.max_bytes, run.budget.partition_bytes))
             return []
+        run.weigh(batches)
         self._turn, cursor.max_bytes = cursor.partition, 0
         cursor.busy_until = asyncio.get_running_loop().time() + _SOON_S
         first = cursor.pending_from = cursor.position or 0

@@ -9,10 +9,11 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.batches.walk import RecordBatch
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.partitioning.learner import Learner
 from ktui.adapters.records.reading.budget import Budget, PaceMeter
-from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.partition_cursor import SILENT_S, PartitionCursor
 from ktui.adapters.records.reading.record_buffer import Receiver
 from ktui.adapters.records.reading.time_order import TimeOrder
 from ktui.adapters.records.record import Record
@@ -39,6 +40,8 @@ class TailContext:
         self.found = asyncio.Event()
         """Something for whoever hands records on: there are more, or a partition was read further."""
         self._is_giving = False
+        self.patience_s = SILENT_S
+        """So long records wait for a partition that gives none."""
         self.budget = Budget(spec.bytes_per_s)
         self.topic_id: bytes | None = None
         self.cursors: dict[int, PartitionCursor] = {}
@@ -60,6 +63,7 @@ class TailContext:
         """Whether a new view would differ."""
         self.seen = self.matched = self.lost = self.bytes = self.damaged = 0
         self._seen_ever = 0
+        self._weighed_bytes = self._weighed_offsets = 0
         self._byte_meter, self._record_meter = PaceMeter(), PaceMeter()
         self._notes: list[str] = []
 
@@ -181,6 +185,12 @@ class TailContext:
         self.budget.spend(count)
         self.is_dirty = True
 
+    def weigh(self, batches: Sequence[RecordBatch]) -> None:
+        """Neighbours that were fetched tell how many bytes an offset is."""
+        if batches:
+            self._weighed_bytes += batches[-1].end - batches[0].start
+            self._weighed_offsets += batches[-1].last_offset + 1 - batches[0].base_offset
+
     @property
     def is_handing_on(self) -> bool:
         """Whether records that were found are still on their way to the receiver."""
@@ -238,7 +248,8 @@ class TailContext:
         now = time.monotonic()
         before = self._byte_meter.per_s(self.bytes, now), self._record_meter.per_s(self._seen_ever, now)
         is_noted = self._byte_meter.mark(self.bytes, now)
-        self._record_meter.mark(self._seen_ever, now)
+        if self._seen_ever:  # The time for logins and samples would make a short search look long.
+            self._record_meter.mark(self._seen_ever, now)
         return is_noted and any(before)
 
     def view(self) -> TailSnapshot:
@@ -257,7 +268,14 @@ class TailContext:
             stopped=self.stopped,
             sentence=self.sentence,
             filter_revision=self.filter_revision,
+            is_read_through=self._is_read_through(),
         )
+
+    def _is_read_through(self) -> bool:
+        is_first_under_way = len(self.order) > 0 and not self.matched
+        if not self.cursors or self.lost or self.damaged or is_first_under_way:
+            return False
+        return all(cursor.is_read_through for cursor in self.cursors.values() if cursor.is_read)
 
     def _progress(self, records_per_s: float) -> TailProgress:
         done = total = 0
@@ -271,5 +289,7 @@ class TailContext:
             ):
                 done += min(cursor.position, end) - cursor.start if end > cursor.start else 0
                 total += max(0, end - cursor.start)
-        left = total - done
-        return TailProgress(done, total, left / records_per_s if records_per_s > 0 else None)
+        size = None if total else 0
+        if self._weighed_offsets > 0:
+            size = total * self._weighed_bytes // self._weighed_offsets
+        return TailProgress.at_pace(done, total, size, records_per_s, self.budget.bytes_per_s)

@@ -96,6 +96,7 @@ class Sampling:
             run.note(f"No samples of partition {end.partition}: {error}.")
 
     def _hear(self, end: _End, data: bytes, batches: Sequence[RecordBatch]) -> None:
+        self._run.weigh(batches)
         left = self._each
         for batch in reversed(batches) if end.is_tail else batches:
             self._records += max(1, batch.records)

@@ -3,16 +3,15 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterator, Callable, Coroutine
+from collections.abc import AsyncIterator, Callable
 from concurrent.futures import Future
 from contextlib import asynccontextmanager
 from dataclasses import replace
-from typing import Any, Final, Protocol, TypeVar
+from typing import TYPE_CHECKING, Final, Protocol
 
 from ktui.adapters.authentication.client_properties import read_rack
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, NoAnswer
-from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.connections.target import Target
 from ktui.adapters.records.batches.fetch import FetchedTopic
@@ -31,7 +30,8 @@ from ktui.adapters.records.tail_view import TailSnapshot
 from ktui.adapters.typed.expressions import TakesTooLong
 from ktui.adapters.typed.json_fields import NotYet
 
-T = TypeVar("T")
+if TYPE_CHECKING:
+    from ktui.adapters.records.decoding.schemas import SchemaRegistry
 
 _MOST_REREAD: Final = 200_000
 """Offsets that are read once more for another filter: some seconds of a polite tail."""
@@ -57,11 +57,11 @@ async def start_tail(cluster: TailedCluster, spec: TailSpec, on_view: OnView | N
 @asynccontextmanager
 async def handed_over(cluster: TailedCluster, spec: TailSpec) -> AsyncIterator[tuple[Engine, Handover]]:
     """A tail whose records are taken one by one, each once; reading waits while nobody takes them."""
-    spec = _with_rack(spec, cluster.target)
+    spec = with_rack(spec, cluster.target)
     pool, receiver = cluster.pool.sibling(), Handover()
     run = TailContext(spec, receiver)
-    run.spec = replace(spec, filter=_fitted(cluster.target, run)(spec.filter))
-    engine = Engine(run, pool, _lookup(pool, cluster, spec))
+    run.spec = replace(spec, filter=fitting(registry_for(cluster.target), run)(spec.filter))
+    engine = Engine(run, pool, lookup_of(pool, cluster, spec.topic))
     task = asyncio.create_task(engine.run(), name=f"tail of {spec.topic}")
     task.add_done_callback(lambda _: receiver.close())
     try:
@@ -83,16 +83,16 @@ class LiveTail:
         """What was asked for last."""
         self._taken = spec
         """What was looked at last on the loop."""
-        spec = _with_rack(spec, cluster.target)
+        spec = with_rack(spec, cluster.target)
         self._cluster = cluster
         self._loop = asyncio.get_running_loop()
         self._pool: BrokerPool = cluster.pool.sibling()
         self._keeper = Keeper(spec.kept_bytes, spec.longest_value)
         self._run = TailContext(spec, self._keeper)
-        self._fitted = _fitted(cluster.target, self._run)
+        self._fitted = fitting(registry_for(cluster.target), self._run)
         self._run.spec = replace(spec, filter=self._fitted(spec.filter))
         self._wanted = spec.filter
-        self._lookup = _lookup(self._pool, cluster, spec)
+        self._lookup = lookup_of(self._pool, cluster, spec.topic)
         self._engine = Engine(self._run, self._pool, self._lookup, on_view)
         self._task: asyncio.Task[None] | None = None
         self._later: asyncio.Task[None] | None = None
@@ -110,8 +110,10 @@ class LiveTail:
         self.spec = spec
         self._call(lambda: self._take(spec))
 
-    def around(self, partition: int, offset: int, *, before: int, after: int) -> Future[tuple[Record, ...]]:
-        return self._submit(self._around(partition, offset, before, after))
+    def around(
+        self, partition: int, offset: int, *, before: int, after: int, topic: str = ""
+    ) -> Future[tuple[Record, ...]]:
+        return look_around(self._loop, self._cluster, self._run, (partition, offset), (before, after))
 
     def stop(self) -> None:
         self._call(self._stop)
@@ -190,7 +192,7 @@ class LiveTail:
         self._engine.abandon_all()
         if self._task is not None and self._task.done():
             self._pool = self._cluster.pool.sibling()
-            self._lookup = _lookup(self._pool, self._cluster, run.spec)
+            self._lookup = lookup_of(self._pool, self._cluster, run.spec.topic)
             self._engine.begin_again(self._pool, self._lookup)
             self.begin()
 
@@ -203,13 +205,6 @@ class LiveTail:
         run.choose()
         run.wake.set()
 
-    async def _around(self, partition: int, offset: int, before: int, after: int) -> tuple[Record, ...]:
-        run, pool = self._run, self._cluster.pool
-        lookup = _lookup(pool, self._cluster, run.spec)
-        topic = FetchedTopic(run.spec.topic, run.topic_id)
-        look = Around(pool, lookup, topic, partition, run.spec.isolation)
-        return await look.look(offset, before=before, after=after)
-
     def _stop(self) -> None:
         if self._task is not None:
             self._task.cancel()
@@ -219,34 +214,54 @@ class LiveTail:
             self._loop.call_soon_threadsafe(change)
             self._loop.call_soon_threadsafe(self._engine.tell_after_end)
 
-    def _submit(self, work: Coroutine[Any, Any, T]) -> Future[T]:
-        if self._loop.is_closed():
-            work.close()
-            failed: Future[T] = Future()
-            failed.set_exception(NoAnswer("the console is closing"))
-            return failed
-        return asyncio.run_coroutine_threadsafe(work, self._loop)
+
+def look_around(
+    loop: asyncio.AbstractEventLoop,
+    cluster: TailedCluster,
+    run: TailContext,
+    at: tuple[int, int],
+    span: tuple[int, int],
+) -> Future[tuple[Record, ...]]:
+    """`RunningTail.around`, from any thread. `at`: partition and offset; `span`: so many before and after."""
+
+    async def look() -> tuple[Record, ...]:
+        pool, topic = cluster.pool, FetchedTopic(run.spec.topic, run.topic_id)
+        around = Around(pool, lookup_of(pool, cluster, run.spec.topic), topic, at[0], run.spec.isolation)
+        return await around.look(at[1], before=span[0], after=span[1])
+
+    if loop.is_closed():
+        failed: Future[tuple[Record, ...]] = Future()
+        failed.set_exception(NoAnswer("the console is closing"))
+        return failed
+    return asyncio.run_coroutine_threadsafe(look(), loop)
 
 
-def _with_rack(spec: TailSpec, target: Target) -> TailSpec:
+def with_rack(spec: TailSpec, target: Target) -> TailSpec:
     """Our rack is what the client's properties say, unless the spec says it."""
     if spec.rack is not None:
         return spec
     return replace(spec, rack=read_rack(target.command_config) if target.command_config else target.rack)
 
 
-def _fitted(target: Target, run: TailContext) -> Callable[[Filter], Filter]:
+def registry_for(target: Target) -> SchemaRegistry | None:
+    """None: no schemas are known."""
+    if not (target.schema_registry or target.schema_files):
+        return None
+    from ktui.adapters.records.decoding.schemas import schemas_of
+
+    url = target.schema_registry
+    return schemas_of(url, target.via, target.trust(url), target.schema_files)
+
+
+def fitting(registry: SchemaRegistry | None, run: TailContext) -> Callable[[Filter], Filter]:
     """What makes filters look at keys and values by their schemas, and tell of those that cannot be read."""
     topic = run.spec.topic
-    if not (target.schema_registry or any(matches(file.topic, topic) for file in target.schema_files)):
+    if registry is None or not registry.may_know(topic):
         return lambda wanted: wanted.reading_by(
             Fields(None, run.note_once), Texts(keys_as_bytes(run.note_once))
         )
     from ktui.adapters.records.decoding.json_values import JsonValues, KeyTexts, ValueTexts
-    from ktui.adapters.records.decoding.schemas import SchemaRegistry
 
-    url = target.schema_registry
-    registry = SchemaRegistry(url, target.via, target.trust(url), files=target.schema_files)
     told = run.note_once
     has_keys, has_values = (registry.file_of(topic, part) is not None for part in RecordPart)
     fields = Fields(JsonValues(registry, told, topic), told)
@@ -259,6 +274,6 @@ def _fitted(target: Target, run: TailContext) -> Callable[[Filter], Filter]:
     return lambda wanted: wanted.reading_by(fields, texts)
 
 
-def _lookup(pool: BrokerPool, cluster: TailedCluster, spec: TailSpec) -> Lookup:
+def lookup_of(pool: BrokerPool, cluster: TailedCluster, topic: str) -> Lookup:
     target = cluster.target
-    return Lookup(pool, spec.topic, timeout_s=target.timeout_s, expect_cluster_id=target.expect_cluster_id)
+    return Lookup(pool, topic, timeout_s=target.timeout_s, expect_cluster_id=target.expect_cluster_id)

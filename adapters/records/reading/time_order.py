@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from bisect import bisect_right
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from itertools import accumulate, chain
 from typing import Final
@@ -15,7 +15,7 @@ from ktui.adapters.records.filters.filter import Filter
 
 _STRETCH: Final = 2_000
 """Records of a partition that are merged in one step: the thread that paints does not wait long for it."""
-_MOST_HELD: Final = 16 << 20
+MOST_HELD: Final = 16 << 20
 """Bytes of memory for records that wait, all partitions together."""
 _ALL: Final = 1 << 63
 """Younger than any timestamp."""
@@ -76,7 +76,8 @@ class _Waiting:
 class TimeOrder:
     """Within a partition the order stays as it is, whatever its timestamps say."""
 
-    def __init__(self) -> None:
+    def __init__(self, most_held: int | None = None) -> None:
+        self._most_held = most_held or MOST_HELD
         self._by_partition: dict[int, _Waiting] = {}
 
     def add(self, partition: int, records: LazyRecords) -> None:
@@ -100,18 +101,24 @@ class TimeOrder:
     @property
     def share(self) -> int:
         """Bytes that may wait of one partition."""
-        return _MOST_HELD // max(1, len(self._by_partition))
+        return self._most_held // max(1, len(self._by_partition))
 
     def __len__(self) -> int:
         return sum(len(one.raws) for waiting in self._by_partition.values() for one in waiting.stretches)
 
     def next(self, awaited: Iterable[int]) -> MixedRecords | None:
         """Some records that come before all that `awaited` partitions can still bring; None: there are none now."""
+        return next_of([(self, awaited)])
+
+    def safe_until(self, awaited: Iterable[int]) -> int:
+        """The time up to which everything is in the first stretches."""
+        longer = (waiting for waiting in self._by_partition.values() if len(waiting.stretches) > 1)
+        ends = [waiting.stretches[0].times[-1] for waiting in longer]
+        return min(chain(ends, (self._of(partition).read_to for partition in awaited)), default=_ALL)
+
+    def take(self, until: int) -> list[_Stretch]:
         full = [waiting for waiting in self._by_partition.values() if waiting.stretches]
-        ends = [waiting.stretches[0].times[-1] for waiting in full if len(waiting.stretches) > 1]
-        until = min(chain(ends, (self._of(partition).read_to for partition in awaited)), default=_ALL)
-        taken = [some for waiting in full if (some := waiting.take(until)) is not None]
-        return _merged(taken) if taken else None
+        return [some for waiting in full if (some := waiting.take(until)) is not None]
 
     def look_through(self, wanted: Filter | None) -> int:
         """Keep what another filter takes, or nothing (None); how many were looked through. `NotYet`, as a filter."""
@@ -129,6 +136,13 @@ class TimeOrder:
         if waiting is None:
             waiting = self._by_partition[partition] = _Waiting()
         return waiting
+
+
+def next_of(orders: Sequence[tuple[TimeOrder, Iterable[int]]]) -> MixedRecords | None:
+    """`TimeOrder.next` for several topics, each with the partitions of it that are awaited."""
+    until = min(order.safe_until(awaited) for order, awaited in orders)
+    taken = [some for order, _ in orders for some in order.take(until)]
+    return _merged(taken) if taken else None
 
 
 def _merged(taken: list[_Stretch]) -> MixedRecords:

@@ -1,4 +1,4 @@
-"""`ktui tail`: the records of a topic, filtered, from anywhere, to an end or for ever."""
+"""`ktui tail`: the records of a topic or of several, filtered, from anywhere, to an end or for ever."""
 
 from __future__ import annotations
 
@@ -12,6 +12,7 @@ import click
 from ktui.adapters.connections.target import Target
 from ktui.adapters.records.filters import conditions
 from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.filters.filter_terms import of_trace
 from ktui.adapters.records.filters.filter_text import compiled, parse_filter, partitions_of
 from ktui.adapters.records.keys import KeyFormat, key_bytes
 from ktui.adapters.records.tail_spec import POLITE_BYTES_PER_S, Isolation, TailSpec
@@ -24,7 +25,7 @@ T = TypeVar("T")
 
 
 @click.command()
-@click.argument("topic", metavar="T")
+@click.argument("topics", metavar="T...", nargs=-1, required=True)
 @click.option("--key", metavar="K", help="Records with exactly this key.")
 @click.option("--key-regex", metavar="R", help="Records whose key matches this regular expression somewhere.")
 @click.option(
@@ -33,6 +34,11 @@ T = TypeVar("T")
     default="text",
     show_default=True,
     help="How K is written, and how keys are shown.",
+)
+@click.option(
+    "--trace",
+    metavar="ID",
+    help="Records with this trace or correlation id in a header: traceparent, b3, X-Correlation-ID and others.",
 )
 @click.option(
     "--where",
@@ -82,8 +88,13 @@ T = TypeVar("T")
     "--json", "as_json", is_flag=True, help="One JSON object a record, and one about all on standard error."
 )
 @connection_options
-def tail(target: Target, *, schema_registry: str | None, as_json: bool, **given: Any) -> None:
+def tail(
+    target: Target, *, topics: tuple[str, ...], schema_registry: str | None, as_json: bool, **given: Any
+) -> None:
     """The records of a topic. It ends at the offsets that it found when it started, unless -f is given.
+
+    Several topics, or patterns such as 'order*', give one list in the order of time; at its end it names the topics
+    in which nothing matched.
 
     It joins no group and commits nothing. With --key it reads the one partition that the key belongs to, if
     samples show how the producers choose partitions: evidence, not proof. --all-partitions is proof.
@@ -96,7 +107,7 @@ def tail(target: Target, *, schema_registry: str | None, as_json: bool, **given:
         from ktui.adapters.records.decoding.schemas import checked_address
 
         target = replace(target, schema_registry=checked_address(schema_registry))
-    spec, key_form = spec_of(**given), TextForm(given["key_format"])
+    spec, key_form = spec_of(topic=",".join(topics), **given), TextForm(given["key_format"])
     run_command(lambda: tail_topic(target, spec, as_json=as_json, key_form=key_form))
 
 
@@ -114,6 +125,7 @@ def spec_of(
     bytes_per_s: int | None,
     follows: bool,
     isolation: str,
+    trace: str | None = None,
 ) -> TailSpec:
     """What the options come down to; click.UsageError for what cannot be."""
     if key is not None and key_regex is not None:
@@ -126,6 +138,8 @@ def spec_of(
         wanted = wanted.joined(Filter((conditions.KeyIs(_used(key_bytes, key, KeyFormat(key_format))),)))
     if key_regex is not None:
         wanted = wanted.joined(Filter((conditions.KeyMatches(_used(compiled, key_regex)),)))
+    if trace is not None:
+        wanted = wanted.joined(Filter((_used(of_trace, trace),)))
     for text in where:
         wanted = wanted.joined(_used(parse_filter, text, now_ms))
     if wanted.contradiction is not None:

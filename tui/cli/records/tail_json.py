@@ -14,7 +14,7 @@ Json = dict[str, Any]
 def summary_document(view: TailSnapshot, stopped: StopReason) -> Json:
     """What was read, and how complete it is."""
     counts, evidence, start = view.counts, view.evidence, view.spec.start
-    return {
+    document = {
         "seen": counts.seen,
         "matched": counts.matched,
         "dropped": counts.dropped,
@@ -31,4 +31,31 @@ def summary_document(view: TailSnapshot, stopped: StopReason) -> Json:
         "held_back": counts.held_back,
         "notes": list(view.notes),
         "from": iso_utc(start.at_ms) if isinstance(start, Since) else str(start),
+    }
+    return document | _of_topics(view) if view.topics else document
+
+
+def _of_topics(view: TailSnapshot) -> Json:
+    """Numbers of partitions mean nothing without their topic: each topic lists its own."""
+    partitioners = {topic.evidence.partitioner for topic in view.topics}
+    return {
+        "partitions": sum(len(topic.places) for topic in view.topics),
+        "partitioner": partitioners.pop() if len(partitioners) == 1 else None,
+        "samples": sum(topic.evidence.samples for topic in view.topics),
+        "topics": [_of_topic(topic) for topic in view.topics],
+        "no_match_in": list(view.topics_without),
+    }
+
+
+def _of_topic(view: TailSnapshot) -> Json:
+    return {
+        "topic": view.spec.topic,
+        "partitions_read": list(view.partitions_read),
+        "partitions": len(view.places) if view.places else None,
+        "partitioner": view.evidence.partitioner,
+        "samples": view.evidence.samples,
+        "why_all": view.evidence.why_all,
+        "seen": view.counts.seen,
+        "matched": view.counts.matched,
+        "read_through": view.is_read_through,
     }

@@ -9,6 +9,7 @@ from ktui.adapters.common.decoded_text import RecordPart, TextForm
 from ktui.adapters.records.decoding.plain import read_as
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_view import StopReason, TailSnapshot
+from ktui.tui.lists.search_words import SINCE_WIDTH, partitions_searched, time_since
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.words import ABSENT, EMPTY
 
@@ -21,8 +22,24 @@ _NOBODY_READS: Final = 4_000
 """Characters of a value that are looked at when only the width of a terminal is shown."""
 
 
+class Between:
+    """What stands behind the time where several topics are read: how long after the record before, and the topic."""
+
+    def __init__(self) -> None:
+        self.topic_width = 0
+        self._before = -1
+
+    def of(self, record: Record) -> list[str]:
+        since, self._before = time_since(self._before, record.timestamp), record.timestamp
+        return [f"{since:>{SINCE_WIDTH}}", f"{safe(record.topic):<{self.topic_width}}"]
+
+
 def record_line(
-    record: Record, width: int | None, decoder: Decoder | None = None, key_form: TextForm = TextForm.TEXT
+    record: Record,
+    width: int | None,
+    decoder: Decoder | None = None,
+    key_form: TextForm = TextForm.TEXT,
+    between: Between | None = None,
 ) -> str:
     """`time  p4  182711  key  {headers}  value`, cut to the width of a terminal; None: whole.
 
@@ -32,6 +49,8 @@ def record_line(
     key = _decoded(record, RecordPart.KEY, most, decoder, key_form)
     value = _decoded(record, RecordPart.VALUE, most, decoder)
     parts = [_time(record.timestamp), f"p{record.partition}", str(record.offset), key]
+    if between is not None:
+        parts[1:1] = between.of(record)
     if record.headers:
         parts.append("{" + ", ".join(_header(name, value, most) for name, value in record.headers) + "}")
     parts.append(value)
@@ -62,6 +81,10 @@ def summary(view: TailSnapshot, stopped: StopReason) -> str:
 
 
 def _partitions(view: TailSnapshot) -> str:
+    if view.topics:
+        by_key = any(topic.evidence.partition is not None for topic in view.topics)
+        why = " (by samples of keys: evidence, not proof; --all-partitions reads all)" if by_key else ""
+        return f"{partitions_searched(view)}{why}"
     read, evidence = view.partitions_read, view.evidence
     told = f"{len(read)} of {len(view.places)} partitions"
     if evidence.partition is not None:

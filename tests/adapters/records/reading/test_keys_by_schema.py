@@ -18,7 +18,7 @@ from ktui.adapters.records.partitioning.partitioners import partition_of
 from ktui.adapters.records.reading.record_buffer import Keeper
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.scan import scan
-from ktui.adapters.records.reading.start import _fitted
+from ktui.adapters.records.reading.start import fitting, registry_for
 from ktui.adapters.records.reading.unread import KEYS_AS_BYTES, NO_JSON, NO_REGISTRY, Fields, Keys
 from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.decoding.stub_registry import StubRegistry
@@ -54,7 +54,9 @@ def batches(codec: int) -> bytes:
 async def found(text: str, url: str | None, codec: int = 0) -> tuple[list[int], tuple[str, ...]]:
     """Offsets that match, and what is told of them."""
     run = TailContext(TailSpec("t"), Keeper(1 << 20, None))
-    run.spec = TailSpec("t", filter=_fitted(Target(schema_registry=url), run)(parse_filter(text, 0)))
+    run.spec = TailSpec(
+        "t", filter=fitting(registry_for(Target(schema_registry=url)), run)(parse_filter(text, 0))
+    )
     for step in scan(job(batches(codec)), run):
         if step.missing is not None:
             await step.missing.over()
@@ -68,7 +70,7 @@ async def test_keys_with_a_schema_are_found_behind_a_record_without_a_key(
     first: bytes | None, codec: int, registry: StubRegistry
 ) -> None:
     run = TailContext(TailSpec("t"), Keeper(1 << 20, None))
-    wanted = _fitted(Target(schema_registry=registry.url), run)(parse_filter("key=42", 0))
+    wanted = fitting(registry_for(Target(schema_registry=registry.url)), run)(parse_filter("key=42", 0))
     run.spec = TailSpec("t", filter=wanted)
     keys = [first, framed(2, avro("long", 42)), framed(2, avro("long", 43))]
     data = batch([Made(n, 1 + n * 400, key, b'{"id":1}', []) for n, key in enumerate(keys)], codec=codec)
@@ -107,7 +109,9 @@ async def test_with_a_schema_in_a_file(tmp_path: Path, text: str, offsets: list[
     (tmp_path / "key.avsc").write_text('"string"')
     files = (SchemaFile("t", str(tmp_path / "key.avsc"), part=RecordPart.KEY),)
     run = TailContext(TailSpec("t"), Keeper(1 << 20, None))
-    run.spec = TailSpec("t", filter=_fitted(Target(schema_files=files), run)(parse_filter(text, 0)))
+    run.spec = TailSpec(
+        "t", filter=fitting(registry_for(Target(schema_files=files)), run)(parse_filter(text, 0))
+    )
     assert run.filter.exact_key is None
     data = b"".join(
         batch([Made(n, 1, avro("string", key), b"v", [])], codec=codec) for n, key in enumerate(("c42", "c4"))

@@ -15,7 +15,7 @@ from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.reading.record_buffer import Keeper
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.scan import scan
-from ktui.adapters.records.reading.start import _fitted
+from ktui.adapters.records.reading.start import fitting, registry_for
 from ktui.adapters.records.tail_spec import TailSpec
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.decoding.test_decoder import avro, framed
@@ -42,7 +42,7 @@ def registry() -> Iterator[StubRegistry]:
 
 async def found(text: str, target: Target, values: list[bytes | None], codec: int) -> list[int]:
     run = TailContext(TailSpec("t"), Keeper(1 << 20, None))
-    run.spec = TailSpec("t", filter=_fitted(target, run)(parse_filter(text, 0)))
+    run.spec = TailSpec("t", filter=fitting(registry_for(target), run)(parse_filter(text, 0)))
     data = b"".join(batch([Made(n, 1, b"k" * 200, value, [])], codec=codec) for n, value in enumerate(values))
     for step in scan(job(data), run):
         if step.missing is not None:

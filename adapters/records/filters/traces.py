@@ -1,0 +1,84 @@
+"""The ids by which applications tie records together: traces and correlation ids, in the headers that carry them."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator
+from typing import Final, NamedTuple
+from uuid import UUID
+
+_HEX: Final = "[0-9a-fA-F]"
+_TRACEPARENT: Final = re.compile(rf"{_HEX}{{2}}-({_HEX}{{32}})-{_HEX}{{16}}-{_HEX}{{2}}(?:-.*)?")
+_TRACES: Final = {
+    "traceparent": _TRACEPARENT,
+    "b3": re.compile(rf"({_HEX}{{16,32}})-{_HEX}{{16}}(?:-.*)?"),
+    "x-b3-traceid": re.compile(rf"({_HEX}{{16,32}})"),
+    "uber-trace-id": re.compile(rf"({_HEX}{{1,32}})(?::|%3[Aa]).*"),
+}
+"""By the name of the header in small letters; the span, which each step changes, is left out."""
+_CORRELATIONS: Final = frozenset(
+    {"kafkacorrelationid", "correlationid", "xcorrelationid", "xrequestid", "ceid", "traceid", "xtraceid"}
+)
+"""Without - and _, which everybody sets differently."""
+_NUMBER: Final = re.compile(rf"{_HEX}{{12,32}}")
+_UUID: Final = re.compile(rf"{_HEX}{{8}}(?:-{_HEX}{{4}}){{3}}-{_HEX}{{12}}")
+_BYTES: Final = re.compile(r"0x(?:[0-9a-f]{2})+")
+_UUID_BYTES: Final = 16
+
+
+class Trace(NamedTuple):
+    header: str
+    id: str
+    """As text: sixteen bytes as a UUID, other bytes as `0x…`."""
+
+
+def traces_of(headers: Iterable[tuple[str, bytes | None]]) -> Iterator[Trace]:
+    """Those that a record's headers name; one of nothing but zeros means that there is none."""
+    for name, value in headers:
+        folded = name.lower()
+        if not value:
+            continue
+        if folded in _TRACES:
+            found = _TRACES[folded].fullmatch(value.decode("ascii", "replace"))
+            if found is not None and found[1].strip("0"):
+                yield Trace(name, found[1])
+        elif folded.replace("-", "").replace("_", "") in _CORRELATIONS:
+            yield Trace(name, _as_text(value))
+
+
+def typed_id(text: str) -> str:
+    """Of an id, or of a whole header that was pasted. ValueError."""
+    bare = text.strip()
+    if not bare.strip("0"):
+        raise ValueError(f"{text!r} is not the id of a trace")
+    whole = (form.fullmatch(bare) for form in _TRACES.values() if form is not _TRACES["uber-trace-id"])
+    return next((found[1] for found in whole if found is not None), bare)
+
+
+def is_same(one: str, other: str) -> bool:
+    """Tracers write the same number in small or capital letters, with or without zeros before it."""
+    return _folded(one) == _folded(other)
+
+
+def written_forms(id: str) -> tuple[bytes, ...]:
+    """A header that has this id holds one of these, so that bytes can be searched before records are decoded."""
+    if _BYTES.fullmatch(id):
+        return id.encode(), bytes.fromhex(id[2:])
+    if not (_NUMBER.fullmatch(id) or _UUID.fullmatch(id)):
+        return (id.encode("utf-8", "surrogateescape"),)
+    folded = _folded(id)
+    forms = [text.encode() for text in (folded, folded.upper(), id[-len(folded) :])]
+    return tuple(dict.fromkeys([*forms, UUID(id).bytes] if _UUID.fullmatch(id) else forms))
+
+
+def _folded(id: str) -> str:
+    if _NUMBER.fullmatch(id):
+        return id.lower().lstrip("0")
+    return id.lower() if _UUID.fullmatch(id) else id
+
+
+def _as_text(value: bytes) -> str:
+    text = value.decode("utf-8", "surrogateescape")
+    if text.isprintable():
+        return text
+    return str(UUID(bytes=value)) if len(value) == _UUID_BYTES else f"0x{value.hex()}"

@@ -1,0 +1,136 @@
+"""The coordinator of one search: finds its topics, runs a tail for each, and ends when they all have."""
+
+from __future__ import annotations
+
+import asyncio
+from dataclasses import replace
+from itertools import cycle
+from typing import Final
+
+from ktui.adapters.common.errors import AdapterError, BadSettings, Refused
+from ktui.adapters.common.steps import in_steps
+from ktui.adapters.connections.link import Lane
+from ktui.adapters.connections.pool import BrokerPool
+from ktui.adapters.protocol.error_code_list import Code
+from ktui.adapters.records.reading.engine import Engine, OnView, how_it_ended
+from ktui.adapters.records.reading.handing_on import hand_on
+from ktui.adapters.records.reading.lookup import GONE
+from ktui.adapters.records.reading.reader import ANSWER_S
+from ktui.adapters.records.reading.start import TailedCluster, fitting, lookup_of, registry_for
+from ktui.adapters.records.search.context import SearchContext
+from ktui.adapters.records.search.topics import MOST_FOLLOWED, NoSuchTopics, is_pattern, topics_of, words_of
+from ktui.adapters.records.tail_view import StopReason, TailSnapshot, TailState
+from ktui.adapters.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.requests.metadata.request import fetch_metadata
+
+_VIEW_S: Final = 0.1
+_POOLS: Final = 8
+"""Fetches that are under way to one broker at a time, of a search that does not follow."""
+
+
+class Search:
+    """Runs once, on one loop, and leaves no task and no connection behind."""
+
+    def __init__(self, cluster: TailedCluster, run: SearchContext, on_view: OnView | None = None) -> None:
+        """With `on_view` it is for a screen: of too many topics to follow it reads what is there, and says so."""
+        self.state = run
+        self.view = TailSnapshot(run.spec)
+        self._cluster = cluster
+        self._on_view = on_view
+        self._pools: list[BrokerPool] = [cluster.pool.sibling()]
+        self._engines: list[Engine] = []
+
+    async def run(self) -> None:
+        """Until it ends or is cancelled; what was found by then is handed on."""
+        run = self.state
+        publishing = asyncio.create_task(self._publish())
+        try:
+            self._prepare(await self._find())
+            await self._read()
+        except AdapterError as error:
+            run.fail(error)
+        finally:
+            publishing.cancel()
+            run.finish(StopReason.INTERRUPT, "It was stopped.")
+            run.state = TailState.ENDED
+            self._tell()
+            await asyncio.gather(asyncio.wait([publishing]), *(pool.close() for pool in self._pools))
+
+    async def _find(self) -> list[str]:
+        text = self.state.spec.topic
+        link = self._pools[0].bootstrap_link(
+            Lane.READ, timeout_s=self._cluster.target.timeout_s, is_urgent=True
+        )
+        raw = await fetch_metadata(link, None if is_pattern(text) else words_of(text))
+        answer = await in_steps(MetadataDecoder().named(raw))
+        troubled = (name for name, code in answer.topic_errors.items() if code not in GONE)
+        try:
+            return topics_of(text, {*(topic.name for topic in answer.topics), *troubled})
+        except NoSuchTopics as error:
+            code = Code.UNKNOWN_TOPIC_OR_PARTITION
+            raise Refused(code, code.name, f"{str(error)[0].upper()}{str(error)[1:]}.") from None
+
+    def _prepare(self, names: list[str]) -> None:
+        run = self.state
+        if run.spec.follows and len(names) > MOST_FOLLOWED:
+            many = f"These are {len(names)} topics, and {MOST_FOLLOWED} are followed at most"
+            if self._on_view is None:
+                raise BadSettings(f"{many}: name fewer, or leave out -f.")
+            run.note(f"{many}: it ends with what is there now.")
+            run.spec = replace(run.spec, follows=False)
+        # A fetch that follows waits for records, and no other can pass it on its connection.
+        count = len(names) if run.spec.follows else min(len(names), _POOLS)
+        self._pools += [self._cluster.pool.sibling() for _ in range(count - 1)]
+        registry = registry_for(self._cluster.target)
+        run.add(names)
+        for (name, topic), pool in zip(run.topics.items(), cycle(self._pools)):
+            topic.spec = replace(topic.spec, filter=fitting(registry, topic)(topic.filter))
+            topic.patience_s = ANSWER_S  # It may only stand in line behind other topics.
+            self._engines.append(Engine(topic, pool, lookup_of(pool, self._cluster, name)))
+
+    async def _read(self) -> None:
+        run = self.state
+        handing_on = asyncio.create_task(hand_on(run, tuple(run.topics.values())))
+        reading = [asyncio.create_task(engine.read()) for engine in self._engines]
+        for task in reading:
+            task.add_done_callback(lambda _: run.wake.set())
+        try:
+            while run.stopped is None and not all(task.done() for task in reading):
+                await run.wake.wait()
+                run.wake.clear()
+            self._finish()
+        finally:
+            run.finish(StopReason.INTERRUPT, "It was stopped.")
+            for topic in run.topics.values():
+                topic.finish(StopReason.INTERRUPT, "It was stopped.")
+            for task in reading:
+                task.cancel()
+            await asyncio.wait(reading)
+            run.found.set()
+            await asyncio.wait([handing_on])
+
+    def _finish(self) -> None:
+        run, broken = self.state, self.state.broken
+        if run.stopped is not None:
+            return
+        if not broken:
+            run.finish(StopReason.END, how_it_ended(sum(topic.damaged for topic in run.topics.values())))
+            return
+        run.error = next((topic.error for topic in broken if topic.error is not None), None)
+        reason = StopReason.DELETED if run.error is None else StopReason.FAILED
+        run.finish(reason, f"{len(broken)} of {len(run.topics)} topics could not be read to the end.")
+
+    async def _publish(self) -> None:
+        while True:
+            for engine in self._engines:
+                if engine.state.is_dirty:
+                    engine.name_state()
+            if self.state.mark() or self.state.is_dirty:
+                self._tell()
+            await asyncio.sleep(_VIEW_S)
+
+    def _tell(self) -> None:
+        self.state.is_dirty = False
+        self.view = self.state.view()
+        if self._on_view is not None:
+            self._on_view(self.view)

@@ -1,0 +1,102 @@
+"""Starting a search: for a screen in another thread, or for a command that takes every record."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Callable
+from concurrent.futures import Future
+from contextlib import asynccontextmanager
+from dataclasses import replace
+
+from ktui.adapters.records.reading.engine import OnView
+from ktui.adapters.records.reading.record_buffer import Handover, Keeper
+from ktui.adapters.records.reading.run import TailContext
+from ktui.adapters.records.reading.start import TailedCluster, look_around, with_rack
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.search.context import SearchContext
+from ktui.adapters.records.search.engine import Search
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_view import TailSnapshot
+
+
+async def start_search(cluster: TailedCluster, spec: TailSpec, on_view: OnView) -> LiveSearch:
+    """As `start_tail`, for several topics."""
+    return LiveSearch(cluster, spec, on_view)
+
+
+@asynccontextmanager
+async def searched(cluster: TailedCluster, spec: TailSpec) -> AsyncIterator[tuple[Search, Handover]]:
+    """As `handed_over`. What was found and not taken can still be taken afterwards."""
+    receiver = Handover()
+    search = Search(cluster, SearchContext(with_rack(spec, cluster.target), receiver))
+    task = asyncio.create_task(search.run(), name=f"search in {spec.topic}")
+    task.add_done_callback(lambda _: receiver.close())
+    try:
+        yield search, receiver
+    finally:
+        receiver.close()
+        task.cancel()
+        await asyncio.wait([task])
+    if not task.cancelled() and (error := task.exception()) is not None:
+        raise error
+
+
+class LiveSearch:
+    """A `RunningTail`. Another filter or start is another search: a gap is known only of what was read for it."""
+
+    def __init__(self, cluster: TailedCluster, spec: TailSpec, on_view: OnView) -> None:
+        self._cluster = cluster
+        self._on_view = on_view
+        self._loop = asyncio.get_running_loop()
+        self._begin(spec, revision=0)
+
+    @property
+    def view(self) -> TailSnapshot:
+        return self._search.view
+
+    def want(self, spec: TailSpec) -> None:
+        self._call(lambda: self._take(spec))
+
+    def around(
+        self, partition: int, offset: int, *, before: int, after: int, topic: str = ""
+    ) -> Future[tuple[Record, ...]]:
+        run = self._search.state.topics.get(topic) or TailContext(
+            replace(self._spec, topic=topic), Handover()
+        )
+        return look_around(self._loop, self._cluster, run, (partition, offset), (before, after))
+
+    def stop(self) -> None:
+        self._call(self._stop)
+
+    def _begin(self, spec: TailSpec, revision: int) -> None:
+        run = SearchContext(
+            with_rack(spec, self._cluster.target), Keeper(spec.kept_bytes, spec.longest_value)
+        )
+        run.filter_revision = revision
+        self._spec = spec
+        self._search = Search(self._cluster, run, self._tell)
+        self._task = asyncio.create_task(self._search.run(), name=f"search in {spec.topic}")
+
+    def _tell(self, view: TailSnapshot) -> None:
+        """Not the last words of the search before."""
+        if view.filter_revision == self._search.state.filter_revision:
+            self._on_view(view)
+
+    def _take(self, spec: TailSpec) -> None:
+        run = self._search.state
+        if replace(spec, bytes_per_s=None) != replace(self._spec, bytes_per_s=None):
+            self._stop()
+            self._begin(spec, run.filter_revision + 1)
+        elif spec.bytes_per_s != self._spec.bytes_per_s:
+            self._spec, run.spec = spec, replace(run.spec, bytes_per_s=spec.bytes_per_s)
+            run.budget.set(spec.bytes_per_s)
+            run.is_dirty = True
+
+    def _stop(self) -> None:
+        """Once: a second time would break into its clearing up."""
+        if not self._task.cancelling():
+            self._task.cancel()
+
+    def _call(self, change: Callable[[], None]) -> None:
+        if not self._loop.is_closed():
+            self._loop.call_soon_threadsafe(change)

@@ -1,0 +1,78 @@
+"""One id is found in every header that carries it, in whichever way a tracer writes it."""
+
+from __future__ import annotations
+
+from uuid import UUID
+
+import pytest
+
+from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.filters.traces import Trace, traces_of
+from tests.support.records import record
+
+TRACE = "0bf92f3577b34da6a3ce929d0e0e4736"
+SPAN = "00f067aa0ba902b7"
+REQUEST = UUID("8a1c2f0e-0001-4d6b-9c55-0f3a7be2d910")
+
+
+def is_found(typed: str, name: str, value: bytes | None) -> bool:
+    """By the conditions, and then also by the search in bytes that comes before them."""
+    wanted = parse_filter(f"trace:id={typed}", 0)
+    holds = wanted.holds(record(headers=(("other", b"x"), (name, value))))
+    assert not holds or any(all(needle in (value or b"") for needle in way) for way in wanted.ways)
+    return holds
+
+
+@pytest.mark.parametrize("typed", [TRACE, TRACE.upper(), TRACE[1:], f"00-{TRACE}-{'1' * 16}-01"])
+@pytest.mark.parametrize(
+    ("name", "value"),
+    [
+        ("traceparent", f"00-{TRACE}-{SPAN}-01"),
+        ("TraceParent", f"00-{TRACE.upper()}-{SPAN}-00"),
+        ("b3", f"{TRACE}-{SPAN}-1-{SPAN}"),
+        ("X-B3-TraceId", TRACE),
+        ("uber-trace-id", f"{TRACE[1:]}:{SPAN}:0:1"),
+        ("uber-trace-id", f"{TRACE}%3A{SPAN}%3A0%3A1"),
+        ("correlationId", TRACE),
+    ],
+)
+def test_a_trace(typed: str, name: str, value: str) -> None:
+    assert is_found(typed, name, value.encode())
+
+
+@pytest.mark.parametrize(
+    "name", ["kafka_correlationId", "correlation-id", "X-Correlation-ID", "X-Request-ID", "ce_id"]
+)
+@pytest.mark.parametrize("value", [REQUEST.bytes, str(REQUEST).encode(), str(REQUEST).upper().encode()])
+def test_a_correlation_id(name: str, value: bytes) -> None:
+    assert is_found(str(REQUEST), name, value)
+
+
+@pytest.mark.parametrize(
+    ("typed", "name", "value"),
+    [
+        (SPAN, "traceparent", f"00-{TRACE}-{SPAN}-01".encode()),
+        (TRACE, "note", TRACE.encode()),
+        (TRACE, "traceparent", None),
+        ("order-1", "correlation-id", b"order-12"),
+        ("ORDER-1", "correlation-id", b"order-1"),
+    ],
+)
+def test_what_only_looks_like_it(typed: str, name: str, value: bytes | None) -> None:
+    assert not is_found(typed, name, value)
+
+
+def test_what_a_record_names_is_found_again() -> None:
+    headers = (
+        ("traceparent", f"00-{'0' * 32}-{SPAN}-01".encode()),
+        ("kafka_correlationId", b"\0\xff"),
+        ("b3", b"0"),
+    )
+    assert list(traces_of(headers)) == [Trace("kafka_correlationId", "0x00ff")]
+    assert is_found("0x00ff", *headers[1])
+
+
+@pytest.mark.parametrize("text", ["trace:id~abc", 'trace:id=""', "trace:id=0000"])
+def test_what_is_no_id_is_refused(text: str) -> None:
+    with pytest.raises(ValueError, match="trace"):
+        parse_filter(text, 0)

@@ -1,0 +1,98 @@
+"""The records of several topics come by time, and a topic is called a gap only when it was read through."""
+
+from __future__ import annotations
+
+import asyncio
+from types import SimpleNamespace
+from typing import Any
+
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.batches.lazy_records import LazyRecords
+from ktui.adapters.records.reading.handing_on import hand_on
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.record_buffer import Keeper
+from ktui.adapters.records.reading.run import TailContext
+from ktui.adapters.records.record import TimestampType
+from ktui.adapters.records.search.context import SearchContext
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_view import StopReason, TailProgress
+from tests.support.patience import PATIENCE_S
+
+
+def search(**more: Any) -> SearchContext:
+    run = SearchContext(TailSpec("*", follows=False, **more), Keeper(1 << 20, None))
+    run.add(("a", "b", "c"))
+    return run
+
+
+def read(topic: TailContext, times: list[int], *, to: int) -> None:
+    """Its one partition of 100 offsets, each a millisecond, was read so far, and had matches at these times."""
+    topic.cursors[0] = PartitionCursor(0, leader=1, start=0, position=to, stop=100, first_end=100)
+    raws: list[Any] = [
+        SimpleNamespace(offset=at, timestamp=at, key=None, value=b"", headers=[]) for at in times
+    ]
+    if raws:
+        topic.order.add(0, LazyRecords(topic.spec.topic, 0, TimestampType.CREATE, raws))
+    topic.order.passed(0, to)
+    topic.is_dirty = True
+    topic.found.set()
+
+
+async def shown(run: SearchContext) -> list[str]:
+    for _ in range(5):
+        await asyncio.sleep(0)
+    return [f"{record.topic}{record.timestamp}" for record in run.view().window]
+
+
+async def stop(run: SearchContext, handing_on: asyncio.Task[None]) -> None:
+    for one in (run, *run.topics.values()):
+        one.finish(StopReason.INTERRUPT, "")
+    run.found.set()
+    await asyncio.wait_for(handing_on, PATIENCE_S)
+
+
+async def test_records_wait_for_slower_topics_and_are_kept_when_it_is_stopped() -> None:
+    run = search()
+    a, b, c = run.topics.values()
+    handing_on = asyncio.create_task(hand_on(run, (a, b, c)))
+    read(a, [10, 70], to=100)
+    read(b, [5, 90], to=100)
+    assert await shown(run) == [], "c has not begun, and may have older ones"
+    read(c, [], to=7)
+    assert await shown(run) == ["b5"]
+    assert run.view().topics_without == (), "the records of a only wait"
+    await stop(run, handing_on)
+    assert await shown(run) == ["b5", "a10", "a70", "b90"]
+    view = run.view()
+    assert [topic.counts.matched for topic in view.topics] == [2, 2, 0]
+    assert (view.topics_without, view.progress.done, view.progress.total) == ((), 207, 300)
+
+
+async def test_a_topic_that_fails_holds_up_no_other_and_is_no_gap() -> None:
+    run = search()
+    a, b, c = run.topics.values()
+    handing_on = asyncio.create_task(hand_on(run, (a, b, c)))
+    a.fail(AdapterError("It needs Read."))
+    read(b, [5], to=100)
+    read(c, [], to=100)
+    assert await shown(run) == ["b5"]
+    view = run.view()
+    assert (view.topics_without, view.notes, view.is_complete) == (("c",), ("a: It needs Read.",), False)
+    c.damaged, c.is_dirty = 1, True
+    assert run.view().topics_without == ()
+    await stop(run, handing_on)
+
+
+async def test_the_maximum_counts_for_all_topics_together() -> None:
+    run = search(max_records=2)
+    for topic, times in zip(run.topics.values(), ([1, 8], [2], [9]), strict=True):
+        read(topic, times, to=100)
+    await asyncio.wait_for(hand_on(run, tuple(run.topics.values())), PATIENCE_S)
+    assert await shown(run) == ["a1", "b2"]
+    assert (run.stopped, run.view().topics_without) == (StopReason.MAX, ())
+
+
+def test_the_time_is_known_from_the_budget_before_there_is_a_pace() -> None:
+    assert TailProgress.at_pace(0, 1_000, 50_000_000, 0, 10_000_000).seconds_left == 5
+    assert TailProgress.at_pace(500, 1_000, 50_000_000, 10, 10_000_000).seconds_left == 50
+    assert TailProgress.at_pace(0, 1_000, None, 0, 10_000_000).seconds_left is None

@@ -1,0 +1,36 @@
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.records.search.topics import MOST_TOPICS, is_several, topics_of
+
+KNOWN = ("payments", "orders.eu", "orders", "_schemas", "__consumer_offsets")
+
+
+def test_names_and_patterns_in_their_order_and_each_once() -> None:
+    assert topics_of("payments, order*,orders,", KNOWN) == ["payments", "orders", "orders.eu"]
+    assert [is_several(text) for text in ("orders.eu", "a,b", "a*", "a?")] == [False, True, True, True]
+
+
+def test_internal_topics_are_searched_only_when_they_are_asked_for() -> None:
+    assert topics_of("*", KNOWN) == ["orders", "orders.eu", "payments"]
+    assert topics_of("__*", KNOWN) == ["__consumer_offsets"]
+
+
+@pytest.mark.parametrize(
+    ("text", "said"),
+    [
+        ("orders,paymnets", "there is no topic paymnets"),
+        ("orders,x*", r"no topic matches x\*"),
+        (",", "no topic"),
+    ],
+)
+def test_a_slip_is_not_taken_for_a_gap(text: str, said: str) -> None:
+    with pytest.raises(BadSettings, match=said):
+        topics_of(text, KNOWN)
+
+
+def test_too_many_are_refused() -> None:
+    with pytest.raises(BadSettings, match="501 topics, and 500 are searched at most"):
+        topics_of("*", map(str, range(MOST_TOPICS + 1)))

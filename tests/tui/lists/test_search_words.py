@@ -1,0 +1,71 @@
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_view import Counts, PartitionPlace, TailProgress, TailSnapshot, TailState
+from ktui.tui.cli.records.tail_progress import Progress
+from ktui.tui.lists.search_words import estimate, time_since, where_found
+
+SPEC = TailSpec("*", filter=parse_filter("key=c42", 0))
+
+
+def topic(name: str, matched: int, *, is_read_through: bool = True) -> TailSnapshot:
+    places = tuple(PartitionPlace(at, 0, 1, 1, is_read=at == 0) for at in range(6))
+    return TailSnapshot(
+        TailSpec(name), counts=Counts(matched=matched), places=places, is_read_through=is_read_through
+    )
+
+
+def search(*topics: TailSnapshot) -> TailSnapshot:
+    return TailSnapshot(SPEC, topics=topics)
+
+
+LONG = replace(
+    search(topic("a", 0), topic("b", 0)),
+    state=TailState.READING,
+    progress=TailProgress(500, 5_000, 54.0, 3 << 30),
+)
+
+
+@pytest.mark.parametrize(
+    ("before", "at", "told"),
+    [
+        (5, 5, "+0ms"),
+        (0, 1_299, "+1.2s"),
+        (0, 59_999, "+59.9s"),
+        (0, 300_000, "+5m"),
+        (9, 2, "-7ms"),
+        (-1, 5, ""),
+    ],
+)
+def test_the_time_since_the_record_before(before: int, at: int, told: str) -> None:
+    assert time_since(before, at) == told
+
+
+def test_only_what_was_read_through_is_a_gap() -> None:
+    found, gap, unread = topic("a", 1), topic("b", 0), topic("c", 0, is_read_through=False)
+    assert where_found(search(found, gap, unread)) == "Found in 1 of 3 topics; not in b; c not read through."
+    assert where_found(search(found, found)) == "Found in all 2 topics."
+    assert where_found(search(gap)) == "Not found in b."
+    assert where_found(replace(search(found, gap), spec=TailSpec("*"))) is None
+
+
+def test_a_long_search_is_announced_once(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    assert estimate(replace(LONG, progress=TailProgress(0, 5_000, 2.0, 1))) is None
+    progress = Progress(is_wanted=True)
+    progress.tell(LONG)
+    progress.tell(LONG)
+    assert capsys.readouterr().err == (
+        "ktui: note: up to 5,000 records (about 3.0 GiB) to read in 2 of 12 partitions in 2 topics: about 54s more;"
+        " ctrl+c stops it\n"
+    )
+    monkeypatch.setattr("sys.stderr.isatty", lambda: True)
+    progress.tell(LONG)
+    with progress.out_of_the_way():
+        assert capsys.readouterr().err == f"\r10% read, 54s left, 0 found\r\r{' ' * 27}\r"
