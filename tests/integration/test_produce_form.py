@@ -43,6 +43,8 @@ def test_a_record_is_written_by_the_form(cluster: Sandbox, tmp_path: Path) -> No
         terminal.wait_for(f"Written to {own_topic.topic}: partition 3, offset 0.", WITHIN_S)
         terminal.wait_for(lambda lines: any(re.search(r" 3 +0 +c42 ", line) for line in lines), WITHIN_S)
         terminal.press("P")
+        terminal.wait_for("Send again", WITHIN_S)
+        terminal.press("ctrl+n")
         fill(terminal, "c42", NEXT_CHOICE)
         terminal.wait_for("2 records: ", WITHIN_S)
     assert_written(own_topic)

@@ -71,7 +71,9 @@ class ScriptedTail:
         if spec.bytes_per_s != before.bytes_per_s:
             self.asked.append(spec.bytes_per_s)
 
-    def around(self, partition: int, offset: int, *, before: int, after: int) -> Future[tuple[Record, ...]]:
+    def around(
+        self, partition: int, offset: int, *, before: int, after: int, topic: str = ""
+    ) -> Future[tuple[Record, ...]]:
         self.asked.append((partition, offset, before, after))
         future: Future[tuple[Record, ...]] = Future()
         if isinstance(self.neighbours, AdapterError):
@@ -108,9 +110,11 @@ class Tails:
 
 def take_over(monkeypatch: pytest.MonkeyPatch) -> Tails:
     from ktui.adapters.records.reading import start
+    from ktui.adapters.records.search import start as search_start
 
     tails = Tails()
     monkeypatch.setattr(start, "start_tail", tails.start)
+    monkeypatch.setattr(search_start, "start_search", tails.start)
     return tails
 
 

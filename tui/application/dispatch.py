@@ -313,7 +313,8 @@ class Dispatch:
     def _here(self, command: Command) -> Selection:
         view = self._host.pages.view
         if command.needs_topic and (topic := view.topic_here()) is not None:
-            return Selection(topics=(topic,))
+            chosen = view.chosen()
+            return Selection(topics=(topic,)) if meant(command, chosen.thing) is command else chosen
         return view.chosen() if command.is_local else Selection()
 
 

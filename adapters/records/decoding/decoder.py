@@ -73,10 +73,14 @@ class Decoder:
             return False
         return self.has_schema(data, part, record.headers, record.topic) or read_own(record, part) is not None
 
+    def written_by(self, record: Record, part: RecordPart) -> WrittenSchema | None:
+        """What names the schema of its key or value; None: nothing does, or no schemas are known."""
+        data = record.key if part is RecordPart.KEY else record.value
+        return None if data is None else self._written(data, record.topic, part, record.headers)
+
     def schema_of(self, record: Record, part: RecordPart) -> SchemaId | None:
         """The schema of the registry that its key or value names."""
-        data = record.key if part is RecordPart.KEY else record.value
-        written = None if data is None else self._written(data, record.topic, part, record.headers)
+        written = self.written_by(record, part)
         if written is None or isinstance(written.schema, SchemaFile):
             return None
         return written.schema.number if isinstance(written.schema, IdFor) else written.schema

@@ -58,6 +58,12 @@ def laid_out(text: str) -> list[str]:
     return [*lines, current]
 
 
+def on_one_line(text: str, *, has_blanks: bool) -> str:
+    """The same JSON, with a blank behind each comma and colon or with none."""
+    blank = " " * has_blanks
+    return "".join(token + blank if token in (",", ":") else token for token in _TOKEN.findall(text))
+
+
 def _with_next(tokens: list[str]) -> Iterator[tuple[str, str]]:
     return zip(tokens, [*tokens[1:], ""], strict=True)
 

@@ -67,6 +67,8 @@ class Schema:
     references: tuple[Reference, ...] = ()
     message: str | None = None
     """Of Protobuf: the one that is meant where nothing else is said; None: the first."""
+    writing_rules: tuple[str, ...] = ()
+    """As of `Newest`; known only of one that was asked for whole."""
 
 
 class Failed(Exception):
@@ -165,7 +167,8 @@ class RegistryClient:
             what = "a schema that is referred to"
             further = self._schema(what, path, left, _EVEN_DELETED, is_whole=is_whole)
             references.append(Reference(str(named.get("name")), further))
-        return Schema(kind, text, tuple(references))
+        rules = tuple(_writing_rules(answer.get("ruleSet") or {})) if is_whole else ()
+        return Schema(kind, text, tuple(references), writing_rules=rules)
 
     def _descriptor(self, what: str, path: str, query: Query, text: str) -> str:
         """A serialized descriptor in base64: the registry's, or made of the text that it gave."""

@@ -14,7 +14,7 @@ from ktui.adapters.common.schema_file import SchemaFile, file_of
 from ktui.adapters.records.decoding.registry_client import PROTOBUF, Absent, IdFor, RegistryClient, Schema
 from ktui.adapters.records.decoding.schema_files import read_schema
 from ktui.adapters.records.decoding.schemas import MAGIC
-from ktui.adapters.records.decoding.written_by import ID_HEADERS, guid_header
+from ktui.adapters.records.decoding.written_by import ID_HEADERS, WrittenSchema, guid_header
 from ktui.adapters.records.encoding.kinds import encoder_of
 from ktui.adapters.records.encoding.misfit import Misfit
 from ktui.adapters.records.encoding.part_encoder import PartEncoder
@@ -90,6 +90,28 @@ def file_encoders(files: Sequence[SchemaFile], topic: str) -> TopicEncoders | No
         if file is not None
     }
     return TopicEncoders(**encoders) if encoders else None
+
+
+def encoder_as_written(
+    registry: RegistryClient | None, written: WrittenSchema, data: bytes, type_name: str
+) -> PartEncoder:
+    """By the schema and type that these bytes were written by, and naming it as they do. For a thread.
+
+    Failed, BadSettings, ValueError.
+    """
+    wanted, what = written.schema, f"schema {written.schema}"
+    if isinstance(wanted, SchemaFile):
+        schema = read_schema(wanted)
+    elif registry is not None:
+        schema = registry.schema(wanted, is_whole=True)
+    else:
+        raise BadSettings("no schema registry is known")
+    if schema.writing_rules:
+        rules = ", ".join(schema.writing_rules)
+        raise BadSettings(f"{what} has rules for whoever writes, and ktui cannot carry them out: {rules}")
+    prefix = data[: written.start]
+    usual = _of_schema(schema, what, lambda path: (prefix + path if prefix else b"", None))
+    return usual.by_type(type_name) if type_name and usual.by_type is not None else usual
 
 
 def _newest(

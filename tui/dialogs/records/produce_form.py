@@ -61,7 +61,7 @@ class ProduceForm(FormScreen):
         try:
             record = new_record.record_of(values, await self._encoders())
             change = Produce(self._topic, SingleRecord(record), origin="the console")
-            await on_feed(self._state.feed, lambda cluster: _write(cluster, change))
+            await on_feed(self._state.feed, lambda cluster: write(cluster, change))
         except (AdapterError, ValueError) as error:
             return FormOutcome(False, safe(str(error)))
         self.sentence = new_record.landed_words(self._topic, change.tally)
@@ -81,7 +81,7 @@ class ProduceForm(FormScreen):
         return await in_thread(partial(file_encoders, files, self._topic))
 
 
-async def _write(cluster: Cluster, change: Produce) -> None:
+async def write(cluster: Cluster, change: Produce) -> None:
     await cluster.operator.apply(await cluster.operator.plan(change))
 
 

@@ -28,6 +28,7 @@ TAIL_FILTERS: Final = (
     ("key:int64=5", "the key in another form: hex, int32, int64, uuid"),
     ("value*=V value~R", "the value contains, matches; tombstone: has none"),
     ("header.NAME=V", "a header; header.NAME alone: is there"),
+    ("trace:id=ID", "a trace or correlation id, in any header for such"),
     ("partition=0,4-6", "only these partitions"),
     ("time>=-5m time<…", "by timestamp"),
     ("amount > 100", "a field of the JSON shown; .items[].sku = B2"),

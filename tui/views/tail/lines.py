@@ -15,7 +15,8 @@ from ktui.adapters.records.filters.doubts import doubt_of
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_start import Back, Earliest, Latest, Offset, Since, Start, StartOffsets
 from ktui.adapters.records.tail_view import Counts, TailSnapshot, TailState, Window
-from ktui.tui.text.formats import UNKNOWN, age, counted, number, rate
+from ktui.tui.lists.search_words import how_far
+from ktui.tui.text.formats import UNKNOWN, counted, number, rate
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import Times
 from ktui.tui.text.words import ABSENT, EMPTY
@@ -26,7 +27,7 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import fit, text_width
 
 TOO_LARGE: Final = "Too large for the clipboard of a terminal; ctrl+e in the record writes a file."
-_TIME_WIDTH: Final = 12
+TIME_WIDTH: Final = 12
 _GAP: Final = "  "
 _HEADS: Final = ("TIME", "P", "OFFSET", "KEY", "VALUE")
 _SETTLED: Final = 20
@@ -57,6 +58,7 @@ ABOUT: Final = HelpPage(
         ("filter", "key, value, header, partition, time"),
         ("from", "where to begin"),
         ("open", "a whole record"),
+        ("find-elsewhere", "its key or trace in other topics"),
     ),
 )
 
@@ -82,7 +84,7 @@ class TailLook:
         return is_same_day and (self.times, self.width) == (times, width)
 
     @property
-    def layout(self) -> tuple[int, int, int, JsonColumns]:
+    def layout(self) -> tuple[object, ...]:
         """Lines that were made with another one are to be made again."""
         return self.key_width, self.offset_width, self.partition_width, self.columns
 
@@ -112,7 +114,7 @@ class TailLook:
     @property
     def _value_at(self) -> int:
         """Cells before the value."""
-        widths = (_TIME_WIDTH, self.partition_width, self.offset_width, self.key_width)
+        widths = (TIME_WIDTH, self.partition_width, self.offset_width, self.key_width)
         return sum(widths) + len(widths) * len(_GAP)
 
     def fields_of(self, record: Record) -> Mapping[str, object] | None:
@@ -129,7 +131,7 @@ class TailLook:
     def heading(self) -> Line:
         time, partition, offset, key, value = _HEADS
         words = (
-            f"{time:<{_TIME_WIDTH}}", f"{partition:<{self.partition_width}}", f"{offset:>{self.offset_width}}",
+            f"{time:<{TIME_WIDTH}}", f"{partition:<{self.partition_width}}", f"{offset:>{self.offset_width}}",
             f"{key:<{self.key_width}}", self.columns.heading() or value,
         )  # fmt: skip
         return (Run(_GAP.join(words), Tone.MUTED),)
@@ -141,11 +143,11 @@ class TailLook:
             return reading
         return replace(reading, text=" ".join(map(str, json.loads(reading.text).values())))
 
-    def line(self, record: Record) -> Line:
+    def line(self, record: Record, before: Record | None = None) -> Line:
         """`14:02:11.481  4  182,711  c42  {"id": 91422, …`, or fields in columns."""
         return (
             Run(
-                f"{self.time_of(record):<{_TIME_WIDTH}}  {record.partition:<{self.partition_width}}"
+                f"{self.time_of(record):<{TIME_WIDTH}}  {record.partition:<{self.partition_width}}"
                 f"  {record.offset:>{self.offset_width},}  ",
                 Tone.MUTED,
             ),
@@ -217,7 +219,7 @@ class RecordLines:
                 return ()
             if len(self._made) >= _KEPT_LINES:
                 self._made.clear()
-            made = self._made[number] = self.look.line(record)
+            made = self._made[number] = self.look.line(record, self.window.get(number - 1))
         return made
 
     def then(self, window: Window) -> RecordLines:
@@ -275,11 +277,8 @@ def state_remark(view: TailSnapshot | None, *, is_following: bool, newer: int) -
         return (Run("learning the partitioner", Tone.MUTED),)
     if view.state is TailState.STARTING:
         return (Run("starting", Tone.MUTED),)
-    part = view.progress.part
-    if view.state is TailState.READING and part is not None and part < 0.995:
-        left = view.progress.seconds_left
-        ago = "" if left is None else f", {age(left)} left"
-        return (Run(f"{part:.0%} read{ago}", Tone.ACCENT),)
+    if (far := how_far(view)) is not None:
+        return (Run(far, Tone.ACCENT),)
     return (Run(_SHOWN_FOLLOWING, Tone.GOOD),)
 
 

@@ -3,13 +3,16 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.schemas import schemas_of
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.tail_start import Back
+from ktui.adapters.records.search.topics import is_several
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, Back, Start
 from ktui.adapters.typed.sizes import size_bytes
 from ktui.tui.actions.command_kinds import NotUnderstood
 from ktui.tui.console.settings import ConsoleSettings
@@ -35,9 +38,18 @@ def paced_budget(now: int, factor: float) -> int:
     return min(MOST_BUDGET, max(LEAST_BUDGET, round(now / factor)))
 
 
-def first_start(wanted: Filter) -> Back:
-    """Where a tail begins of which nobody said where."""
+def first_start(wanted: Filter, topic: str = "") -> Start:
+    """Where a tail begins of which nobody said where. A search reads all: else it would name gaps that are none."""
+    if is_several(topic) and not wanted.takes_all:
+        return EARLIEST
     return Back(FIRST_BACK if wanted.exact_key is None else SEARCH_BACK)
+
+
+def filtered_anew(spec: TailSpec, wanted: Filter) -> TailSpec:
+    """With another filter, and from where that begins unless somebody said where."""
+    usual = first_start(spec.filter, spec.topic) if is_several(spec.topic) else Back(FIRST_BACK)
+    anew, start = replace(spec, filter=wanted), first_start(wanted, spec.topic)
+    return anew.beginning_at(start) if spec.start == usual != start else anew
 
 
 def budget_of(text: str) -> int | None:

@@ -194,6 +194,8 @@ def why_partition(record: Record, view: TailSnapshot | None) -> str:
     """Why the record is in this partition, as far as the evidence says."""
     if record.key is None:
         return f"{record.partition}: without a key, the producer chose any"
+    if view is not None:
+        view = next((one for one in view.topics if one.spec.topic == record.topic), view)
     evidence = view.evidence if view is not None else None
     if evidence is None or evidence.partitioner is None:
         seen = (

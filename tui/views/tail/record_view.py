@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from dataclasses import replace
-from typing import ClassVar, Final
+from typing import ClassVar, Final, NamedTuple
 
 from textual import on
 from textual.app import ComposeResult
@@ -21,6 +21,7 @@ from ktui.tui.actions.screens import NUMBERED
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.text.header import segments
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views.keys import KeyEntry
 from ktui.tui.views.messages import Go, TaskFailed
 from ktui.tui.views.tabs import ScreenTabs
 from ktui.tui.views.tail.by_schema import schema_place
@@ -52,7 +53,21 @@ KEYS: Final = (
 )  # fmt: skip
 
 
-class RecordScreen(ModalScreen[None]):
+def _fitting(keys: list[KeyEntry], last: KeyEntry, width: int) -> list[KeyEntry]:
+    """The way back stays where not all have room."""
+    while keys and sum(len(key) + len(title) + 3 for key, title in (*keys, last)) - 2 > width:
+        keys.pop()
+    return [*keys, last]
+
+
+class RecordCommand(NamedTuple):
+    """A command of the list that was asked for on the page of this record."""
+
+    name: str
+    record: Record
+
+
+class RecordScreen(ModalScreen[RecordCommand | None]):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,q,enter", "dismiss", "Back", show=False, id="record.close"),
         Binding("tab", "mode", "Other form", show=False, priority=True, id="record.mode"),
@@ -62,6 +77,8 @@ class RecordScreen(ModalScreen[None]):
         Binding("y", "copy", "Copy", show=False, id="record.copy"),
         Binding("ctrl+e", "export", "Export", show=False, id="record.export"),
         Binding("v", "schema", "Its schema", show=False, id="record.schema"),
+        Binding("P", "leave_for('produce')", "Send again", show=False, id="produce"),
+        Binding("F", "leave_for('find-elsewhere')", "Where else", show=False, id="find-elsewhere"),
     ]
 
     def __init__(
@@ -87,7 +104,11 @@ class RecordScreen(ModalScreen[None]):
         yield self._title
         yield self._panel
         has_schema = schema_place(self.record, self._decoder) is not None
-        yield KeyBar((*KEYS[:-1], ("v", "schema"), KEYS[-1]) if has_schema else KEYS)
+        more = [("v", "schema")] if has_schema else []
+        if self._state.settings.may_change:
+            more.append((self._state.key("produce"), "send again"))
+        more.append((self._state.key("find-elsewhere"), "where else"))
+        yield KeyBar(_fitting([*KEYS[:2], *more, *KEYS[2:-1]], KEYS[-1], self.app.size.width))
 
     def on_mount(self) -> None:
         self._decoder.on_change = self._schema_came
@@ -153,7 +174,7 @@ class RecordScreen(ModalScreen[None]):
     async def _fetch(self, step: int) -> None:
         """The record before or after this one on its partition, or this one whole."""
         here = self.record
-        found = await self._run.around(here.partition, here.offset, before=int(step < 0), after=int(step > 0))
+        found = await self._run.around(here, before=int(step < 0), after=int(step > 0))
         wanted = [
             record
             for record in found
@@ -200,13 +221,16 @@ class RecordScreen(ModalScreen[None]):
             self.app.post_message(Go(place))
             self.dismiss()
 
+    def action_leave_for(self, name: str) -> None:
+        self.dismiss(RecordCommand(name, self.record))
+
     def action_export(self) -> None:
         self.run_worker(self._export(), group="export", exclusive=True, exit_on_error=False)
 
     async def _export(self) -> None:
         record = self.record
         if record.cut:
-            found = await self._run.around(record.partition, record.offset)
+            found = await self._run.around(record)
             record = found[0] if found else record
         name = f"{record.topic}-{record.partition}-{record.offset}"
         self._remark = await export([record], name, self._decoder, self._state.now())

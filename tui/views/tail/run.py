@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Final
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.running_tail import RunningTail
+from ktui.adapters.records.search.topics import is_several
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Start, StartOffsets
 from ktui.adapters.records.tail_view import TailSnapshot
@@ -45,9 +46,12 @@ class TailRun:
         started.add_done_callback(self._started)
 
     async def _start(self, cluster: Cluster) -> RunningTail:
-        from ktui.adapters.records.reading.start import (
-            start_tail,
-        )  # on the feed's thread: the screen does not wait for it
+        """Loads what reads on the feed's thread: the screen does not wait for it."""
+        if is_several(self.spec.topic):
+            from ktui.adapters.records.search.start import start_search
+
+            return await start_search(cluster, self.spec, self._put)
+        from ktui.adapters.records.reading.start import start_tail
 
         return await start_tail(cluster, self.spec, self._put)
 
@@ -90,14 +94,14 @@ class TailRun:
         if self._running is not None:
             self._running.stop()
 
-    async def around(
-        self, partition: int, offset: int, *, before: int = 0, after: int = 0
-    ) -> tuple[Record, ...]:
+    async def around(self, record: Record, *, before: int = 0, after: int = 0) -> tuple[Record, ...]:
         """The record and its neighbours, whole. AdapterError, or TimeoutError when it takes too long."""
         running = self._running
         if running is None:
             return ()
-        asked = running.around(partition, offset, before=before, after=after)
+        asked = running.around(
+            record.partition, record.offset, before=before, after=after, topic=record.topic
+        )
         return await asyncio.wait_for(asyncio.wrap_future(asked), AROUND_S)
 
 
@@ -108,9 +112,13 @@ def resumed(view: TailSnapshot) -> Start:
     return StartOffsets(known) if known else view.spec.start
 
 
+def identity(record: Record) -> tuple[str, int, int]:
+    return record.topic, record.partition, record.offset
+
+
 def number_of(view: TailSnapshot, record: Record) -> int | None:
     """Where a record stands in the window; None: it is not there."""
-    place = record.place
+    wanted = identity(record)
     return next(
-        (view.window.first + at for at, other in enumerate(view.window) if other.place == place), None
+        (view.window.first + at for at, other in enumerate(view.window) if identity(other) == wanted), None
     )

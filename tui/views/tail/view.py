@@ -1,4 +1,4 @@
-"""What is in this topic, for this key, now."""
+"""What is in this topic, or in these, for this key, now."""
 
 from __future__ import annotations
 
@@ -16,24 +16,30 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.records.filters.filter import EVERYTHING, Filter
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.record import Record
+from ktui.adapters.records.search.topics import is_several
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import Back, Start, parse_start
-from ktui.adapters.records.tail_view import TailSnapshot
+from ktui.adapters.records.tail_start import Start, parse_start
+from ktui.adapters.records.tail_view import TailSnapshot, TailState
 from ktui.tui.actions.command_kinds import NotUnderstood
 from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.kinds.records import RecordHere
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.keys import WHILE_FILTERING_RECORDS
 from ktui.tui.views.messages import Say
 from ktui.tui.views.pacing import Pacing
 from ktui.tui.views.tail import lines as present
+from ktui.tui.views.tail import search_lines
 from ktui.tui.views.tail.by_schema import schema_place, schemas_met
+from ktui.tui.views.tail.elsewhere import ask_where_else
 from ktui.tui.views.tail.export import export
 from ktui.tui.views.tail.list_and_record import ListAndRecord, place_of
-from ktui.tui.views.tail.reading import FIRST_BACK, budget_of, decoder_of, first_start, paced_budget
+from ktui.tui.views.tail.reading import budget_of, decoder_of, filtered_anew, first_start, paced_budget
+from ktui.tui.views.tail.record_list import RecordList
 from ktui.tui.views.tail.record_text import MOST_COPIED, RecordLook, copied_value, for_clipboard
-from ktui.tui.views.tail.record_view import RecordScreen
-from ktui.tui.views.tail.run import EMPTY_WINDOW, OUT_OF_SIGHT_S, TailRun, number_of, resumed
+from ktui.tui.views.tail.record_view import RecordCommand, RecordScreen
+from ktui.tui.views.tail.run import EMPTY_WINDOW, OUT_OF_SIGHT_S, TailRun, identity, resumed
 from ktui.tui.views.view import View
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
@@ -49,6 +55,8 @@ class TailView(View):
         "from": "from when",
         "follow": "follow",
         "open": "whole record",
+        "stop-reading": "stop",
+        "find-elsewhere": "where else",
         "schema-here": "schema",
         "all-partitions": "all partitions",
         "export": "save",
@@ -68,20 +76,21 @@ class TailView(View):
         self.decoder = decoder_of(state.settings, self._schema_came)
         self._halves = ListAndRecord()
         self.lines = self._halves.lines
+        self._list = RecordList(self._halves, self.decoder, state)
         self._counts = StatusLine(classes="counts")
         self._ends = LinesPanel(wrap=True, classes="footnote")
         self._pacing = Pacing(self, self._draw, state.monotonic)
         self._topic = ""
         self._run: TailRun | None = None
         self._tail: TailSnapshot | None = None
-        self._shown_revision: int | None = None
         self._filter_text = ""
         self._begun_at = Place("")
         """`_is_filtered_anew`: another filter was typed since."""
         self._is_filtered_anew = False
         self._filter_error = ""
-        self._look: present.TailLook | None = None
-        self._record_shown: tuple[int, int] | None = None
+        self._record_shown: tuple[str, int, int] | None = None
+        self._asked_of: Record | None = None
+        """What a key on the page of a record is about, which may be a neighbour that is not in the list."""
         self._stopping: Timer | None = None
         self.away: str | None = None
         """Why it was stopped behind the reader's back."""
@@ -118,7 +127,8 @@ class TailView(View):
         self._stopping = None
         if self._run is not None and not self.is_shown:
             self._run.stop()
-            self.away = "Stopped after a minute out of sight; f goes on from there."
+            then = "searches again" if is_several(self._topic) else "goes on from there"
+            self.away = f"Stopped after a minute out of sight; f {then}."
 
     def _begin(self, place: Place) -> None:
         """Another topic, or the same one with another filter or from another place."""
@@ -126,10 +136,10 @@ class TailView(View):
         wanted = self._parsed(text)
         self._topic, self._filter_text = topic, text if wanted is not None else ""
         self._begun_at, self._is_filtered_anew = place, False
-        self.lines.show_anew(present.RecordLines(EMPTY_WINDOW, self._new_look()))
+        self._list.begin(is_search=is_several(topic))
         wanted = wanted or EVERYTHING
         self.lines.stands_on_first = bool(place.start)
-        start = self._start_of(place.start) if place.start else first_start(wanted)
+        start = self._start_of(place.start) if place.start else first_start(wanted, topic)
         self._start(TailSpec(topic, start, wanted))
 
     def _start_of(self, text: str) -> Start:
@@ -139,7 +149,7 @@ class TailView(View):
         if self._run is not None:
             self._run.stop()
         self.away = None
-        self._tail = self._shown_revision = self._record_shown = None
+        self._tail = self._list.revision = self._record_shown = None
         self.lines.empty_text = "Reading…"
         self._run = TailRun(self.state.feed, spec, lambda run: self.post_message(self.Arrived(run)))
         self._show_counts()
@@ -162,15 +172,9 @@ class TailView(View):
             self._pacing.ask()
 
     def _schema_came(self) -> None:
-        self._look = self._shown_revision = self._record_shown = None
+        self._list.look = self._list.revision = self._record_shown = None
         if self.is_shown:
             self._pacing.ask()
-
-    def _new_look(self) -> present.TailLook:
-        self._look = present.TailLook(
-            self.decoder, self.state.times, self._halves.line_width, self.state.now()
-        )
-        return self._look
 
     def _draw(self) -> bool:
         """Show the newest view; tells whether all lines in sight are others."""
@@ -178,7 +182,7 @@ class TailView(View):
         view = run.take() if run is not None else None
         if view is not None:
             self._tail = view
-            self._show_lines(view)
+            self._list.show(view)
         super().update_view()
         self._show_counts()
         if not (self.lines.is_following and self._record_shown):
@@ -188,42 +192,16 @@ class TailView(View):
     def _show_record(self) -> None:
         """The one under the cursor; of those that are followed the newest, once a second."""
         record, window = self._record_here(), getattr(self.lines.shown, "window", EMPTY_WINDOW)
-        self._record_shown = None if record is None else record.place
+        self._record_shown = None if record is None else identity(record)
         place = place_of((self.lines.cursor or 0) - window.first + 1, len(window))
         self._halves.show_record(record, place, RecordLook(self.decoder, self.state.times), self.state.now())
         self.state.schemas_met.update(schemas_met(record, self.decoder) if record is not None else ())
-
-    def _show_lines(self, view: TailSnapshot) -> None:
-        window = view.window
-        look = self._look or self._new_look()
-        layout = look.layout
-        look.widen(window.between(window.end - max(1, self.lines.size.height), window.end))
-        self._halves.show_heading(look.heading() if len(window) else ())
-        self.lines.empty_text = present.nothing_yet(view)
-        is_same_list = self._shown_revision == view.filter_revision
-        shown = self.lines.shown
-        if not is_same_list:
-            self._show_another_list(view, look)
-        elif isinstance(shown, present.RecordLines) and shown.look is look and layout == look.layout:
-            self.lines.show(shown.then(window))
-        else:
-            self.lines.show(present.RecordLines(window, look))
-        self._shown_revision = view.filter_revision
-
-    def _show_another_list(self, view: TailSnapshot, look: present.TailLook) -> None:
-        """The place is kept: the cursor stays on its record where that is still in the list."""
-        here = self._record_here() if not self.lines.is_following else None
-        source = present.RecordLines(view.window, look)
-        number = None if here is None else number_of(view, here)
-        if self.lines.is_following:
-            self.lines.show_anew(source)
-        else:
-            self.lines.show(source, cursor=view.window.end if number is None else number)
 
     def _show_counts(self) -> None:
         view, run = self._tail, self._run
         self._counts.show(present.counts_line(view, width=self.room) if view is not None else ())
         lines = present.end_lines(view, self.away or (run.failure if run is not None else None))
+        lines = (*search_lines.outlook(view, self.state.key("stop-reading")), *lines)
         if self._ends.display != bool(lines):
             self._ends.display = bool(lines)
         if lines != self._ends.lines:
@@ -237,13 +215,9 @@ class TailView(View):
         run = self._run
         if run is not None and run.failure is not None and self._tail is None:
             self._start(run.spec)
-        if self._is_outdated():
-            self._look = None
+        if self._list.is_outdated:
+            self._list.look = None
         self._pacing.draw_now()
-
-    def _is_outdated(self) -> bool:
-        look, state = self._look, self.state
-        return look is not None and not look.suits(state.times, self._halves.line_width, state.now())
 
     def on_resize(self) -> None:
         self._halves.fit(self.app.size)
@@ -252,19 +226,20 @@ class TailView(View):
 
     def tick(self) -> None:
         """A second has passed: but for a new day only what is written about the state may be another text."""
-        if self._is_outdated():
+        if self._list.is_outdated:
             self.update_view()
         else:
             super().update_view()
         here = self._record_here() if self.lines.is_following else None
-        if here is not None and here.place != self._record_shown:
+        if here is not None and identity(here) != self._record_shown:
             self._show_record()  # Else its age would be another text, though nothing has happened.
 
     # What a view answers
 
     def title(self) -> Line:
-        masked = any(self.decoder.is_masked(self._topic, part) for part in RecordPart)
-        return present.title(self._topic, self._tail, self._filter_text, is_masked=masked)
+        masked = any(self.decoder.is_masked(self.topic_here() or "", part) for part in RecordPart)
+        title = present.title(self._topic, self._tail, self._filter_text, is_masked=masked)
+        return (*title, *search_lines.extent(self._tail))
 
     def remarks(self) -> Sequence[Line]:
         if self._filter_error:
@@ -277,7 +252,9 @@ class TailView(View):
     def offers(self) -> frozenset[str]:
         offered = {"follow", "filter", "from", "budget", "export"}
         if self.lines.cursor is not None:
-            offered |= {"open", "copy"}
+            offered |= {"open", "copy", "find-elsewhere"}
+        if self._tail is not None and self._tail.state is TailState.READING:
+            offered.add("stop-reading")
         if self.schema_here() is not None:
             offered.add("schema-here")
         if self._tail is not None and self._tail.spec.filter.exact_key is not None:
@@ -288,6 +265,11 @@ class TailView(View):
         match name:
             case "follow":
                 self._turn_following()
+            case "stop-reading" if self._run is not None:
+                self._run.stop()
+            case "find-elsewhere" if (here := self.chosen().one(RecordHere)) is not None:
+                self.lines.follow(False)
+                ask_where_else(self, self.state, self.decoder, here.record)
             case "begin" if self._is_filtered_anew:
                 self._begin(self._begun_at)
             case "all-partitions" if self._run is not None and self._tail is not None:
@@ -333,10 +315,17 @@ class TailView(View):
         super().update_view()  # Else the title would say so one frame later than the lines.
 
     def looked_at(self) -> Collection[str]:
-        return {self._topic}
+        return {self.topic_here() or ""} - {""}
 
     def topic_here(self) -> str | None:
-        return self._topic
+        if not is_several(self._topic):
+            return self._topic
+        record = self._asked_of or self._record_here()
+        return None if record is None else record.topic
+
+    def chosen(self) -> Selection:
+        record = self._asked_of or self._record_here()
+        return super().chosen() if record is None else Selection((record.topic,), thing=RecordHere(record))
 
     def schema_here(self) -> Place | None:
         return schema_place(self._record_here(), self.decoder)
@@ -355,19 +344,13 @@ class TailView(View):
         wanted = self._parsed(text)
         if wanted is not None and text != self._filter_text and self._run is not None:
             self._filter_text, self._is_filtered_anew = text, True
-            spec = replace(self._run.spec, filter=wanted)
-            if spec.start == Back(FIRST_BACK) != first_start(wanted):
-                spec = spec.beginning_at(first_start(wanted))
-            self._run.want(spec)
+            self._run.want(filtered_anew(self._run.spec, wanted))
         super().update_view()
 
     # Records
 
     def _record_here(self) -> Record | None:
-        shown, number = self.lines.shown, self.lines.cursor
-        if number is None or not isinstance(shown, present.RecordLines):
-            return None
-        return shown.window.get(number)
+        return self._list.record_here
 
     @on(TailLines.Moved)
     def _moved(self, event: TailLines.Moved) -> None:
@@ -381,7 +364,16 @@ class TailView(View):
         record, run = self._record_here(), self._run
         if record is not None and run is not None:
             self.lines.follow(False)
-            self.app.push_screen(RecordScreen(self.state, self.decoder, run, record, self._tail))
+            self.app.push_screen(RecordScreen(self.state, self.decoder, run, record, self._tail), self._left)
+
+    async def _left(self, asked: RecordCommand | None) -> None:
+        """The page of a record; a key on it is run as it would be here, with the same guards."""
+        if asked is not None:
+            self._asked_of = asked.record
+            try:
+                await self.app.run_action(f"run('{asked.name}')")
+            finally:
+                self._asked_of = None
 
     def copied_text(self) -> str | None:
         record = self._record_here()

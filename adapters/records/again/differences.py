@@ -1,0 +1,35 @@
+"""What differs between two JSON values, field by field."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from ktui.adapters.common.exact_json import exact_text
+
+_LONGEST: Final = 28
+
+
+def changed_fields(old: object, new: object, path: str = "") -> Iterator[str]:
+    """`amount: 194 → 294`, `items[2] added: {…}`, `note removed`."""
+    match old, new:
+        case dict(), dict():
+            inner = {name: f"{path}.{name}" if path else name for name in (*old, *new)}
+        case list(), list():
+            inner = {at: f"{path}[{at}]" for at in range(max(len(old), len(new)))}
+            old, new = dict(enumerate(old)), dict(enumerate(new))
+        case _:
+            if exact_text(old) != exact_text(new):
+                yield f"{path or 'value'}: {short(exact_text(old))} → {short(exact_text(new))}"
+            return
+    for name, where in inner.items():
+        if name not in new:
+            yield f"{where} removed"
+        elif name not in old:
+            yield f"{where} added: {short(exact_text(new[name]))}"
+        else:
+            yield from changed_fields(old[name], new[name], where)
+
+
+def short(text: str) -> str:
+    return text if len(text) <= _LONGEST else f"{text[: _LONGEST - 1]}…"

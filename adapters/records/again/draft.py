@@ -1,0 +1,128 @@
+"""A record as the texts of a form, and what these come down to."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import NamedTuple
+
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.exact_json import last_of_each
+from ktui.adapters.records.again.differences import changed_fields, short
+from ktui.adapters.records.again.parts import Form, Part
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.writing.lines import parse_header
+from ktui.adapters.records.writing.new_records import Header, NewRecord
+from ktui.frozen import frozen
+
+Texts = Mapping[str, str]
+
+
+class Edited(NamedTuple):
+    """`record` is None while a text has a fault."""
+
+    topic: str
+    record: NewRecord | None
+    faults: Mapping[str, str]
+    """By the names of the texts."""
+    differences: tuple[str, ...] = ()
+
+
+@frozen
+class Draft:
+    original: Record
+    key: Part
+    value: Part
+
+    @property
+    def texts(self) -> dict[str, str]:
+        """As it was. Without a partition it goes where it was, or where another key or topic has it go."""
+        headers = "\n".join(map(_line, self.original.headers))
+        record = self.original
+        return {
+            "topic": record.topic,
+            "partition": "",
+            "key": self.key.text,
+            "headers": headers,
+            "value": self.value.text,
+        }
+
+    def edited(self, typed: Texts) -> Edited:
+        """Texts that are not among them are as they were."""
+        texts, faults = {**self.texts, **typed}, {}
+        topic, made = texts["topic"].strip(), {}
+        for name, part in (("key", self.key), ("value", self.value)):
+            try:
+                is_taken_away = name == "key" and part.text and not texts[name]
+                made[name] = None if is_taken_away else part.bytes_of(texts[name])
+            except ValueError as error:
+                faults[name] = str(error)
+        try:
+            headers = tuple(self._headers(texts["headers"]))
+        except BadSettings as error:
+            faults["headers"] = str(error)
+        number = texts["partition"].strip()
+        if number and not (number.isdecimal() and len(number) < 10):
+            faults["partition"] = "partitions are numbers from 0"
+        if faults:
+            return Edited(topic, None, faults)
+        stays = (topic, made["key"]) == (self.original.topic, self.original.key)
+        partition = int(number) if number else self.original.partition if stays else None
+        record = NewRecord(made["value"], made["key"], headers, partition, number=0)
+        return Edited(topic, record, {}, tuple(self._differences(topic, record, texts)))
+
+    def _headers(self, text: str) -> Iterator[Header]:
+        """A line that was not edited keeps its bytes, which its text may not tell."""
+        as_they_were: dict[str, list[Header]] = {}
+        for header in self.original.headers:
+            as_they_were.setdefault(_line(header), []).append(header)
+        for line in text.split("\n"):
+            if same := as_they_were.get(line):
+                yield same.pop(0)
+            elif line.strip():
+                yield parse_header(line)
+
+    def _differences(self, topic: str, new: NewRecord, texts: Texts) -> Iterator[str]:
+        old = self.original
+        if topic != old.topic:
+            yield f"topic: {old.topic} → {topic}"
+        if new.key != old.key:
+            yield f"key: {short(self.key.text) or 'none'} → {short(texts['key']) or 'none'}"
+        if new.partition != old.partition:
+            chosen = "by the key" if new.key is not None else "any"
+            yield f"partition: {old.partition} → {chosen if new.partition is None else new.partition}"
+        if new.value != old.value:
+            yield from self._of_value(texts["value"])
+        if new.headers != old.headers:
+            yield from _of_headers(old.headers, new.headers)
+
+    def _of_value(self, typed: str) -> list[str]:
+        if self.value.form in (Form.JSON, Form.SCHEMA):
+            try:
+                fields = list(changed_fields(last_of_each(self.value.text), last_of_each(typed)))
+            except (ValueError, RecursionError):
+                fields = []
+            return fields or ["the value is written differently"]
+        return ["the value is another" if self.value.data is not None else "it is no tombstone any more"]
+
+
+def _line(header: Header) -> str:
+    name, value = header
+    shown = name if name.isprintable() else ascii(name)[1:-1]
+    if value is None:
+        return shown
+    text = value.decode("utf-8", "surrogateescape")
+    return f"{shown}={text}" if text.isprintable() else f"{shown}=0x{value.hex()}"
+
+
+def _of_headers(old: tuple[Header, ...], new: tuple[Header, ...]) -> list[str]:
+    told = []
+    for name in dict.fromkeys(name for name, _ in (*old, *new)):
+        before, after = ([value for other, value in headers if other == name] for headers in (old, new))
+        if before != after:
+            text = short((after[-1] or b"").decode("utf-8", "replace")) if after else ""
+            told.append(
+                f'header {name} {"changed" if before else "added"}: "{text}"'
+                if after
+                else f"header {name} removed"
+            )
+    return told or ["the headers are in another order"]

@@ -1,0 +1,58 @@
+"""What the cluster knows of a record that is to be sent again: all of it, and what came after it for its key."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from contextlib import suppress
+from typing import Final, NamedTuple
+
+from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.records.filters.conditions import KeyIs
+from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.reading.record_buffer import Handover
+from ktui.adapters.records.reading.run import TailContext
+from ktui.adapters.records.reading.start import TailedCluster, handed_over, look_around
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_spec import Isolation, TailSpec
+from ktui.adapters.records.tail_start import Offset
+from ktui.adapters.records.tail_view import StopReason
+
+LOOK_S: Final = 5.0
+_KEPT: Final = 5
+
+
+class Newer(NamedTuple):
+    """Records of the same key behind one on its partition."""
+
+    found: int
+    last: tuple[Record, ...]
+    is_all: bool
+    """False: the end of the partition was not reached in time."""
+
+
+async def whole(cluster: TailedCluster, record: Record) -> Record:
+    """With all of its value, of which a list keeps the beginning. AdapterError."""
+    run = TailContext(TailSpec(record.topic, isolation=Isolation.READ_UNCOMMITTED), Handover())
+    looking = look_around(asyncio.get_running_loop(), cluster, run, record.place, (0, 0))
+    found = await asyncio.wrap_future(looking)
+    if (
+        not found
+        or not (found[0].value or b"").startswith(record.value or b"")
+        or found[0].size != record.size
+    ):
+        raise NoAnswer("The record is not there any more, and only the beginning of its value was kept.")
+    return found[0]
+
+
+async def newer_of(cluster: TailedCluster, record: Record) -> Newer:
+    """Reads for some seconds at most, as politely as a tail."""
+    wanted = Filter((KeyIs(record.key),), frozenset({record.partition}))
+    spec = TailSpec(record.topic, Offset(record.offset + 1), wanted, follows=False)
+    last: deque[Record] = deque(maxlen=_KEPT)
+    async with handed_over(cluster, spec) as (engine, records):
+        with suppress(TimeoutError):
+            async with asyncio.timeout(LOOK_S):
+                async for some in records:
+                    last.extend(some[-_KEPT:])
+    return Newer(engine.state.matched, tuple(last), engine.state.stopped is StopReason.END)

@@ -1,0 +1,48 @@
+"""From a record to its draft: by the schemas that it was written by, where these can be had."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.records.again.draft import Draft
+from ktui.adapters.records.again.parts import LARGEST, Part, by_schema, fixed, plain
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.registry_client import Failed, RegistryClient
+from ktui.adapters.records.decoding.written_by import written_by
+from ktui.adapters.records.encoding.topic_encoders import encoder_as_written
+from ktui.adapters.records.record import Record
+
+
+async def draft_of(record: Record, decoder: Decoder, registry: RegistryClient | None) -> Draft:
+    """Of a record that is whole. What cannot be edited says why, and can still be sent as it is."""
+    assert not record.cut
+    await decoder.prepare([record])
+    key, value = [await _part(record, part, decoder, registry) for part in RecordPart]
+    return Draft(record, key, value)
+
+
+async def _part(record: Record, part: RecordPart, decoder: Decoder, registry: RegistryClient | None) -> Part:
+    data, has_lines = (record.key, False) if part is RecordPart.KEY else (record.value, True)
+    if data is None:
+        return plain(None, has_lines=has_lines)
+    if decoder.is_masked(record.topic, part):
+        return fixed(data, "it is masked")
+    if len(data) > LARGEST:
+        return fixed(data, f"it has more than {LARGEST >> 10} KiB")
+    written = decoder.written_by(record, part)
+    reading = decoder.part_of(record, part)
+    if written is None or not reading.is_by_schema:
+        if written_by(data, part, record.headers) is None and written is None:
+            return plain(data, has_lines=has_lines)
+        return fixed(data, reading.note or "it seems to have a schema, and no registry is known")
+    making = partial(encoder_as_written, registry, written, data, reading.type_name)
+    encoder = await daemon_thread.start(making, "read a schema")
+    try:
+        if isinstance(encoder, Exception):
+            raise encoder
+        return by_schema(data, reading, encoder, has_lines=has_lines)
+    except (Failed, BadSettings, ValueError) as error:
+        return fixed(data, str(error))

@@ -1,0 +1,147 @@
+"""What was not edited keeps its bytes; what was is written as the original was, and is told."""
+
+from __future__ import annotations
+
+import io
+import json
+from collections.abc import Iterator
+from typing import Any
+
+import fastavro
+import pytest
+
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.records.again.draft import Draft, Edited
+from ktui.adapters.records.again.opening import draft_of
+from ktui.adapters.records.again.parts import LARGEST, Form
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.registry_client import RegistryClient
+from ktui.adapters.records.decoding.schemas import SchemaRegistry
+from tests.adapters.records.decoding.stub_registry import StubRegistry
+from tests.adapters.records.decoding.test_decoder import CONTENT, ORDER, avro, framed
+from tests.support.records import record
+
+ODD_HEADERS = (("n", None), ("raw", b"\0\xff"), ("raw", b"0x00ff"), ("a=b\x1b", b"two\nlines"), ("", b""))
+
+
+@pytest.fixture(scope="module")
+def stub() -> Iterator[StubRegistry]:
+    with StubRegistry() as registry:
+        registry.add(7, ORDER)
+        registry.add(8, 'syntax = "proto3"; message A {} message B { int32 id = 1; }', "PROTOBUF")
+        registry.add(9, ORDER)
+        registry.answers["/schemas/ids/9"]["ruleSet"] = {"domainRules": [{"name": "hide", "type": "ENCRYPT"}]}
+        yield registry
+
+
+async def opened(stub: StubRegistry | None = None, **fields: Any) -> Draft:
+    if stub is None:
+        return await draft_of(record(**fields), Decoder(), None)
+    return await draft_of(record(**fields), Decoder(SchemaRegistry(stub.url)), RegistryClient(stub.url, 30))
+
+
+def changed(draft: Draft, name: str, old: str, new: str) -> Edited:
+    assert old in draft.texts[name]
+    return draft.edited({name: draft.texts[name].replace(old, new)})
+
+
+@pytest.mark.parametrize(
+    "data",
+    [
+        None,
+        b"",
+        b"a\r\nb",
+        b"\xff\0",
+        b"\x1b[2J",
+        b'{"a" :1.10,"a":"\xe2\x80\xae\x7f"}\n',
+        b"[NaN]",
+        b'["\xff"]',
+    ],
+)
+async def test_what_is_not_edited_keeps_its_bytes_and_steers_no_terminal(data: bytes | None) -> None:
+    draft = await opened(key=data, value=data, headers=ODD_HEADERS)
+    assert all(text.replace("\n", "").isprintable() for text in draft.texts.values())
+    edited = draft.edited(draft.texts)
+    assert edited.record is not None
+    new = edited.record
+    assert (new.key, new.value, new.headers, new.partition, edited.differences) == (
+        data,
+        data,
+        ODD_HEADERS,
+        4,
+        (),
+    )
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        b'{"amount":194,"sum":1.10,"id":12345678901234567890}',
+        b'{"amount": 194, "to": ["a, b:c"]}\n',
+        b"amount 194",
+    ],
+)
+async def test_only_what_was_edited_differs(value: bytes) -> None:
+    edited = changed(await opened(value=value), "value", "194", "294")
+    assert edited.record is not None
+    assert edited.record.value == value.replace(b"194", b"294")
+
+
+async def test_differences_are_told_by_field() -> None:
+    draft = await opened(value=b'{"amount":194,"items":[{"n":1}],"gone":true}', headers=ODD_HEADERS)
+    headers = draft.texts["headers"].removeprefix("n\n") + "\nfixed=yes"
+    edited = draft.edited({"value": '{"amount":294,"items":[{"n":1.0},2]}', "headers": headers, "key": "c43"})
+    assert edited.differences == (
+        "key: c42 → c43", "partition: 4 → by the key", "amount: 194 → 294", "items[0].n: 1 → 1.0", "items[1] added: 2",
+        "gone removed", "header n removed", 'header fixed added: "yes"',
+    )  # fmt: skip
+    assert edited.record is not None
+    assert (edited.record.headers, edited.record.partition) == ((*ODD_HEADERS[1:], ("fixed", b"yes")), None)
+
+
+async def test_each_fault_stands_at_its_text() -> None:
+    draft = await opened(key=b"\xff")
+    edited = draft.edited({"key": "f", "value": '{\n"id": }', "headers": "x", "partition": "-1"})
+    assert edited.record is None
+    assert edited.faults.keys() == {"key", "value", "headers", "partition"}
+    assert edited.faults["value"].startswith("not JSON in line 2")
+
+
+@pytest.mark.parametrize("in_header", [False, True])
+async def test_by_the_schema_that_wrote_it(stub: StubRegistry, in_header: bool) -> None:
+    before, headers = (b"", (("__value_schema_id", framed(7, b"")),)) if in_header else (framed(7, b""), ())
+    draft = await opened(stub, value=before + avro(ORDER, CONTENT), headers=headers)
+    edited = changed(draft, "value", "c42", "c43")
+    assert edited.record is not None
+    value = edited.record.value or b""
+    assert (value[: len(before)], edited.record.headers, draft.value.is_exact) == (before, headers, True)
+    read = fastavro.schemaless_reader(io.BytesIO(value[len(before) :]), ORDER, None)
+    assert read == {**CONTENT, "customer": "c43"}
+    assert "id: expected long" in changed(draft, "value", '"id": 7', '"id": "x"').faults["value"]
+    assert draft.edited({"value": json.dumps(json.loads(draft.value.text))}).differences == ()
+
+
+async def test_a_field_that_its_schema_does_not_know_is_not_lost_in_silence(stub: StubRegistry) -> None:
+    second_message = b"\x02\x02"
+    known = await opened(stub, value=framed(8, second_message + b"\x08\x05"))
+    edited = changed(known, "value", "5", "6")
+    assert edited.record is not None
+    assert (edited.record.value, known.value.is_exact) == (framed(8, second_message + b"\x08\x06"), True)
+    assert not (await opened(stub, value=framed(8, second_message + b"\x08\x05\x10\x01"))).value.is_exact
+
+
+async def test_what_cannot_be_written_again_goes_as_it_is(stub: StubRegistry) -> None:
+    masks = Masks((MaskRule("*"),))
+    drafts = {
+        "hide (ENCRYPT)": await opened(stub, value=framed(9, avro(ORDER, CONTENT))),
+        "schema 99": await opened(stub, value=framed(99, avro(ORDER, CONTENT))),
+        "no registry": await opened(value=framed(7, avro(ORDER, CONTENT))),
+        "64 KiB": await opened(value=b"x" * (LARGEST + 1)),
+        "masked": await draft_of(record(), Decoder(masks=masks), None),
+    }
+    for why, draft in drafts.items():
+        assert (draft.value.form, draft.value.text) == (Form.FIXED, "")
+        assert why in draft.value.note
+        new = draft.edited({"value": "other"}).record
+        assert new is not None
+        assert new.value == draft.original.value

@@ -1,0 +1,111 @@
+"""One search in several topics of a real cluster, in the shell and in the console."""
+
+from __future__ import annotations
+
+import json
+import signal
+import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import Final
+
+import pytest
+
+from ktui.adapters.sandbox.cluster import Sandbox
+from tests.integration.test_produce import read_topic
+from tests.integration.test_tail_command import begin, run
+from tests.support.patience import PATIENCE_S
+from tests.support.programs.terminal import Terminal, ktui
+from tests.support.tails import Pen
+
+pytestmark = pytest.mark.integration
+TRACE: Final = "4bf92f3577b34da6a3ce929d0e0e4736"
+HEADERS: Final = (
+    ("traceparent", f"00-{TRACE}-{'1' * 16}-01"),
+    ("note", TRACE),
+    ("b3", f"{TRACE}-{'2' * 16}-1"),
+)
+
+
+@pytest.fixture
+def steps(cluster: Sandbox, new_topic: Callable[..., str]) -> list[str]:
+    """Three topics with 200 orders. c42 goes through the last one, then the first, and never reaches the second."""
+    topics, now = [new_topic(4) for _ in HEADERS], round(time.time() * 1000)
+    for topic, (name, value), delay in zip(topics, HEADERS, (1_500, 700, 0), strict=True):
+        pen = Pen(cluster.bootstrap_servers, topic)
+        for number in range(200):
+            if (number, topic) != (42, topics[1]):
+                headers = [(name, value.encode())] if number in (42, 43) else []
+                at = now - 60_000 + 10 * number + delay
+                pen.write(b"c%d" % number, b'{"order":%d,"amount":194}' % number, headers, timestamp=at)
+        pen.flush()
+    return topics
+
+
+def test_a_key_a_trace_and_all_records(cluster: Sandbox, steps: list[str]) -> None:
+    first, gap, last = steps
+    by_key = run(cluster, f"{first}*", gap, last, "--key", "c42", "--from", "-1h")
+    assert [line.split()[1:3] for line in by_key.stdout.splitlines()][1:] == [["+1.5s", first]]
+    assert by_key.stdout.split()[1] == last
+    assert f"Found in 2 of 3 topics; not in {gap}." in by_key.stderr
+    assert "3 of 12 partitions in 3 topics" in by_key.stderr
+
+    by_trace = run(cluster, *steps, "--trace", TRACE, "--where", "order = 43", "--json")
+    assert [json.loads(line)["topic"] for line in by_trace.stdout.splitlines()] == [last, first]
+    summary = json.loads(by_trace.stderr)
+    assert (summary["no_match_in"], summary["seen"], summary["complete"]) == ([gap], 599, True)
+    assert [topic["partitions_read"] for topic in summary["topics"]] == [[0, 1, 2, 3]] * 3
+
+    times = [json.loads(line)["timestamp"] for line in run(cluster, *steps, "--json").stdout.splitlines()]
+    assert (len(times), times) == (599, sorted(times))
+
+    slip = run(cluster, first, f"{gap}x", "--key", "c42")
+    assert (slip.returncode, slip.stdout) == (1, "")
+    assert f"There is no topic {gap}x" in slip.stderr
+
+
+@pytest.mark.matrix
+def test_it_follows_until_it_is_interrupted(cluster: Sandbox, steps: list[str]) -> None:
+    with begin(cluster, *steps, "--key", "c42", "--from", "earliest", "-f", "--json") as process:
+        try:
+            assert process.stdout is not None
+            assert [json.loads(process.stdout.readline())["topic"] for _ in range(2)] == [steps[2], steps[0]]
+            pen = Pen(cluster.bootstrap_servers, steps[1])
+            pen.write(b"c42", b"late")
+            pen.flush()
+            assert json.loads(process.stdout.readline())["value"] == "late"
+            process.send_signal(signal.SIGINT)
+            summary = json.loads(process.communicate(timeout=PATIENCE_S)[1])
+        finally:
+            process.kill()
+    assert (process.returncode, summary["stopped"], summary["matched"], summary["no_match_in"]) == (
+        130,
+        "interrupt",
+        3,
+        [],
+    )
+
+
+def test_from_the_search_to_the_record_that_is_sent_again(
+    cluster: Sandbox, steps: list[str], tmp_path: Path
+) -> None:
+    first, gap, _ = steps
+    command = ktui("-b", cluster.bootstrap_servers)
+    with Terminal(command, columns=120, rows=30, env={"XDG_STATE_HOME": str(tmp_path)}) as terminal:
+        terminal.wait_for("brokers", PATIENCE_S)
+        terminal.type(f":tail {','.join(steps)} c42")
+        terminal.press("enter")
+        terminal.wait_for(f"Found in 2 of 3 topics; not in {gap}.", PATIENCE_S)
+        terminal.press("P")
+        terminal.wait_for("Its partition has no newer record of this key.", PATIENCE_S)
+        terminal.press("down", "down", "end", "0")
+        terminal.wait_for("~ amount: 194 → 1940", PATIENCE_S)
+        terminal.press("ctrl+s")
+        terminal.wait_for(f"Written to {first}", PATIENCE_S)
+        terminal.wait_for('"amount":1940', PATIENCE_S)
+    old, new = (one for one in read_topic(cluster.bootstrap_servers, first) if one.key == b"c42")
+    assert (new.partition, new.headers, new.value) == (
+        old.partition,
+        old.headers,
+        b'{"order":42,"amount":1940}',
+    )

@@ -1,0 +1,52 @@
+"""What Confluent's client wrote by a schema is changed in the console, and that client reads it again."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import pytest
+from confluent_kafka.schema_registry import SchemaRegistryClient
+
+from ktui.adapters.sandbox.cluster import Sandbox
+from tests.integration.apicurio import Apicurio, apicurio
+from tests.integration.test_other_serializers import CONTENT, ORDER, Serdes, register
+from tests.integration.test_produce import read_topic
+from tests.support.patience import PATIENCE_S
+from tests.support.programs.terminal import Terminal, ktui
+from tests.support.tails import Pen
+
+pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
+
+
+@pytest.fixture(scope="module")
+def registry(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Apicurio]:
+    with apicurio(tmp_path_factory.mktemp("registry")) as running:
+        yield running
+
+
+@pytest.mark.parametrize("kind", ["AVRO", "PROTOBUF", "JSON"])
+def test_a_changed_value_is_written_by_its_schema(
+    cluster: Sandbox, new_topic: Callable[..., str], registry: Apicurio, tmp_path: Path, kind: str
+) -> None:
+    topic = new_topic(1)
+    with SchemaRegistryClient({"url": registry.url}) as client:
+        serdes = Serdes(registry, client, topic, kind, register(registry, topic, kind))
+        pen = Pen(cluster.bootstrap_servers, topic)
+        pen.write(b"c42", serdes.write(CONTENT, serdes.context))
+        pen.flush()
+        if kind == "AVRO":  # The newest schema is not the one that it was written by.
+            registry.register(f"{topic}-value", {**ORDER, "fields": ORDER["fields"][:2]})
+        command = ktui("-b", cluster.bootstrap_servers, "--screen", "tail", "--topic", topic)
+        env = {"XDG_STATE_HOME": str(tmp_path), "KTUI_SCHEMA_REGISTRY": registry.url}
+        with Terminal(command, columns=100, rows=40, env=env) as terminal:
+            terminal.wait_for("für alle", PATIENCE_S)
+            terminal.press("P")
+            terminal.wait_for("Its partition has no newer record", PATIENCE_S)
+            terminal.press("down", "end", "left", "1")
+            terminal.wait_for("~ id: 7 → 71", PATIENCE_S)
+            terminal.press("ctrl+s")
+            terminal.wait_for(f"Written to {topic}: partition 0, offset 1.", PATIENCE_S)
+        old, new = (one.value or b"" for one in read_topic(cluster.bootstrap_servers, topic))
+        assert new[:5] == old[:5]
+        assert serdes.read(new, serdes.context) == {**CONTENT, "id": 71}

@@ -1,0 +1,76 @@
+"""Several topics on the screen, and `F` on a record."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule, Masks
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.tail_start import EARLIEST, Back, Since
+from ktui.adapters.records.tail_view import TailState
+from ktui.tui.views.tail.elsewhere import BEFORE_MS, ways_to_follow
+from tests.tui.lists.test_search_words import LONG, topic
+from tests.tui.scripted_tail import AT_MS, Tails, record
+from tests.tui.views.tailing import give, tail_of
+
+TRACE = "4bf92f3577b34da6a3ce929d0e0e4736"
+FOUND = (record(7), record(7, at=AT_MS + 1_250)._replace(topic="payments"))
+TOPICS = (topic("orders", 1), topic("payments", 1), topic("invoices", 0))
+
+
+async def test_one_list_with_the_topic_the_time_between_and_the_gap(tails: Tails) -> None:
+    async with tail_of(tails, "tail order*,pay*,invoices c42") as ui:
+        spec = tails.last.spec
+        assert (spec.topic, spec.filter.exact_key, spec.start) == ("order*,pay*,invoices", b"c42", EARLIEST)
+        await give(ui, tails.last, FOUND, topics=TOPICS, places=())
+        assert ui.lines[2].startswith("order*,pay*,invoices  key = c42   3 of 18 partitions in 3 topics")
+        assert ui.lines[3:6] == [
+            "  TIME            AFTER  TOPIC     KEY     VALUE",
+            '  14:00:00.000           orders    c42     {"id":1}',
+            '  14:00:01.250    +1.2s  payments  c42     {"id":1}',
+        ]
+        assert "Found in 2 of 3 topics; not in invoices." in ui.text
+        assert ui.app.pages.view.topic_here() == "payments"
+        await ui.press("escape")
+        assert tails.last.spec.start == Back(20), "without its filter it does not read everything"
+
+
+async def test_a_long_search_says_so_and_keeps_what_it_has_when_it_is_stopped(tails: Tails) -> None:
+    async with tail_of(tails, "tail * c42") as ui:
+        await give(ui, tails.last, FOUND, topics=TOPICS, state=TailState.READING, progress=LONG.progress)
+        assert "Up to 5,000 records (about 3.0 GiB) to read" in ui.text
+        assert "10% read, 54s left" in ui.lines[2]
+        await ui.press("ctrl+x")
+        assert tails.last.is_stopped
+        assert "payments" in ui.line_with("+1.2s")
+
+
+async def test_from_the_page_of_a_record_to_its_trace_in_other_topics(tails: Tails) -> None:
+    async with tail_of(tails) as ui:
+        await give(
+            ui, tails.last, [record(7, headers=(("traceparent", f"00-{TRACE}-{'1' * 16}-01".encode()),))]
+        )
+        await ui.press("enter", "F")
+        await ui.until(lambda: "4 topics with 27 partitions." in ui.text)
+        await ui.press("right", "tab", "x", "ctrl+s")
+        assert "no topic matches *x" in ui.text
+        await ui.press("backspace", "ctrl+s")
+        await ui.until(lambda: tails.count == 2)
+        spec = tails.last.spec
+        assert (spec.topic, spec.filter.text) == ("*", f"trace:id={TRACE}")
+        assert isinstance(spec.start, Since)
+        assert spec.start.at_ms == AT_MS - BEFORE_MS
+
+
+@pytest.mark.parametrize(
+    "key", [b"c42", b"null", b'a "b" \\ or', b"*", b"\0\0\0\7", b"\xff", b"", "ü".encode()]
+)
+def test_the_filter_finds_exactly_that_key(key: bytes) -> None:
+    ((_, text),) = ways_to_follow(record(1, key), Decoder())
+    assert parse_filter(text, 0).exact_key == key
+
+
+def test_a_masked_key_is_not_given_away() -> None:
+    assert not list(ways_to_follow(record(1), Decoder(masks=Masks((MaskRule("*", part=RecordPart.KEY),)))))

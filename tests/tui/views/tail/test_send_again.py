@@ -1,0 +1,77 @@
+"""`P` on a record."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.changes.operations.produce import Produce
+from ktui.adapters.records.again.neighbours import Newer
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.tui.views.send_again import form
+from tests.tui.made_up_groups import view
+from tests.tui.scripted_tail import Tails, record
+from tests.tui.views.tailing import give, tail_of
+
+PAID = record(480, value=b'{"order":1562,"amount":194}', partition=1, headers=(("source", b"shop"),))
+
+
+@pytest.fixture
+def sent(monkeypatch: pytest.MonkeyPatch) -> list[NewRecord | None]:
+    records: list[NewRecord | None] = []
+
+    async def write(cluster: object, change: Produce) -> None:
+        records.extend([one async for one in change.records])
+
+    async def newer_of(cluster: object, original: Record) -> Newer:
+        return Newer(3, (record(495),), is_all=True)
+
+    monkeypatch.setattr(form, "write", write)
+    monkeypatch.setattr(form, "newer_of", newer_of)
+    return records
+
+
+async def test_it_is_whole_marked_and_says_who_sees_it_twice(
+    tails: Tails, sent: list[NewRecord | None]
+) -> None:
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, [PAID])
+        await ui.press("P")
+        await ui.until(lambda: "This key has 3 newer records" in ui.text)
+        assert "Who reads orders is not known." in ui.text
+        ui.feed.give(groups=view())
+        await ui.press("down", "down", "end", "5")
+        await ui.until(lambda: "~ amount: 194 → 1945" in ui.text)
+        assert '~ "amount": 1945' in ui.text
+        assert '  "order": 1562,' in ui.text
+        said = " ".join(ui.text.replace("│", "").split())
+        assert "The groups archiver, billing read orders: they will see this record twice." in said
+        await ui.press("ctrl+t")
+        await ui.until(lambda: "The same key, value and headers" in ui.text)
+        await ui.press("down", "down", "end", "0", "ctrl+s")
+        await ui.until(lambda: bool(sent))
+        assert sent == [NewRecord(b'{"order":1562,"amount":1940}', b"c42", PAID.headers, 1, number=0)]
+
+
+async def test_on_its_page_it_is_the_neighbour_that_is_shown(
+    tails: Tails, sent: list[NewRecord | None]
+) -> None:
+    async with tail_of(tails, size=(160, 45)) as ui:
+        await give(ui, tails.last, [PAID])
+        tails.last.neighbours = (PAID, PAID._replace(offset=481))
+        await ui.press("enter", "right")
+        await ui.until(lambda: "offset 481" in ui.text)
+        await ui.press("P")
+        await ui.until(lambda: "orders-1 @ 481" in ui.text and "Newer records of this key" in ui.text)
+        assert "As it was" in ui.line_with("─ Send again")
+        await ui.press("ctrl+n")
+        await ui.until(lambda: "Produce a record" in ui.text)
+        assert not sent
+
+
+async def test_a_read_only_console_opens_no_form(tails: Tails) -> None:
+    async with tail_of(tails, is_read_only=True) as ui:
+        await give(ui, tails.last, [PAID])
+        await ui.press("enter", "P")
+        await ui.until(lambda: "read-only." in ui.text)
+        assert "Send again" not in ui.text

@@ -1,0 +1,72 @@
+"""The fields of the form: close together, so that the value has room, and with a mark at what was edited."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from rich.text import Text
+
+from ktui.widgets.forms.form_fields import FieldKind, FieldRow, FieldSpec
+from ktui.widgets.forms.line_input import LineInput
+from ktui.widgets.forms.typed_fields import LinesInput
+from ktui.widgets.text.cells import Run, Tone, line
+
+
+class MarkedLines(LinesInput):
+    """Lines that the text did not have at first are bold, with `~` in place of the first blank of their margin."""
+
+    def __init__(self, value: str) -> None:
+        self._first = Counter(map(_bare, value.split("\n")))
+        self._marked: tuple[str, frozenset[int]] = (value, frozenset())
+        super().__init__(value)
+
+    def get_line(self, line_index: int) -> Text:
+        text = super().get_line(line_index)
+        if line_index in self._edited():
+            if text.plain.startswith("  "):
+                text.plain = f"~{text.plain[1:]}"
+            text.stylize("bold")
+        return text
+
+    def _edited(self) -> frozenset[int]:
+        if (text := self.text) != self._marked[0]:
+            left, edited = self._first.copy(), set()
+            for index, bare in enumerate(map(_bare, text.split("\n"))):
+                left[bare] -= 1
+                if left[bare] < 0:
+                    edited.add(index)
+            self._marked = text, frozenset(edited)
+        return self._marked[1]
+
+
+def _bare(text: str) -> str:
+    """The line before one that is added gets a comma, and says the same."""
+    return text.removesuffix(",")
+
+
+class TightRow(FieldRow):
+    """It has a line for a remark only while there is one."""
+
+    DEFAULT_CSS = """
+    TightRow #label { width: 11; }
+    TightRow #remark { margin-left: 13; }
+    """
+
+    def __init__(self, spec: FieldSpec, placeholder: str = "") -> None:
+        super().__init__(spec)
+        if spec.kind is FieldKind.LINES:
+            self.field = MarkedLines(spec.value)
+        elif isinstance(self.field, LineInput):
+            self.field.placeholder = placeholder
+
+    def show_error(self, sentence: str) -> None:
+        super().show_error(sentence)
+        self._remark.display = bool(sentence or self.spec.hint)
+        mark = Run(" ~" if self.value != self.spec.value else "", Tone.ACCENT)
+        self._label.show(line(self.spec.label, mark))
+
+    def put_back(self) -> None:
+        if isinstance(self.field, LinesInput):
+            self.field.load_text(self.spec.value)
+        else:
+            self.field.value = self.spec.value

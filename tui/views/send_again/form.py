@@ -1,0 +1,209 @@
+"""The form itself, and beside it in a wide terminal the record as it was."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import ClassVar, Final
+
+from textual.app import ComposeResult
+from textual.binding import Binding, BindingType
+from textual.containers import Horizontal, Vertical, VerticalScroll
+from textual.content import Content
+
+from ktui.adapters.changes.operations.produce import Produce
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.records.again.draft import Draft, Edited
+from ktui.adapters.records.again.neighbours import Newer, newer_of
+from ktui.adapters.records.again.parts import Form
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.tui.console.asking import on_feed
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.change_plan import where_line
+from ktui.tui.dialogs.records.new_record import landed_words
+from ktui.tui.dialogs.records.produce_form import SingleRecord, write
+from ktui.tui.lists.slices import at_once
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.send_again import words
+from ktui.tui.views.send_again.fields import TightRow
+from ktui.tui.views.tail.lines import one_line
+from ktui.tui.views.tail.record_text import RecordLook, lines_beside
+from ktui.tui.views.topics.readers import ReaderBook
+from ktui.widgets.forms.form import FormOutcome, FormScreen
+from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
+from ktui.widgets.lines.line_widget import Note
+from ktui.widgets.lines.lines_panel import LinesPanel
+from ktui.widgets.text.cells import Line, Run, Tone, line
+
+_BESIDE_FROM: Final = 140
+"""Columns of the terminal."""
+_BESIDE: Final = 60
+_BESIDE_VALUE: Final = 13
+"""Rows of the form that are neither headers nor value, with those for what differs."""
+_LOOK_S: Final = 1.0
+
+
+class SendAgainForm(FormScreen):
+    DEFAULT_CSS = f"""
+    SendAgainForm > #was {{
+        width: {_BESIDE + 4}; height: auto; max-height: 100%; padding: 0 1;
+        border: round $border-blurred; border-title-color: $foreground; background: $background;
+    }}
+    SendAgainForm #keys {{ width: 1fr; }}
+    """
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("ctrl+t", "put_back", "As it was", priority=True, id="send-again.put-back"),
+        Binding("ctrl+n", "new", "New record", priority=True, id="send-again.new"),
+    ]
+
+    def __init__(self, state: ConsoleState, draft: Draft, decoder: Decoder) -> None:
+        self._state = state
+        self._draft = draft
+        self._decoder = decoder
+        self._book = ReaderBook()
+        self._newer: Newer | None = None
+        self._last: tuple[Mapping[str, str], Edited] | None = None
+        self._as_it_was = LinesPanel()
+        self._beside = Vertical(self._as_it_was, id="was")
+        self.sentence = ""
+        """Where it landed."""
+        self.wants_new = False
+        """Whether it was left for the empty form."""
+        record, settings = draft.original, state.settings
+        subject = f"{record.topic}-{record.partition} @ {record.offset:,}"
+        # In another topic, which no rule names, what is masked here could be read.
+        may_move = not any(decoder.is_masked(record.topic, part) for part in RecordPart)
+        super().__init__(
+            "Send again",
+            tuple(_fields(draft, may_move=may_move)),
+            check=self._faults,
+            submit=self._send_off,
+            preview=self._told,
+            action="Send",
+            intro=(where_line(subject, settings.name, settings.environment),),
+        )
+
+    def compose(self) -> ComposeResult:
+        placeholders = {
+            "partition": f"{self._draft.original.partition} as it was; by the key if that changes"
+        }
+        self._rows = [TightRow(spec, placeholders.get(spec.key, "")) for spec in self._specs]
+        self._fields = VerticalScroll(*self._rows, id="fields", can_focus=False)
+        keys = Note(line(Run(" ^t", Tone.KEY), " as it was  ", Run("^n", Tone.KEY), " new record"), id="keys")
+        buttons = Horizontal(self._send, self._cancel, keys, id="buttons")
+        self._beside.border_title = Content("As it was")
+        yield self._beside
+        yield self.make_box(self._title, self._intro, self._fields, self._preview, self._sentence, buttons)
+
+    def on_mount(self) -> None:
+        self.styles.layout = "horizontal"
+        self._fit()
+        self.call_after_refresh(self._focus_first, ("value",))
+        self.set_interval(_LOOK_S, self._follow_values)
+        if self._draft.original.key is not None:
+            self.run_worker(self._look_for_newer(), group="newer", exit_on_error=False)
+
+    def on_resize(self) -> None:
+        self._fit()
+
+    def _fit(self) -> None:
+        size = self.app.size
+        self._beside.display = size.width >= _BESIDE_FROM
+        self._as_it_was.show(tuple(self._original_lines()) if self._beside.display else ())
+        room = size.height - _BESIDE_VALUE
+        for row in self._rows:
+            if row.spec.kind is FieldKind.LINES:
+                most = max(2, room // 5 if row.spec.key == "headers" else room)
+                height = min(row.spec.value.count("\n") + 2, most)
+                row.field.styles.height, room = height, room - height
+
+    def _original_lines(self) -> Iterator[Line]:
+        look = RecordLook(self._decoder, self._state.times, width=_BESIDE)
+        yield from lines_beside(self._draft.original, look, self._state.now())
+        if self._newer is not None and self._newer.last:
+            yield ()
+            yield (Run("Newer records of this key", Tone.TITLE),)
+            for record in self._newer.last:
+                text = one_line(look.beginning_of(record).text, _BESIDE)
+                yield (Run(f"{record.offset:,}  ", Tone.MUTED), Run(text))
+
+    async def _look_for_newer(self) -> None:
+        try:
+            self._newer = await on_feed(
+                self._state.feed, lambda cluster: newer_of(cluster, self._draft.original)
+            )
+            await self._decoder.prepare(self._newer.last)
+        finally:
+            self._newer = self._newer or Newer(0, (), is_all=False)
+        self._fit()
+        self._follow_values()
+
+    def _edited(self, values: Mapping[str, str]) -> Edited:
+        """Once for what is typed: the form asks several times."""
+        if self._last is None or self._last[0] != values:
+            self._last = values, self._draft.edited(values)
+        return self._last[1]
+
+    def _faults(self, values: Mapping[str, str]) -> dict[str, str]:
+        edited, cluster = self._edited(values), self._state.newest
+        faults = {name: safe(sentence) for name, sentence in edited.faults.items()}
+        topic = cluster.topics.get(edited.topic)
+        partition = None if edited.record is None else edited.record.partition
+        if topic is None and (cluster.knows_topics or not edited.topic):
+            faults["topic"] = "there is no such topic"
+        elif topic is not None and partition is not None and partition >= topic.partition_count:
+            faults["partition"] = (
+                f"the topic has {topic.partition_count} partitions, 0 to {topic.partition_count - 1}"
+            )
+        return faults
+
+    def _told(self, values: Mapping[str, str]) -> Sequence[Line]:
+        edited, state, old = self._edited(values), self._state, self._draft.original
+        readers = at_once(self._book.look(state.picture.groups, state.problems))
+        groups = [reader.name for reader in readers.of(edited.topic)]
+        lines = [
+            *words.differences(self._draft, edited),
+            *words.readers(self._draft, edited.topic, groups, is_complete=readers.is_complete),
+        ]
+        has_its_key = edited.record is None or edited.record.key == old.key
+        if old.key is not None and has_its_key and edited.topic == old.topic:
+            topic = state.newest.topics.get(old.topic)
+            policy = None if topic is None else topic.settings.cleanup_policy
+            lines.append(words.newer(self._newer, is_compacted="compact" in (policy or "")))
+        return lines
+
+    def action_put_back(self) -> None:
+        for row in self._rows:
+            if isinstance(row, TightRow) and not self._sending:
+                row.put_back()
+
+    def action_new(self) -> None:
+        if not self._sending:
+            self.wants_new = True
+            self.dismiss(None)
+
+    async def _send_off(self, values: Mapping[str, str]) -> FormOutcome:
+        edited, old = self._edited(values), self._draft.original
+        assert edited.record is not None
+        origin = f"the console, again from {old.topic}-{old.partition} at offset {old.offset}"
+        change = Produce(edited.topic, SingleRecord(edited.record), origin=origin)
+        try:
+            await on_feed(self._state.feed, lambda cluster: write(cluster, change))
+        except AdapterError as error:
+            return FormOutcome(False, safe(str(error)))
+        self.sentence = landed_words(edited.topic, change.tally)
+        return FormOutcome(True)
+
+
+def _fields(draft: Draft, *, may_move: bool) -> Iterator[FieldSpec]:
+    texts = draft.texts
+    if may_move:
+        yield FieldSpec("topic", "To", value=texts["topic"])
+    yield FieldSpec("partition", "Partition", kind=FieldKind.INT)
+    if draft.key.form is not Form.FIXED:
+        yield FieldSpec("key", "Key", value=texts["key"], hint=safe(draft.key.note))
+    yield FieldSpec("headers", "Headers", value=texts["headers"], kind=FieldKind.LINES)
+    if draft.value.form is not Form.FIXED:
+        yield FieldSpec(
+            "value", "Value", value=texts["value"], kind=FieldKind.LINES, hint=safe(draft.value.note)
+        )

@@ -1,0 +1,69 @@
+"""What the form says before a record is sent again."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from ktui.adapters.records.again.draft import Draft, Edited
+from ktui.adapters.records.again.neighbours import Newer
+from ktui.adapters.records.again.parts import Form
+from ktui.tui.text.formats import counted
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Line, Run, Tone
+
+_TOLD: Final = 3
+"""Differences that have a line."""
+_NAMED: Final = 4
+
+
+def differences(draft: Draft, edited: Edited) -> Iterator[Line]:
+    for name, part in (("key", draft.key), ("value", draft.value)):
+        if part.form is Form.FIXED:
+            yield (Run(safe(f"The {name} is sent as it is: {part.note}."), Tone.MUTED),)
+    if edited.record is None:
+        return
+    told, old, new = edited.differences, draft.original, edited.record
+    if not told:
+        yield (Run("The same key, value and headers, with the time of now.", Tone.MUTED),)
+    for words in told[:_TOLD]:
+        yield (Run(f"~ {safe(words)}", Tone.ACCENT),)
+    if len(told) > _TOLD:
+        yield (Run(f"~ and {len(told) - _TOLD:,} more", Tone.ACCENT),)
+    if (new.value != old.value and not draft.value.is_exact) or (
+        new.key != old.key and not draft.key.is_exact
+    ):
+        yield (Run("▲ Its schema does not give the same bytes again: more than this may differ.", Tone.WARN),)
+
+
+def readers(draft: Draft, topic: str, groups: Sequence[str], *, is_complete: bool) -> Iterator[Line]:
+    """`groups`: those that are known to read the topic that it goes to."""
+    record, where = draft.original, safe(topic)
+    others = "" if is_complete else " Not all groups are known."
+    if groups:
+        more = f" and {len(groups) - _NAMED:,} more" if len(groups) > _NAMED else ""
+        names = ", ".join(map(safe, groups[:_NAMED])) + more
+        who = (
+            f"The group {names} reads {where}: it"
+            if len(groups) == 1
+            else f"The groups {names} read {where}: they"
+        )
+        twice = " twice" if topic == record.topic else ""
+        yield (Run(f"▲ {who} will see this record{twice}.{others}", Tone.WARN),)
+    elif is_complete:
+        yield (Run(f"No group reads {where}; readers without a group are not seen.", Tone.MUTED),)
+    else:
+        yield (Run(f"▲ Who reads {where} is not known.", Tone.WARN),)
+
+
+def newer(found: Newer | None, *, is_compacted: bool) -> Line:
+    """None: it is being looked for."""
+    if found is None:
+        return (Run("Looking for newer records of this key…", Tone.MUTED),)
+    if not found.found:
+        if found.is_all:
+            return (Run("Its partition has no newer record of this key.", Tone.MUTED),)
+        return (Run("▲ Whether this key has newer records is not known.", Tone.WARN),)
+    many = f"{'' if found.is_all else 'at least '}{counted(found.found, 'newer record')}"
+    then = "compaction will keep this one instead" if is_compacted else "this one will come last"
+    return (Run(f"▲ This key has {many}: {then}.", Tone.BAD if is_compacted else Tone.WARN),)

@@ -1,0 +1,121 @@
+"""From a record to the search for its key, or its trace, in other topics."""
+
+from __future__ import annotations
+
+import json
+import re
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from textual.widget import Widget
+
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.filters.traces import traces_of
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.search.topics import topics_of, words_of
+from ktui.adapters.records.tail_start import EARLIEST, parse_start
+from ktui.adapters.typed.moments import written
+from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.formats import counted
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.messages import Go, Say
+from ktui.widgets.forms.form import FormScreen
+from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
+
+BEFORE_MS: Final = 3_600_000
+"""So long before the record the search begins: where it came from is of interest too."""
+_WORD: Final = re.compile(r"(?!(?i:null|and|or|not)$)\w[\w.:@/-]*")
+_LAST_MS: Final = 253_402_214_400_000
+"""The year 9999: later moments cannot be written."""
+
+
+def ask_where_else(view: Widget, state: ConsoleState, decoder: Decoder, record: Record) -> None:
+    """Open the form; its answer leads to the search."""
+    filters = dict(ways_to_follow(record, decoder))
+    if not filters:
+        why = "has no key" if record.key is None else "has a masked key"
+        view.post_message(Say(f"This record {why}, and no header with a trace or a correlation id."))
+        return
+
+    def go(values: dict[str, str] | None) -> None:
+        if values is not None:
+            topics, start = _topics(values), values["start"].strip()
+            view.post_message(Go(Place(ScreenName.TAIL, topics, filters[values["what"]], start)))
+
+    view.app.push_screen(ElsewhereForm(state, record, tuple(filters)), go)
+
+
+def ways_to_follow(record: Record, decoder: Decoder) -> Iterator[tuple[str, str]]:
+    """What can be looked for, in words and as a filter."""
+    if record.key is not None and not decoder.is_masked(record.topic, RecordPart.KEY):
+        reading = decoder.part_of(record, RecordPart.KEY)
+        text = record.key.decode("utf-8", "surrogateescape")
+        if reading.is_by_schema:  # Its bytes begin with the id of a schema, which is another in each topic.
+            text = json.loads(reading.text) if reading.text.startswith('"') else reading.text
+        wanted = f"key={_operand(text)}" if text.isprintable() else f"key:hex={record.key.hex()}"
+        yield f"the key {safe(reading.text[:200])}", wanted
+    for trace in traces_of(record.headers):
+        if trace.id.strip("0 "):
+            yield f"{safe(trace.header)} {trace.id[:200]}", f"trace:id={_operand(trace.id)}"
+
+
+class ElsewhereForm(FormScreen):
+    def __init__(self, state: ConsoleState, record: Record, ways: tuple[str, ...]) -> None:
+        self._state = state
+        self._extents: dict[str, str | BadSettings] = {}
+        has_time = BEFORE_MS <= record.timestamp < _LAST_MS
+        start = (
+            written((record.timestamp - BEFORE_MS) // 1000 * 1000, state.times.shown_zone)
+            if has_time
+            else str(EARLIEST)
+        )
+        places = "earliest, -2d, or a time"
+        fields = (
+            FieldSpec("what", "Look for", kind=FieldKind.CHOICE, choices=ways, value=ways[0]),
+            FieldSpec("topics", "In topics", value="*", hint="names or patterns: order*, payments"),
+            FieldSpec(
+                "start", "From", value=start, hint=places,
+                origin=f"an hour before it; or {places}" if has_time else "",
+            ),
+        )  # fmt: skip
+        super().__init__(
+            "Where else did it go?", fields, check=self._faults, preview=self._told, action="Search"
+        )
+
+    def _faults(self, values: Mapping[str, str]) -> dict[str, str]:
+        extent = self._extent(_topics(values))
+        faults = {"topics": safe(str(extent))} if isinstance(extent, BadSettings) else {}
+        try:
+            parse_start(values["start"], self._state.clock_ms(), self._state.times.shown_zone)
+        except ValueError as error:
+            faults["start"] = safe(str(error))
+        return faults
+
+    def _told(self, values: Mapping[str, str]) -> str:
+        extent = self._extent(_topics(values))
+        return extent if isinstance(extent, str) else ""
+
+    def _extent(self, text: str) -> str | BadSettings:
+        """Once for each text: there may be a hundred thousand topics."""
+        if text not in self._extents and self._state.newest.knows_topics:
+            sizes = {topic.name: topic.partition_count for topic in self._state.newest.topics}
+            try:
+                names = topics_of(text, sizes)
+                partitions = counted(sum(sizes[name] for name in names), "partition")
+                self._extents[text] = f"{counted(len(names), 'topic')} with {partitions}."
+            except BadSettings as error:
+                self._extents[text] = error
+        return self._extents.get(text, "")
+
+
+def _topics(values: Mapping[str, str]) -> str:
+    return ",".join(words_of(values["topics"].replace(" ", ",")))
+
+
+def _operand(text: str) -> str:
+    if _WORD.fullmatch(text):
+        return text
+    return '"' + text.replace("\\", "\\\\").replace('"', '\\"') + '"'

@@ -1,0 +1,82 @@
+"""The lines of a search in several topics: each record with its topic and the time since the one before."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_view import TailSnapshot
+from ktui.tui.lists.search_words import SINCE_WIDTH, estimate, partitions_searched, time_since, where_found
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.tail.lines import TIME_WIDTH, TailLook
+from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.fitting import cut_start, fit
+
+_TOPIC: Final = "TOPIC"
+_PLACE_FROM: Final = 110
+"""Cells of a line from which partition and offset stand in it; they stand at the selected record anyway."""
+
+
+@dataclass
+class SearchLook(TailLook):
+    """Values stand as they are: the records of different topics have different fields."""
+
+    topic_width: int = len(_TOPIC)
+
+    @property
+    def layout(self) -> tuple[object, ...]:
+        return (*super().layout, self.topic_width)
+
+    def make_room_for(self, view: TailSnapshot) -> None:
+        longest = max((len(one.spec.topic) for one in view.topics if one.counts.matched), default=0)
+        self.topic_width = max(self.topic_width, min(longest, self.width // 4))
+
+    def _fit_columns(self, records: Sequence[Record]) -> None:
+        return
+
+    def heading(self) -> Line:
+        words = f"{'TIME':<{TIME_WIDTH}}  {'AFTER':>{SINCE_WIDTH}}  {_TOPIC:<{self.topic_width}}  "
+        return (Run(f"{words}{self._place('P', 'OFFSET')}{'KEY':<{self.key_width}}  VALUE", Tone.MUTED),)
+
+    def line(self, record: Record, before: Record | None = None) -> Line:
+        since = "" if before is None else time_since(before.timestamp, record.timestamp)
+        return (
+            Run(f"{self.time_of(record):<{TIME_WIDTH}}  {since:>{SINCE_WIDTH}}  ", Tone.MUTED),
+            Run(f"{fit(cut_start(safe(record.topic), self.topic_width), self.topic_width)}  "),
+            Run(self._place(str(record.partition), f"{record.offset:,}"), Tone.MUTED),
+            self._key_cell(record),
+            Run("  "),
+            *self._value_cell(record),
+        )
+
+    def _place(self, partition: str, offset: str) -> str:
+        if self.width < _PLACE_FROM:
+            return ""
+        return f"{partition:<{self.partition_width}}  {offset:>{self.offset_width}}  "
+
+
+def extent(view: TailSnapshot | None) -> Line:
+    """For the title: `12 of 144 partitions in 12 topics`."""
+    return (Run(partitions_searched(view), Tone.MUTED),) if view is not None and view.topics else ()
+
+
+def outlook(view: TailSnapshot | None, stop_key: str) -> tuple[Line, ...]:
+    """How much a long search has before it; of one in several topics that is through, where it found nothing."""
+    if view is None:
+        return ()
+    troubles = [
+        (Run(safe(f"{one.spec.topic}-{place.partition}: {place.trouble}"), Tone.WARN),)
+        for one in view.topics
+        for place in one.places
+        if place.is_read and place.trouble and view.stopped is None
+    ][:1]
+    if not view.spec.filter.takes_all and (long := estimate(view)) is not None:
+        return ((Run(f"{long[0].upper()}{long[1:]}; {stop_key} stops.", Tone.ACCENT),), *troubles)
+    is_through = all(one.is_read_through or one.stopped is not None for one in view.topics)
+    found = where_found(view) if is_through else None
+    if found is None:
+        return tuple(troubles)
+    is_everywhere = all(one.counts.matched for one in view.topics)
+    return ((Run(safe(found), Tone.GOOD if is_everywhere else Tone.WARN),), *troubles)
