@@ -20,6 +20,7 @@ from tests.integration.secured import Secured
 from tests.support.clients.independent import Librdkafka
 from tests.support.programs.recorder import Recorder
 
+HERE: Final = Path(__file__).parent
 FIXTURE_OF: Final = {Mode.KRAFT: "kraft", Mode.ZOOKEEPER: "zookeeper_cluster"}
 HEAL_TIMEOUT_S: Final = 300.0
 ASK_TIMEOUT_S: Final = 5.0
@@ -92,6 +93,9 @@ class SharedSandboxes:
             self._is_doubtful = False
 
 
+SHARED: Final = pytest.StashKey[SharedSandboxes]()
+
+
 def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
     """Run a test of `cluster` on the kinds it is marked for, or on both."""
     if "cluster" not in metafunc.fixturenames:
@@ -145,6 +149,14 @@ def pytest_runtest_makereport(item: pytest.Item) -> Generator[None, pytest.TestR
     return report
 
 
+@pytest.hookimpl(trylast=True)
+def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> None:
+    """End the cluster after the last test on real servers: even idle, it slows the thousands that follow."""
+    shared = item.session.stash.get(SHARED, None)
+    if shared is not None and nextitem is not None and not nextitem.path.is_relative_to(HERE):
+        shared.stop()
+
+
 @pytest.fixture(scope="session")
 def sandboxes(
     request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory
@@ -154,19 +166,19 @@ def sandboxes(
     are_recorded = any(
         "from_the_start" in getattr(item, "fixturenames", ()) for item in request.session.items
     )
-    shared = SharedSandboxes(folder, are_recorded=are_recorded)
+    shared = request.session.stash[SHARED] = SharedSandboxes(folder, are_recorded=are_recorded)
     yield shared
     shared.stop()
     shutil.rmtree(folder, ignore_errors=True)
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def kraft(sandboxes: SharedSandboxes) -> Sandbox:
     """Three brokers and three controllers."""
     return sandboxes.of(Mode.KRAFT)
 
 
-@pytest.fixture(scope="session")
+@pytest.fixture(scope="module")
 def zookeeper_cluster(sandboxes: SharedSandboxes) -> Sandbox:
     """Three brokers and one ZooKeeper."""
     return sandboxes.of(Mode.ZOOKEEPER)

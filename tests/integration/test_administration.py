@@ -70,7 +70,6 @@ def test_settings_are_set_and_taken_away_one_by_one(real: Real) -> None:
     real.client.delete("tuned")
 
 
-@pytest.mark.both_kinds
 def test_a_setting_of_several_topics_is_one_change(real: Real) -> None:
     before = {
         "several1": {"retention.ms": "3600000"},
@@ -93,7 +92,6 @@ def test_a_setting_of_several_topics_is_one_change(real: Real) -> None:
         real.client.delete(name)
 
 
-@pytest.mark.both_kinds
 def test_settings_of_brokers(real: Real) -> None:
     real.done("config", "set", "--broker", "2", "log.retention.ms=99999999")
     wait_until(
@@ -121,7 +119,6 @@ def test_the_oldest_records_are_deleted(real: Real) -> None:
     real.client.delete("cut")
 
 
-@pytest.mark.both_kinds
 def test_moved_throttled_elected_and_the_throttle_taken_off(real: Real) -> None:
     real.client.create("moved", assignment=[[1, 2], [2, 3]])
     real.produce("moved", 50, size=1000)
@@ -154,6 +151,7 @@ def test_moved_throttled_elected_and_the_throttle_taken_off(real: Real) -> None:
     real.client.delete("moved")
 
 
+@pytest.mark.matrix
 def test_a_move_that_runs_is_shown_and_cancelled(real: Real) -> None:
     real.client.create("slow", assignment=[[1, 2]])
     real.produce("slow", 30_000, size=1000)

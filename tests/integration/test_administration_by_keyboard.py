@@ -54,6 +54,7 @@ def go(terminal: Terminal, words: str, until: str | Callable[[list[str]], bool])
     terminal.wait_for(until, PATIENCE_S)
 
 
+@pytest.mark.matrix
 def test_a_topic_is_administered_by_keyboard(real: Real) -> None:
     name = "keyed"
     real.client.create(name, assignment=[[1, 2]])

@@ -92,6 +92,7 @@ def test_a_state_is_on_the_screen_soon_after_the_worker_tells_it(
     assert max(took) < SHOWN_S
 
 
+@pytest.mark.matrix
 def test_each_state_is_on_the_screen(connect: WithConnect, console: Terminal) -> None:
     console.wait_for(row(SINK, "running"))
     console.wait_for(row(FAILING_SINK, "1 task failed"))
@@ -191,6 +192,7 @@ def test_planted_secrets_are_nowhere(connect: WithConnect, console: Terminal, tm
     assert not [text for text in (*said, *kept) if PLANTED in text]
 
 
+@pytest.mark.matrix
 def test_a_worker_that_leaves_and_one_that_hangs(connect: WithConnect, console: Terminal) -> None:
     """Its tasks are nobody's for a while; and while the others wait for it, they say so."""
     console.wait_for(row(SOURCE, "running"))

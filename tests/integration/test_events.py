@@ -52,11 +52,11 @@ def of(topic: str, kind: str) -> Callable[[Document], bool]:
     return lambda line: line.get("topic") == topic and line["kind"] == kind
 
 
-@pytest.mark.both_kinds
 def test_a_killed_broker_is_the_cause_of_what_follows_and_told_first(healed: Sandbox) -> None:
     tells_the_cause_first(healed)
 
 
+@pytest.mark.matrix
 @pytest.mark.kraft
 def test_the_same_by_the_metadata_log(healed: Sandbox) -> None:
     """Controllers write what a death changes before they write of the death."""

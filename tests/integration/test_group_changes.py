@@ -115,6 +115,7 @@ def test_offsets_are_set_and_a_consumer_goes_on_there(group: Group) -> None:
     assert intent["parameters"]["moves"][0] == {"topic": group.topic, "index": 0, "before": 5, "after": 0}
 
 
+@pytest.mark.matrix
 def test_refused_in_words_while_a_member_reads(group: Group) -> None:
     consumer = group.consumer()
     try:
@@ -131,6 +132,7 @@ def test_refused_in_words_while_a_member_reads(group: Group) -> None:
         consumer.close()
 
 
+@pytest.mark.matrix
 def test_offsets_and_the_group_are_deleted(group: Group) -> None:
     real = group.real
     assert "was not confirmed" in real.refused(3, "group", "delete", group.name)

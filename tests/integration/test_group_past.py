@@ -189,6 +189,7 @@ def test_ends_of_transactions_and_what_was_deleted_are_no_lag(real: Real) -> Non
     assert (read_up.points[-1].lags, read_up.behind) == ({(topic, 0): 0}, ())
 
 
+@pytest.mark.matrix
 def test_a_static_member_restarts_and_a_group_changes_its_protocol(real: Real, mode: Mode) -> None:
     topic = f"again-{uuid4()}"
     real.client.create(topic, 1)
@@ -212,6 +213,7 @@ def test_a_static_member_restarts_and_a_group_changes_its_protocol(real: Real, m
         assert PastKind.DELETED not in {kind for kind, _ in changed}
 
 
+@pytest.mark.matrix
 def test_all_commits_are_found_that_compaction_has_left_alone(real: Real) -> None:
     group = f"compacted-{uuid4()}"
     consumer = consumer_of(real, group)

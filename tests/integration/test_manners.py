@@ -128,6 +128,7 @@ def test_a_name_server_that_does_not_answer_holds_nothing() -> None:
         leave(terminal)
 
 
+@pytest.mark.matrix
 def test_it_connects_by_itself_when_the_cluster_comes(cluster: Sandbox) -> None:
     with strangers.black_hole() as taken:
         port = int(taken.address.rpartition(":")[2])
@@ -139,6 +140,7 @@ def test_it_connects_by_itself_when_the_cluster_comes(cluster: Sandbox) -> None:
         leave(terminal)
 
 
+@pytest.mark.matrix
 def test_a_hung_broker_is_told_and_every_screen_can_be_visited(healed: Sandbox) -> None:
     with live(healed) as terminal:
         healed.fault(Fault.HANG, "broker-1")
@@ -148,6 +150,7 @@ def test_a_hung_broker_is_told_and_every_screen_can_be_visited(healed: Sandbox) 
         leave(terminal)
 
 
+@pytest.mark.matrix
 def test_a_hung_broker_alone_is_told_and_left(healed: Sandbox) -> None:
     healed.fault(Fault.HANG, "broker-1")
     only = healed.bootstrap_servers.split(",")[0]
@@ -158,6 +161,7 @@ def test_a_hung_broker_alone_is_told_and_left(healed: Sandbox) -> None:
         leave(terminal)
 
 
+@pytest.mark.matrix
 @pytest.mark.zookeeper
 def test_a_lost_zookeeper_is_told_and_left(healed: Sandbox) -> None:
     assert healed.zookeeper is not None

@@ -161,6 +161,7 @@ def test_while_following_the_observers_of_the_quorum_are_exactly_the_brokers(clu
         assert {replica.id for replica in seen.quorum.voters} == {101, 102, 103}
 
 
+@pytest.mark.matrix
 def test_without_a_quorum_brokers_are_asked_and_the_log_goes_on_when_it_is_back(
     healed: Sandbox, work: LogWorkload
 ) -> None:

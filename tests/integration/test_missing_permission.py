@@ -160,7 +160,6 @@ def test_what_may_be_done_is_what_the_cluster_allows(guarded: Sandbox) -> None:
     assert "super.users may do everything" in why
 
 
-@pytest.mark.both_kinds
 def test_rules_are_made_and_deleted_through_the_gate(guarded: Sandbox) -> None:
     words = ("--allow-principal", "User:alice", "--operation", "read", "--operation", "Describe-Configs",
              "--topic", "team-", "--resource-pattern-type", "prefixed")  # fmt: skip

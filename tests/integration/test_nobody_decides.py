@@ -21,6 +21,7 @@ def wait_for(live: Live, fact: Callable[[ProblemsView], object], within_s: float
     return live.feed.picture.problems
 
 
+@pytest.mark.matrix
 @pytest.mark.kraft
 def test_two_of_three_controllers_are_killed_and_come_back(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers)) as live:
@@ -46,6 +47,7 @@ def test_two_of_three_controllers_are_killed_and_come_back(healed: Sandbox) -> N
         wait_for(live, lambda view: not view.wrong, HEALED_S)
 
 
+@pytest.mark.matrix
 @pytest.mark.zookeeper
 def test_zookeeper_is_killed_and_comes_back(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers, zookeeper=healed.zookeeper)) as live:

@@ -16,7 +16,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import wait_until
 
-pytestmark = [pytest.mark.integration, pytest.mark.both_kinds]
+pytestmark = pytest.mark.integration
 
 
 @pytest.fixture
@@ -40,6 +40,7 @@ def limits(real: Real, **entity: str | None) -> dict[str, float]:
     return next((one["limits"] for one in listed(real) if one["entity"] == named), {})
 
 
+@pytest.mark.both_kinds
 def test_what_is_set_is_listed_until_it_is_deleted(real: Real) -> None:
     ann = ("--user", "ann", "--client-defaults")
     words = ("--producer-rate", "20M", "--consumer-rate", "500k", "--request-percentage", "200")
@@ -71,6 +72,7 @@ def test_limits_of_defaults_and_of_addresses(real: Real) -> None:
     assert listed(real) == []
 
 
+@pytest.mark.matrix
 def test_a_producer_above_its_rate_is_slowed_down(real: Real) -> None:
     real.client.create("held", 1, 1)
     throttled: list[float] = []

@@ -189,6 +189,7 @@ def _has_the_steps(
     assert set(after) == {0.0}, numbers
 
 
+@pytest.mark.matrix
 def test_a_hung_and_a_killed_broker_leave_gaps_on_their_topics_only(
     healed: Sandbox, names: Mapping[str, str]
 ) -> None:
@@ -254,6 +255,7 @@ def _kill(healed: Sandbox, live: Watched, name: str, single: str) -> None:
     assert counted(rates.tiers[0], rates.slots[name]) <= (1 + PART) * written + RECORDS, "no spike"
 
 
+@pytest.mark.matrix
 def test_what_happens_to_logs_makes_no_negative_and_no_spike(cluster: Sandbox) -> None:
     name, client = f"harmed-{uuid4().hex[:8]}", Librdkafka(cluster.bootstrap_servers)
     settings = {"cleanup.policy": "compact,delete", "segment.ms": "1000", "retention.ms": "1000"}

@@ -142,6 +142,7 @@ def test_nothing_listens_beyond_this_machine(cluster: Sandbox) -> None:
         assert [address.port for address in listening] == [node.port]
 
 
+@pytest.mark.matrix
 def test_every_fault_does_what_it_says(healed: Sandbox) -> None:
     def fault(action: Fault) -> NodeState:
         healed.fault(action, "broker-3")
@@ -165,7 +166,7 @@ def test_every_fault_does_what_it_says(healed: Sandbox) -> None:
     assert [name for name in after if after[name] != before[name]] == ["broker-3"]
 
 
-@pytest.mark.both_kinds
+@pytest.mark.matrix
 def test_the_keeper_of_the_metadata_comes_back(healed: Sandbox) -> None:
     name = healed.status().nodes[-1].name
     for action in (Fault.KILL, Fault.RESTART, Fault.STOP, Fault.RESTART):
@@ -255,6 +256,7 @@ def records_of(cluster: Sandbox, topic: str, *, isolation: str) -> list[Message]
     return found
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("mode", KINDS)
 def test_what_was_made_is_there_after_down_and_up(mode: Mode, folder: Path) -> None:
     sandbox = small(mode, folder)
@@ -296,6 +298,7 @@ def test_killing_the_owner_leaves_no_process(mode: Mode, folder: Path) -> None:
         wait_for(lambda: not running_in(folder))
 
 
+@pytest.mark.matrix
 @pytest.mark.kraft
 def test_what_outlived_even_its_guardian_is_found_and_ended_when_wanted(folder: Path) -> None:
     leave_orphans(Mode.KRAFT, folder)
@@ -310,6 +313,7 @@ def test_what_outlived_even_its_guardian_is_found_and_ended_when_wanted(folder: 
         assert len(running_in(folder)) == left
 
 
+@pytest.mark.matrix
 @pytest.mark.zookeeper
 def test_what_outlived_even_its_guardian_may_be_taken_over(folder: Path) -> None:
     leave_orphans(Mode.ZOOKEEPER, folder)
@@ -333,6 +337,7 @@ def leave_orphans(mode: Mode, folder: Path) -> None:
     assert Sandbox.at(folder).status().is_orphaned
 
 
+@pytest.mark.matrix
 @pytest.mark.kraft
 def test_servers_that_no_file_remembers_are_ended_too(folder: Path) -> None:
     sandbox = small(Mode.KRAFT, folder)
@@ -352,6 +357,7 @@ def test_without_a_terminal_it_prints_the_picture_and_is_gone(tmp_path: Path) ->
     assert running_in(state / "ktui" / "sandbox" / "zookeeper") == []
 
 
+@pytest.mark.matrix
 @pytest.mark.zookeeper
 @pytest.mark.parametrize("end", ["left", "console killed", "terminal lost"])
 def test_the_cluster_lives_as_long_as_the_console_on_it(end: str, folder: Path) -> None:
@@ -388,6 +394,7 @@ def test_a_signal_while_it_starts_leaves_nothing(number: signal.Signals, folder:
     assert running_in(folder) == []
 
 
+@pytest.mark.matrix
 @pytest.mark.kraft
 def test_java_from_the_package_index_serves_as_well(folder: Path, tmp_path: Path) -> None:
     empty = tmp_path / "bin"

@@ -25,6 +25,7 @@ def client(cluster: Sandbox) -> AdminClient:
     return AdminClient({"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0})
 
 
+@pytest.mark.matrix
 def test_a_broker_dies_while_it_is_read(new_topic: Callable[..., str], healed: Sandbox) -> None:
     """Its leaders move to others; every record comes once all the same."""
     harm_while_reading(healed, new_topic(6, 3), [(Fault.KILL, "broker-2")])
@@ -171,6 +172,7 @@ def test_empty_and_cut_off_logs(cluster: Sandbox, new_topic: Callable[..., str])
         assert view.counts.seen + view.counts.lost == 41
 
 
+@pytest.mark.matrix
 def test_a_compacted_topic_ends(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(
         1, 1, cleanup_policy="compact", segment_bytes="1048576", min_cleanable_dirty_ratio="0.01",

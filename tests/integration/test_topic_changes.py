@@ -188,7 +188,7 @@ async def test_a_topic_made_anew_while_the_name_is_typed_survives(real: Real) ->
     real.client.delete("race")
 
 
-@pytest.mark.both_kinds
+@pytest.mark.matrix
 async def test_with_a_broker_down_only_zookeeper_mode_queues_a_deletion(harmed: Real) -> None:
     assignment = [[1, 2], [2, 3], [3, 1]]
     await asyncio.to_thread(lambda: harmed.client.create("stuck", assignment=assignment))
@@ -218,7 +218,7 @@ async def test_with_a_broker_down_only_zookeeper_mode_queues_a_deletion(harmed: 
         assert finished.is_gone, finished.reason
 
 
-@pytest.mark.both_kinds
+@pytest.mark.matrix
 async def test_a_controller_that_moves_in_between_is_found_again(harmed: Real) -> None:
     of = target(harmed.cluster.bootstrap_servers)
     async with open_cluster(of) as cluster:

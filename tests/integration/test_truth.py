@@ -94,7 +94,7 @@ def test_each_way_in_alone_shows_the_same_cluster(cluster: Sandbox, topic: str, 
         assert snapshot.mode is (Mode.ZOOKEEPER if cluster.zookeeper else Mode.KRAFT)
 
 
-@pytest.mark.both_kinds
+@pytest.mark.matrix
 def test_each_class_of_trouble_is_listed_with_its_partitions_and_vanishes(
     healed: Sandbox, topic: str
 ) -> None:
@@ -119,6 +119,7 @@ def test_each_class_of_trouble_is_listed_with_its_partitions_and_vanishes(
     client.delete(single)
 
 
+@pytest.mark.matrix
 def test_a_short_isr_above_the_minimum_is_under_replicated(healed: Sandbox) -> None:
     name = f"loose-{uuid4().hex[:8]}"
     client = Librdkafka(healed.bootstrap_servers)
@@ -174,6 +175,7 @@ def test_zookeeper_controller_is_the_znode_before_and_after_it_is_killed(healed:
         assert live.snapshot.controller.source == "zookeeper"
 
 
+@pytest.mark.matrix
 @pytest.mark.kraft
 def test_without_a_quorum_there_is_no_controller_and_the_rest_goes_on(healed: Sandbox) -> None:
     with Live(target(healed.bootstrap_servers)) as live:

@@ -208,6 +208,7 @@ def test_doctor_sees_the_broker_by_its_own_name(far: Far) -> None:
     assert "1 of 1 up" in far.run("status")
 
 
+@pytest.mark.matrix
 @BY_SSH
 def test_a_gate_that_is_away_for_a_while(by_ssh: Far) -> None:
     """And no ssh is left of a console that was killed."""

@@ -161,6 +161,7 @@ async def test_partitions_equal_librdkafkas_from_creation_to_deletion(healed: Sa
     assert told.faults == {}
 
 
+@pytest.mark.matrix
 async def test_controller_and_brokers_equal_the_nodes_also_after_a_kill(healed: Sandbox, told: Told) -> None:
     client, name = Librdkafka(healed.bootstrap_servers), f"kill-{uuid4().hex[:8]}"
     doomed = f"{name}-doomed"
@@ -201,6 +202,7 @@ async def test_controller_and_brokers_equal_the_nodes_also_after_a_kill(healed: 
     await asyncio.to_thread(client.delete, name)
 
 
+@pytest.mark.matrix
 async def test_a_zookeeper_that_hangs_makes_the_picture_stale_and_not_empty(
     healed: Sandbox, told: Told
 ) -> None:
@@ -226,6 +228,7 @@ async def test_a_zookeeper_that_was_gone_is_read_again(healed: Sandbox, told: To
     await asyncio.to_thread(client.delete, name)
 
 
+@pytest.mark.matrix
 @pytest.mark.parametrize("harm", [Fault.KILL, Fault.HANG])
 def test_a_process_that_lost_its_zookeeper_ends(healed: Sandbox, harm: Fault) -> None:
     command = [sys.executable, "-c", RUN_AND_LOSE_ZOOKEEPER, str(healed.zookeeper)]
