@@ -1,0 +1,133 @@
+"""The headers that each program puts on a dead letter."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui.frozen import frozen
+
+
+@frozen(eq=False)
+class Convention:
+    """Names of headers; of several the first that a record has counts. An empty name: the program does not tell."""
+
+    writer: str
+    sign: str
+    """Every dead letter of this writer has it."""
+    origin: tuple[str, str, str]
+    """Topic, partition and offset."""
+    exception: tuple[str, ...] = ()
+    message: tuple[str, ...] = ()
+    trace: tuple[str, ...] = ()
+    group: str = ""
+    group_prefix: str = ""
+    """Makes the name of a group of what that header holds."""
+    prefixes: tuple[str, ...] = ()
+    """All headers that begin so tell of the failure."""
+    others: tuple[str, ...] = ()
+    """More that do, where applications use the same beginning for their own."""
+    has_binary_numbers: bool = False
+    """Partition and offset are big-endian integers and not text."""
+    keeps_headers: bool = True
+    """Whether a dead letter can be trusted to have the headers of its original."""
+
+    def owns(self, header: str) -> bool:
+        """Whether this header tells of the failure."""
+        named = (
+            self.sign,
+            self.group,
+            *self.origin,
+            *self.exception,
+            *self.message,
+            *self.trace,
+            *self.others,
+        )
+        return header.startswith(self.prefixes) or (bool(header) and header in named)
+
+
+def _origin(prefix: str) -> tuple[str, str, str]:
+    return f"{prefix}topic", f"{prefix}partition", f"{prefix}offset"
+
+
+def _spring(writer: str, prefix: str, *prefixes: str) -> Convention:
+    """The exception itself is nearly always Spring's wrapper, so its cause goes first."""
+    failed, key_failed = f"{prefix}exception-", f"{prefix}key-exception-"
+    return Convention(
+        writer,
+        f"{prefix}original-topic",
+        _origin(f"{prefix}original-"),
+        exception=(f"{failed}cause-fqcn", f"{failed}fqcn", f"{key_failed}fqcn"),
+        message=(f"{failed}message", f"{key_failed}message"),
+        trace=(f"{failed}stacktrace", f"{key_failed}stacktrace"),
+        group="kafka_dlt-original-consumer-group",
+        prefixes=(failed, key_failed, *prefixes),
+        others=(f"{prefix}original-timestamp", f"{prefix}original-timestamp-type"),
+        has_binary_numbers=True,
+    )
+
+
+SHARE_GROUP: Final = Convention(
+    "a share group",
+    "__dlq.errors.topic",
+    _origin("__dlq.errors."),
+    message=("__dlq.errors.message",),
+    group="__dlq.errors.group",
+    prefixes=("__dlq.errors.",),
+    keeps_headers=False,
+)
+CONVENTIONS: Final = (
+    Convention(
+        "Kafka Connect",
+        "__connect.errors.topic",
+        _origin("__connect.errors."),
+        exception=("__connect.errors.exception.class.name",),
+        message=("__connect.errors.exception.message",),
+        trace=("__connect.errors.exception.stacktrace",),
+        group="__connect.errors.connector.name",
+        group_prefix="connect-",
+        prefixes=("__connect.errors.",),
+    ),
+    _spring("Spring Kafka", "kafka_dlt-", "kafka_dlt-", "retry_topic-"),
+    _spring("Spring Kafka", "kafka_", "kafka_dlt-", "retry_topic-"),
+    _spring("Spring Cloud Stream", "x-"),
+    Convention(
+        "Quarkus",
+        "dead-letter-topic",
+        _origin("dead-letter-"),
+        exception=("dead-letter-exception-class-name",),
+        message=("dead-letter-reason", "dead-letter-cause"),
+        prefixes=("dead-letter-", "delayed-retry-"),
+    ),
+    Convention(
+        "Kafka Streams",
+        "__streams.errors.topic",
+        _origin("__streams.errors."),
+        exception=("__streams.errors.exception",),
+        message=("__streams.errors.message",),
+        trace=("__streams.errors.stacktrace",),
+        prefixes=("__streams.errors.",),
+        keeps_headers=False,
+    ),
+    SHARE_GROUP,
+    # Programs that copy records write `source_topic` too.
+    Convention("Karafka", "source_attempts", _origin("source_"), group="source_consumer_group"),
+    Convention("Karafka", "original_attempts", _origin("original_"), group="original_consumer_group"),
+    Convention(
+        "Watermill",
+        "reason_poisoned",
+        ("topic_poisoned", "", ""),
+        message=("reason_poisoned",),
+        others=("handler_poisoned", "subscriber_poisoned"),
+    ),
+    Convention(
+        "MassTransit",
+        "MT-Fault-Message",
+        ("", "", ""),
+        exception=("MT-Fault-ExceptionType",),
+        message=("MT-Fault-Message",),
+        trace=("MT-Fault-StackTrace",),
+        prefixes=("MT-Fault-",),
+        others=("MT-Reason",),
+    ),
+)
+BY_SIGN: Final = {convention.sign: convention for convention in CONVENTIONS}

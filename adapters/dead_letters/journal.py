@@ -1,0 +1,180 @@
+"""Which dead letters of a topic were sent back: a file beside the audit, since ktui commits no offsets.
+
+One JSON object a line. A batch is written down, and flushed to the disk, before its transaction is committed, with the
+place of one of its records in the target. The next line says how it ended. Where that line is missing, the
+target says it.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import fcntl
+import json
+import os
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+from enum import Enum
+from hashlib import sha256
+from pathlib import Path
+from typing import Any, Final, NamedTuple
+
+from ktui.adapters.common.errors import BadSettings, NotPermitted
+from ktui.adapters.dead_letters.letter import LetterId
+from ktui.adapters.dead_letters.logs import Brokers, TopicLog
+from ktui.adapters.records.batches.walk import walk
+from ktui.adapters.records.reading.scan import Aborted
+from ktui.frozen import frozen
+
+_FOLDER: Final = "sent-back"
+_NAME_LENGTH: Final = 100
+
+
+class Written(NamedTuple):
+    """Where one record of a transaction stands."""
+
+    topic: str
+    partition: int
+    offset: int
+    producer_id: int
+
+
+@frozen
+class Batch:
+    """Letters that are sent together."""
+
+    letters: tuple[LetterId, ...]
+    written: Written | None = None
+    """None: it is no transaction."""
+
+
+class Ending(Enum):
+    """What the target says of a batch."""
+
+    COMMITTED = "committed"
+    ABORTED = "aborted"
+    OPEN = "its transaction, or an older one there, is still open"
+    UNTOLD = "it was no transaction, or its records cannot be read in the target"
+
+
+@dataclass
+class Sent:
+    """What the journal of a topic holds."""
+
+    letters: set[LetterId] = field(default_factory=set)
+    last: Batch | None = None
+    """The batch of which it does not say how it ended."""
+
+    def end_last(self, *, is_stored: bool) -> None:
+        if self.last is not None and is_stored:
+            self.letters.update(self.last.letters)
+        self.last = None
+
+
+def journal_path(state_folder: Path, cluster_id: str | None, topic: str, topic_id: bytes | None) -> Path:
+    """Another cluster, and a topic that was made anew, have another file."""
+    digest = sha256(repr((cluster_id, topic, topic_id)).encode()).hexdigest()[:16]
+    return state_folder / _FOLDER / f"{topic[:_NAME_LENGTH]}-{digest}.jsonl"
+
+
+def read_journal(path: Path) -> Sent:
+    """BadSettings: it is there and cannot be read, so it is not known what was sent."""
+    sent = Sent()
+    try:
+        *lines, _cut_off = path.read_bytes().split(b"\n")
+    except FileNotFoundError:
+        return sent
+    except OSError as error:
+        raise BadSettings(f"{path} says what was sent back, and cannot be read: {error.strerror}.") from None
+    for number, line in enumerate(lines, 1):
+        try:
+            _take(sent, json.loads(line))
+        except (ValueError, TypeError, KeyError):
+            raise BadSettings(
+                f"{path} says what was sent back, and its line {number} is damaged. "
+                "Mend it, or remove the file: then every dead letter is sent again."
+            ) from None
+    return sent
+
+
+def _take(sent: Sent, entry: Mapping[str, Any]) -> None:
+    if "stored" in entry:
+        sent.end_last(is_stored=bool(entry["stored"]))
+        return
+    letters = tuple((int(partition), int(offset), int(at)) for partition, offset, at in entry["letters"])
+    sent.last = Batch(letters, entry["written"] and Written(**entry["written"]))
+
+
+async def ending_of(brokers: Brokers, batch: Batch) -> Ending:
+    """As a reader of committed records would find it. AdapterError."""
+    topic = batch.written and await brokers.topic(batch.written.topic)
+    if batch.written is None or topic is None or batch.written.partition >= len(topic.partitions):
+        return Ending.UNTOLD
+    _, partition, offset, producer_id = batch.written
+    try:
+        answer = await TopicLog(brokers, topic).fetched(partition, offset, 1)
+    except NotPermitted:
+        return Ending.UNTOLD
+    if answer is None:
+        return Ending.UNTOLD
+    data, part = answer
+    if part.last_stable <= offset:
+        return Ending.OPEN
+    for first in walk(data, part.start, part.end)[:1]:
+        # Compaction takes aborted records away, and committed ones too.
+        if (first.base_offset, first.producer_id) == (offset, producer_id) and first.records:
+            return Ending.ABORTED if Aborted(part.aborted).hides(first) else Ending.COMMITTED
+    return Ending.UNTOLD
+
+
+class Journal:
+    """For the one process that sends. Its methods block until the line is on the disk, and raise OSError."""
+
+    def __init__(self, path: Path) -> None:
+        self._path = path
+        self.sent = read_journal(path)
+
+    @staticmethod
+    @contextlib.contextmanager
+    def lock(path: Path) -> Iterator[None]:
+        """BlockingIOError while somebody else sends the letters of this topic."""
+        path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+        with path.with_suffix(".lock").open("w") as file:
+            fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            yield
+
+    def renew(self, firsts: Mapping[int, int]) -> None:
+        """Write it anew, without a line that was cut off and without letters before these offsets."""
+        self.sent.letters = {each for each in self.sent.letters if each[1] >= firsts.get(each[0], 0)}
+        entries: list[Mapping[str, object]] = [
+            _entry(Batch(tuple(sorted(self.sent.letters)))),
+            {"stored": True},
+        ]
+        if self.sent.last is not None:
+            entries.append(_entry(self.sent.last))
+        new = self._path.with_suffix(".new")
+        _write(new, "w", *entries)
+        new.replace(self._path)
+        folder = os.open(self._path.parent, os.O_RDONLY)
+        try:
+            os.fsync(folder)
+        finally:
+            os.close(folder)
+
+    def begin(self, batch: Batch) -> None:
+        _write(self._path, "a", _entry(batch))
+        self.sent.last = batch
+
+    def end(self, *, is_stored: bool) -> None:
+        self.sent.end_last(is_stored=is_stored)
+        _write(self._path, "a", {"stored": is_stored})
+
+
+def _entry(batch: Batch) -> dict[str, object]:
+    return {"letters": batch.letters, "written": batch.written and batch.written._asdict()}
+
+
+def _write(path: Path, mode: str, *entries: Mapping[str, object]) -> None:
+    with path.open(mode, encoding="ascii") as file:
+        file.writelines(json.dumps(entry, separators=(",", ":")) + "\n" for entry in entries)
+        file.flush()
+        os.fsync(file.fileno())

@@ -1,0 +1,157 @@
+"""One dead letter: where it came from and why it failed, as its headers say."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Mapping
+from functools import lru_cache
+from hashlib import sha256
+from typing import Final, NamedTuple
+
+from ktui.adapters.dead_letters.conventions import BY_SIGN, SHARE_GROUP, Convention
+from ktui.adapters.records.record import Headers, Record
+
+SENT_BACK: Final = "ktui-sent-back"
+"""The header that counts how often a record was sent back."""
+MOST_RETURNS: Final = 2
+"""A record that has come back so often stays."""
+_ID_DIGITS: Final = 8
+_LONGEST: Final = 300
+"""Characters of a message that count for its cause."""
+_WORD: Final = re.compile(r"[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}|[^\W_]+")
+_NUMBERS: Final = re.compile(r"(?:(?<![\w#])-)?#(?:[-.,:_]#)*")
+_MOST_DIGITS: Final = 18
+
+LetterId = tuple[int, int, int]
+"""Partition, offset and timestamp: a log that was cut back or made anew has other records at the same offsets."""
+
+
+class Origin(NamedTuple):
+    """Where a record stood when it failed; None: the headers do not say."""
+
+    topic: str
+    partition: int | None
+    offset: int | None
+
+
+class Cause(NamedTuple):
+    """What the dead letters of one cause have in common."""
+
+    id: str
+    topic: str | None
+    exception: str | None
+    message: str | None
+    """Its first line, with `#` for each number and id."""
+
+
+class Letter(NamedTuple):
+    """A record of a topic of dead letters."""
+
+    record: Record
+    cause: Cause
+    convention: Convention | None = None
+    """Of its latest failure; None: no header tells of one."""
+    origin: Origin | None = None
+    """Of its first failure: a record may have gone through several such topics."""
+
+    @property
+    def id(self) -> LetterId:
+        return self.record.partition, self.record.offset, self.record.timestamp
+
+    @property
+    def is_pointer(self) -> bool:
+        """Whether it only names its original: share groups copy nothing unless they are told to."""
+        return self.convention is SHARE_GROUP and self.record.key is None and self.record.value is None
+
+    @property
+    def message(self) -> str | None:
+        """Whole, and with its numbers."""
+        return None if self.convention is None else _text(dict(self.record.headers), self.convention.message)
+
+    @property
+    def trace(self) -> str | None:
+        return None if self.convention is None else _text(dict(self.record.headers), self.convention.trace)
+
+    @property
+    def writer(self) -> str | None:
+        return None if self.convention is None else self.convention.writer
+
+    @property
+    def group(self) -> str | None:
+        """The one that failed on it."""
+        if self.convention is None:
+            return None
+        name = _text(dict(self.record.headers), (self.convention.group,))
+        return name and self.convention.group_prefix + name
+
+
+def letter_of(record: Record) -> Letter:
+    """Any record is one; without headers of a failure its cause is empty."""
+    conventions = _conventions_of(record.headers)
+    if not conventions:
+        return Letter(record, _cause(None, None, None))
+    newest, latest = dict(record.headers), conventions[-1]
+    origin = _origin(conventions[0], dict(reversed(record.headers)))
+    message = _text(newest, latest.message)
+    cause = _cause(origin and origin.topic, _text(newest, latest.exception), message and blanked(message))
+    return Letter(record, cause, latest, origin)
+
+
+def blanked(message: str) -> str:
+    """`No customer c42 for order 1562` to `No customer # for order #`."""
+    line = message.strip()[: 4 * _LONGEST].partition("\n")[0].strip()
+    without = _WORD.sub(lambda word: word[0] if word[0].isalpha() else "#", line)
+    return _NUMBERS.sub("#", without)[:_LONGEST]
+
+
+def times_sent_back(headers: Headers) -> int:
+    """0 for a record that never was."""
+    return max((_number(value) or 0 for name, value in headers if name == SENT_BACK), default=0)
+
+
+def own_headers(headers: Headers) -> Headers:
+    """Those of the application, in their order: without what tells of a failure, and without the count."""
+    conventions = set(_conventions_of(headers))
+    return tuple(
+        (name, value)
+        for name, value in headers
+        if name != SENT_BACK and not any(convention.owns(name) for convention in conventions)
+    )
+
+
+def _conventions_of(headers: Headers) -> list[Convention]:
+    """In the order of the failures."""
+    return [BY_SIGN[name] for name, _ in headers if name in BY_SIGN]
+
+
+def _origin(convention: Convention, oldest: Mapping[str, bytes | None]) -> Origin | None:
+    topic, partition, offset = convention.origin
+    name = _text(oldest, (topic,))
+    if name is None:
+        return None
+    if convention.has_binary_numbers:
+        return Origin(name, _binary(oldest.get(partition), 4), _binary(oldest.get(offset), 8))
+    return Origin(name, _number(oldest.get(partition)), _number(oldest.get(offset)))
+
+
+def _text(headers: Mapping[str, bytes | None], names: Iterable[str]) -> str | None:
+    value = next((value for name in names if name and (value := headers.get(name))), None)
+    return None if value is None else value.decode("utf-8", "backslashreplace")
+
+
+def _number(value: bytes | None) -> int | None:
+    return int(value) if value and value.isdigit() and len(value) <= _MOST_DIGITS else None
+
+
+def _binary(value: bytes | None, size: int) -> int | None:
+    """Digits are read as text: as an integer they would be a partition above 800 million."""
+    if value is None or value.isdigit() or len(value) != size:
+        return _number(value)
+    number = int.from_bytes(value, signed=True)
+    return number if number >= 0 else None
+
+
+@lru_cache(maxsize=1_024)
+def _cause(topic: str | None, exception: str | None, message: str | None) -> Cause:
+    digest = sha256("\0".join((topic or "", exception or "", message or "")).encode())
+    return Cause(digest.hexdigest()[:_ID_DIGITS], topic, exception, message)

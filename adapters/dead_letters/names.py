@@ -1,0 +1,19 @@
+"""What the name of a topic says of dead letters; only its records can confirm it."""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+_PLAIN: Final = re.compile(r"(?:^|[._-])(?:dlq|dlt|dead[._-]?letters?)(?:$|[._-])", re.IGNORECASE)
+_VAGUE: Final = re.compile(r"dlq|dlt|dead|error|poison|parking|failed", re.IGNORECASE)
+
+
+def is_named_so(topic: str) -> bool:
+    """Whether the name leaves no doubt: `orders-dlt`, `dlq.billing`."""
+    return _PLAIN.search(topic) is not None
+
+
+def is_worth_a_look(topic: str) -> bool:
+    """Whether it may be such a topic: `orders_error` is as often an ordinary one."""
+    return _VAGUE.search(topic) is not None

@@ -1,0 +1,67 @@
+"""The record that a dead letter was made of, read where its headers say that it stands."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+from ktui.adapters.common.errors import NotPermitted
+from ktui.adapters.dead_letters.letter import Letter
+from ktui.adapters.dead_letters.logs import SMALL_BLOCK, Brokers, TopicLog
+from ktui.adapters.records.record import Record
+
+NOT_NAMED: Final = "no header says where the original stands"
+GONE: Final = "the original is not in its topic any more"
+_CLOCKS_DIFFER_MS: Final = 3_600_000
+_FAR: Final = 1 << 62
+_MOST_BLOCKS: Final = 256
+
+
+class Originals:
+    """For one pass over letters: their originals often stand close together, so the last block of each is kept."""
+
+    def __init__(self, brokers: Brokers) -> None:
+        self._brokers = brokers
+        self._logs: dict[str, tuple[TopicLog, int] | str] = {}
+        self._blocks: dict[tuple[str, int], tuple[range, Mapping[int, Record]]] = {}
+
+    async def of(self, letter: Letter) -> Record | str:
+        """The original, or why there is none. AdapterError where that may be otherwise in a moment."""
+        if letter.origin is None:
+            return NOT_NAMED
+        topic, partition, offset = letter.origin
+        if partition is None or offset is None:
+            return NOT_NAMED
+        try:
+            found = await self._at(topic, partition, offset)
+        except NotPermitted as error:
+            found = self._logs[topic] = f"the original may not be read ({error})"
+        if isinstance(found, Record) and 0 <= letter.record.timestamp < found.timestamp - _CLOCKS_DIFFER_MS:
+            return GONE  # Younger than its own dead letter: the topic was made anew.
+        return found
+
+    async def _at(self, topic: str, partition: int, offset: int) -> Record | str:
+        if topic not in self._logs:
+            seen = await self._brokers.topic(topic)
+            self._logs[topic] = (
+                GONE if seen is None else (TopicLog(self._brokers, seen), len(seen.partitions))
+            )
+        known = self._logs[topic]
+        if isinstance(known, str):
+            return known
+        log, partitions = known
+        if partition >= partitions:
+            return GONE
+        offsets, records = self._blocks.get((topic, partition), (range(0), {}))
+        if offset not in offsets:
+            block = await log.block(partition, range(offset, _FAR), SMALL_BLOCK)
+            records = {record.offset: record for record in block.records}
+            if len(self._blocks) >= _MOST_BLOCKS:
+                self._blocks.clear()
+            self._blocks[topic, partition] = range(offset, block.next), records
+        return records.get(offset, GONE)
+
+
+def has_same_bytes(letter: Letter, original: Record) -> bool:
+    """Spring writes what it had deserialised, so key or value may differ."""
+    return (letter.record.key, letter.record.value) == (original.key, original.value)

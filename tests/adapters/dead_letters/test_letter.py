@@ -1,0 +1,117 @@
+"""What the headers of each program say of a dead letter."""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Callable
+
+import pytest
+
+from ktui.adapters.dead_letters.conventions import CONVENTIONS
+from ktui.adapters.dead_letters.letter import Letter, blanked, letter_of, own_headers, times_sent_back
+from ktui.adapters.dead_letters.names import is_named_so, is_worth_a_look
+from ktui.adapters.records.record import Record, TimestampType
+from tests.support.clients.dead_letters import (
+    Headers,
+    connect_headers,
+    quarkus_headers,
+    spring_headers,
+    streams_headers,
+)
+
+OWN = (("traceparent", b"00-1"), ("x-original-url", b"/cart"), ("kafka_correlationId", b"\0"), ("", None))
+
+
+def letter(headers: Headers) -> Letter:
+    return letter_of(Record("dlq", 0, 1, 2, TimestampType.CREATE, b"k", b"v", tuple(headers)))
+
+
+def retry_headers(topic: str, partition: int, offset: int, exception: str, message: str) -> Headers:
+    retries = (("retry_topic-attempts", b"\0\0\0\3"), ("retry_topic-backoff-timestamp", b"\1\x9b\0\0\0\0"))
+    return (*spring_headers(topic, partition, offset, exception, message, "kafka_"), *retries)
+
+
+def cloud_stream_headers(topic: str, partition: int, offset: int, exception: str, message: str) -> Headers:
+    return spring_headers(topic, partition, offset, exception, message, "x-")[:-1]
+
+
+@pytest.mark.parametrize(
+    "headers_of",
+    [connect_headers, spring_headers, retry_headers, cloud_stream_headers, quarkus_headers, streams_headers],
+)
+def test_origin_and_cause_are_read_and_only_the_headers_of_the_failure_go(
+    headers_of: Callable[..., Headers],
+) -> None:
+    headers = (*OWN[:2], *headers_of("orders", 3, 12_345, "com.shop.Unknown", "no customer c42"), *OWN[2:])
+    read = letter(headers)
+    assert read.origin == ("orders", 3, 12_345)
+    assert read.cause[1:] == ("orders", "com.shop.Unknown", "no customer #")
+    assert read.message == "no customer c42"
+    assert own_headers(headers) == OWN
+
+
+@pytest.mark.parametrize(
+    ("headers", "origin", "message"),
+    [
+        ({"source_topic": b"a", "source_partition": b"1", "source_offset": b"2", "source_attempts": b"3"},
+         ("a", 1, 2), None),
+        ({"reason_poisoned": b"no", "topic_poisoned": b"a", "handler_poisoned": b"h"}, ("a", None, None), "no"),
+        ({"MT-Fault-Message": b"no", "MT-Fault-Timestamp": b"1", "MT-Reason": b"fault"}, None, "no"),
+    ],
+)  # fmt: skip
+def test_programs_that_tell_less(headers: dict[str, bytes], origin: object, message: str | None) -> None:
+    read = letter([*headers.items()])
+    assert (read.origin, read.cause.message) == (origin, message)
+    assert own_headers(tuple(headers.items())) == ()
+
+
+def test_of_two_failures_the_first_says_where_from_and_the_last_why() -> None:
+    for second in (connect_headers, spring_headers):
+        headers = (*connect_headers("orders", 1, 2, "A", "first"), *second("orders-dlq", 0, 9, "B", "second"))
+        assert letter(headers).origin == ("orders", 1, 2)
+        assert letter(headers).cause[1:] == ("orders", "B", "second")
+        assert own_headers(headers) == ()
+
+
+def test_a_record_that_was_only_copied_is_no_dead_letter() -> None:
+    headers = (("source_topic", b"orders"), ("source_offset", b"5"))
+    assert letter(headers).convention is None
+    assert own_headers(headers) == headers
+
+
+def test_the_id_of_a_cause_is_the_same_tomorrow() -> None:
+    """Scripts hold it: the first digits of the SHA-256 of the three texts with a NUL between them."""
+    assert letter(connect_headers("orders", 1, 2, "X", "no customer c42")).cause.id == "3efe96c7"
+
+
+@pytest.mark.parametrize(
+    ("message", "without"),
+    [
+        ("No customer c42 for order 1562", "No customer # for order #"),
+        ("id deadbeef-abcd-4bcd-8bcd-0123456789ab not found", "id # not found"),
+        ("amount -1,200.50 at 2026-12-23T00:58:23.762Z", "amount # at #"),
+        ("orders-3 refused\n\tat com.shop", "orders-# refused"),
+        ('"customer" is null', '"customer" is null'),
+    ],
+)
+def test_numbers_and_ids_make_no_other_cause(message: str, without: str) -> None:
+    assert blanked(message) == without
+
+
+def test_headers_of_any_bytes_give_no_error_and_no_negative_place() -> None:
+    chance = random.Random(1)
+    names = [name for one in CONVENTIONS for name in (one.sign, *one.origin, *one.message, "ktui-sent-back")]
+    values = (None, b"", b"-1", b"\xff" * 4, b"\xff" * 8, b"9" * 5_000, "²".encode(), b"7")
+    for _ in range(500):
+        headers = tuple((chance.choice(names), chance.choice(values)) for _ in range(12))
+        origin = letter(headers).origin
+        assert origin is None or min(origin.partition or 0, origin.offset or 0) >= 0
+        assert times_sent_back(headers) in (0, 7)
+
+
+def test_names() -> None:
+    assert all(
+        map(is_named_so, ("orders-dlt", "orders.DLT", "dlq.billing", "dead-letter-topic-a", "a_dlq_b"))
+    )
+    assert not any(map(is_named_so, ("errors", "orders_error", "midlteam", "orders")))
+    assert all(map(is_worth_a_look, ("error.orders.billing", "a-parking-lot", "a-poison")))
