@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from collections.abc import Awaitable, Callable, Collection, Mapping
+from dataclasses import field
+from pathlib import Path
 from typing import ClassVar, Final, Generic, TypeVar, cast
 
 from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer, Identity
+from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.changes.change import (
     NO_CONFIRMATION,
     Change,
@@ -46,6 +49,8 @@ class PlanContext:
     """What is known already, so that the cluster need not be asked."""
     principal: str | None = None
     """As whom we log in; None: not known."""
+    state_folder: Path = field(default_factory=default_state_folder)
+    """Where the audit is, and what else is remembered of changes."""
 
 
 @frozen

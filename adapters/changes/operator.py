@@ -77,6 +77,7 @@ class Operator:
         self._principal = principal
         self._guard = Guard.of(target, lock)
         self._paths = paths or Paths()
+        self.state_folder = self._paths.audit.parent
         self._audit = Audit(self._paths.audit)
         self._patience = patience or Patience()
 
@@ -92,7 +93,9 @@ class Operator:
         operation = operation_of(change)
         operation.check(change)
         identity = await self.admin.identity()
-        context = PlanContext(self.admin, self._target, identity, self.snapshot(), self._principal)
+        context = PlanContext(
+            self.admin, self._target, identity, self.snapshot(), self._principal, self.state_folder
+        )
         try:
             draft = await operation.plan(context, change)
         except NotPermitted as error:

@@ -34,6 +34,7 @@ from ktui.adapters.changes.operations.reset_connector_offsets import ResetConnec
 from ktui.adapters.changes.operations.reset_offsets import ResetOffsetsOperation
 from ktui.adapters.changes.operations.restart_connector import RestartConnectorOperation
 from ktui.adapters.changes.operations.resume_connector import ResumeConnectorOperation
+from ktui.adapters.changes.operations.send_back import SendBackOperation
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibilityOperation
 from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsetsOperation
 from ktui.adapters.changes.operations.set_quota import SetQuotaOperation
@@ -46,6 +47,7 @@ OPERATIONS: Final[tuple[Operation[Any], ...]] = (
     DeleteTopicOperation(),
     DeleteTopicsOperation(),
     ProduceOperation(),
+    SendBackOperation(),
     AddPartitionsOperation(),
     AlterConfigOperation(),
     AlterConfigsOperation(),

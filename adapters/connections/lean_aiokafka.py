@@ -23,11 +23,12 @@ from aiokafka.conn import AIOKafkaConnection
 from aiokafka.errors import CorrelationIdError, KafkaConnectionError, KafkaError
 from aiokafka.record.default_records import DefaultRecordBatch
 from aiokafka.record.legacy_records import LegacyRecordBatch
+from aiokafka.record.util import calc_crc32c
 
 if _spec is not None:
     del sys.modules[_NAME]
 
 __all__ = [
     "AIOKafkaConnection", "AbstractTokenProvider", "CorrelationIdError", "DefaultRecordBatch", "KafkaConnectionError",
-    "KafkaError", "LegacyRecordBatch",
+    "KafkaError", "LegacyRecordBatch", "calc_crc32c",
 ]  # fmt: skip

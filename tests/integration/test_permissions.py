@@ -126,6 +126,7 @@ PROBES: Final[Mapping[str, Callable[[Guest], str | None]]] = {
     "SCRAM users": seen_in("guest", "user", "list"),
     "quotas": seen_in("", "quota", "list"),
     "records": seen_in("a record", "tail", TOPIC),
+    "dead letters": seen_in("no header says why", "dlq", "causes", TOPIC),
 }
 WITHOUT_WORDS: Final = {
     "topics, leaders, in-sync replicas, throughput",
@@ -192,6 +193,7 @@ def words_of(name: str, use: DocumentedChange, spare: str) -> tuple[tuple[str, .
         "create-topic": ("topic", "create", "made", "--partitions", "1", "--replication-factor", "1"),
         "delete-topic": ("topic", "delete", spare, "--confirm", spare),
         "produce": ("produce", TOPIC),
+        "send-back": ("dlq", "send-back", spare, "--to", TOPIC, "--wait", "0", "--execute"),
         "add-partitions": ("topic", "alter", spare, "--partitions", "4"),
         "alter-config": ("config", "set", "--topic", TOPIC, "retention.ms=86400000"),
         "delete-records": ("topic", "delete-records", spare, "--before-offset", "1", "--confirm", spare),

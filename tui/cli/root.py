@@ -78,6 +78,7 @@ _COMMANDS: Final = {
         "produce",
         "Write standard input to a topic, a record a line.",
     ),
+    "dlq": ("ktui.tui.cli.dlq.commands", "dlq", "Dead letters: by cause; send them back."),
     "schema": (
         "ktui.tui.cli.schemas.commands",
         "schema",

@@ -14,7 +14,7 @@ QUESTIONS = frozenset({
     Api.DESCRIBE_CONFIGS, Api.LIST_OFFSETS, Api.LIST_PARTITION_REASSIGNMENTS, Api.DESCRIBE_CLUSTER,
     Api.DESCRIBE_LOG_DIRS, Api.LIST_GROUPS, Api.DESCRIBE_GROUPS, Api.OFFSET_FETCH, Api.DESCRIBE_ACLS,
     Api.METADATA, Api.SHARE_GROUP_DESCRIBE, Api.DESCRIBE_SHARE_GROUP_OFFSETS,
-    Api.DESCRIBE_CLIENT_QUOTAS,
+    Api.DESCRIBE_CLIENT_QUOTAS, Api.FETCH,
     Api.DESCRIBE_USER_SCRAM_CREDENTIALS,
 })  # fmt: skip
 Answering = Callable[[Any], Mapping[str, Any]]
@@ -35,7 +35,9 @@ class AnsweringLink:
         return [
             (api, read)
             for api, read in self.sent
-            if api not in QUESTIONS and not getattr(read, "validate_only", False)
+            if api not in QUESTIONS
+            and not getattr(read, "validate_only", False)
+            and getattr(read, "transaction_timeout", True)  # without any it only asks for the right
         ]
 
     def answer(self, api: Api, answering: Answering) -> None:

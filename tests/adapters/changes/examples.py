@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator, Callable
 from dataclasses import dataclass, replace
 
 from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.dead_letters.choice import SendBack
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui.adapters.changes.operations.add_partitions import AddPartitions
 from ktui.adapters.changes.operations.alter_config import AlterConfig
@@ -49,6 +50,7 @@ from tests.adapters.changes.fake_registry import FakeRegistry
 from tests.adapters.changes.fake_worker import FakeWorker
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
 from tests.adapters.changes.little_groups import READ, with_groups
+from tests.adapters.changes.little_letters import DLQ, with_letters
 from tests.adapters.changes.little_quotas import LittleQuotas
 from tests.adapters.changes.little_users import NEW, with_users
 
@@ -82,6 +84,10 @@ def _groups(admin: FakeAdmin) -> None:
 
 def _quotas(admin: FakeAdmin) -> None:
     LittleQuotas(admin)
+
+
+def _letters(admin: FakeAdmin) -> None:
+    with_letters(admin)
 
 
 def _users(admin: FakeAdmin) -> None:
@@ -174,6 +180,7 @@ EXAMPLES: dict[str, Example] = {
     ),
     "set-compatibility": Example(SetCompatibility(REGISTRY, "orders-value", "FULL"), REGISTRY.stands_at),
     "delete-schema": Example(DeleteSchema(REGISTRY, "orders-value", for_good=True), REGISTRY.stands_at),
+    "send-back": Example(SendBack(DLQ, rate=8, to="orders", wait_s=0), _letters, SendBack(DLQ, to=INTERNAL)),
     "produce": Example(
         Produce("orders", Given(NewRecord(b"v"))),
         internal=Produce("__consumer_offsets", Given(NewRecord(b"v"))),

@@ -15,7 +15,7 @@ from tests.support.clusters.made_up_brokers import ControllerSocket
 
 SHARE_HEARTBEAT, SHARE_FETCH, SHARE_ACKNOWLEDGE, STREAMS_HEARTBEAT = 76, 78, 79, 88
 _VERSIONS: Final = {SHARE_HEARTBEAT: 1, SHARE_FETCH: 1, SHARE_ACKNOWLEDGE: 1, STREAMS_HEARTBEAT: 0}
-_ACCEPT: Final = 1
+_ACCEPT, _REJECT = 1, 3
 
 
 def ask(broker: ControllerSocket, api_key: int, **values: Any) -> Any:
@@ -64,7 +64,13 @@ class ShareMember:
         return [(got.first_offset, got.last_offset) for one in parts for got in one.acquired_records]
 
     def accept(self, topic_id: bytes, partition: int, first: int, last: int) -> None:
-        batch = {"first_offset": first, "last_offset": last, "acknowledge_types": [_ACCEPT]}
+        self._acknowledge(topic_id, partition, first, last, _ACCEPT)
+
+    def reject(self, topic_id: bytes, partition: int, first: int, last: int) -> None:
+        self._acknowledge(topic_id, partition, first, last, _REJECT)
+
+    def _acknowledge(self, topic_id: bytes, partition: int, first: int, last: int, how: int) -> None:
+        batch = {"first_offset": first, "last_offset": last, "acknowledge_types": [how]}
         part = {"partition_index": partition, "acknowledgement_batches": [batch]}
         ask(
             self._broker, SHARE_ACKNOWLEDGE, group_id=self._group, member_id=self.id,

@@ -1,0 +1,223 @@
+"""The letters of a plan on their way back: the first of each cause alone, then the others in batches, at a rate."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections import Counter
+from collections.abc import Callable, Collection, Mapping, Sequence
+from functools import partial
+from typing import Final
+
+from ktui.adapters.changes.dead_letters.choice import Choice, Outgoing, SendBack, outgoing
+from ktui.adapters.changes.dead_letters.writer import BatchWriter
+from ktui.adapters.changes.extras import UNKNOWN, WITHIN_S, best_effort
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.topic_checks import counted, topic_there
+from ktui.adapters.common.errors import AdapterError, BadSettings, NoAnswer, UnknownOutcome
+from ktui.adapters.dead_letters.journal import Batch, Ending, Journal, Written, ending_of
+from ktui.adapters.dead_letters.letter import SENT_BACK, Cause, Letter, LetterId, letter_of
+from ktui.adapters.dead_letters.logs import TopicLog
+from ktui.adapters.dead_letters.originals import Originals
+from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
+
+_MOST_IN_BATCH: Final = 500
+_BATCHES_A_SECOND: Final = 4
+_LOOK_S: Final = 0.25
+GOES_ON: Final = "The same command goes on with the rest."
+
+
+def batch_length(rate: int) -> int:
+    """How many letters a batch has at most."""
+    return max(1, min(_MOST_IN_BATCH, rate // _BATCHES_A_SECOND))
+
+
+class Sending:
+    """One run. How far it came is in the tally of the change, also after an error."""
+
+    def __init__(self, context: ApplyContext, change: SendBack, choice: Choice, journal: Journal) -> None:
+        self._context, self._change, self._choice, self._journal = context, change, choice, journal
+        self._tally = change.tally
+        targets = choice.written_to
+        logs = {target.topic.name: TopicLog(context.admin, target.topic) for target in targets}
+        self._writer = BatchWriter(context, logs, change.transactional_id if choice.in_transactions else None)
+        self._most_bytes = min(JAVA_LIMIT, *(target.largest_batch for target in targets))
+        self._waiting: list[Outgoing] = []
+        self._waiting_bytes = 0
+        self._tried: set[Cause] = set()
+        self._next_at = 0.0
+        self.due = len(choice.letters)
+        """Letters of the plan that no other run has sent."""
+        self.notes: list[str] = []
+
+    async def run(self) -> None:
+        """AdapterError; UnknownOutcome where a batch may be stored or not."""
+        admin = self._context.admin
+        await self._note(partial(self._journal.renew, self._choice.firsts))
+        await self._writer.start()
+        await self._settle_last()
+        letters = self._choice.letters - self._journal.sent.letters
+        self.due = len(letters)
+        log = TopicLog(admin, await topic_there(admin, self._change.topic, self._choice.topic_id))
+        originals, left = Originals(admin), Counter[str]()
+        async for record in log.records(_spans_of(letters)):
+            if self._tally.stop.is_set():
+                return
+            letter = letter_of(record)
+            if letter.id in letters and letter.cause not in self._tally.came_back:
+                made = await outgoing(self._change, self._choice, letter, originals)
+                if isinstance(made, str):
+                    left[made] += 1
+                else:
+                    await self._take(made, log)
+        await self._flush()
+        self.notes += [f"{counted(count, 'dead letter')} stayed: {why}." for why, count in left.items()]
+        if self._tally.sent < self.due and (faults := log.fault_sentences()):
+            raise NoAnswer(" ".join(faults))
+
+    async def _settle_last(self) -> None:
+        """Of an earlier run that was broken off."""
+        last = self._journal.sent.last
+        if last is None:
+            return
+        ending = await self._ending_of(last)
+        was_told = self._choice.broken_off == (len(last.letters), Ending.UNTOLD)
+        if ending is Ending.OPEN or (ending is Ending.UNTOLD and not was_told):
+            batch = f"the last batch of the run before ({counted(len(last.letters), 'record')})"
+            raise NoAnswer(f"Whether {batch} was committed cannot be seen: {ending.value}. Try it again.")
+        await self._note(partial(self._journal.end, is_stored=ending is Ending.COMMITTED))
+
+    async def _ending_of(self, batch: Batch) -> Ending:
+        look = partial(ending_of, self._context.admin, batch)
+        return await self._context.patience.until(look, lambda ending: ending is not Ending.OPEN)
+
+    async def _take(self, made: Outgoing, log: TopicLog) -> None:
+        cause = made.letter.cause
+        is_worth_trying = self._choice.causes[cause] > 1 or self.due == 1
+        if self._change.wait_s and is_worth_trying and cause not in self._tried:
+            self._tried.add(cause)
+            await self._flush()
+            await self._try_first(made, log)
+            return
+        if self._waiting_bytes + made.size > self._most_bytes:
+            await self._flush()
+        self._waiting.append(made)
+        self._waiting_bytes += made.size
+        if len(self._waiting) >= batch_length(self._change.rate):
+            await self._flush()
+
+    async def _try_first(self, made: Outgoing, log: TopicLog) -> None:
+        """Send one letter, and read what comes into the topic of dead letters for a while."""
+        ends = {partition: span.stop for partition, span in (await log.spans()).items()}
+        self._waiting.append(made)
+        written = await self._flush()
+        if written is None:
+            return
+        wait_s = self._change.wait_s
+        self._context.waiting(
+            f"Sent the first of cause {made.letter.cause.id}; waiting {wait_s} s for it to fail again."
+        )
+        until = time.monotonic() + wait_s
+        while not self._tally.stop.is_set():
+            await asyncio.sleep(_LOOK_S)
+            is_last = time.monotonic() >= until
+            new = await best_effort(self._new_letters(ends), within_s=self._context.timeout_s)
+            if new is not UNKNOWN and any(_is_return(letter, made, written) for letter in new):
+                self._tally.came_back.append(made.letter.cause)
+                return
+            if is_last and new is UNKNOWN:
+                raise NoAnswer(f"Whether the first one came back is not known: {log.name} could not be read.")
+            if is_last:
+                self.notes += [f"It has not come back within {wait_s} s."] if self.due == 1 else []
+                return
+
+    async def _new_letters(self, ends: dict[int, int]) -> list[Letter]:
+        """Those from these offsets on, which are moved behind them."""
+        log = await TopicLog.of(self._context.admin, self._change.topic)
+        spans = {one: range(ends[one], span.stop) for one, span in (await log.spans()).items() if one in ends}
+        letters = [letter_of(record) async for record in log.records(spans)]
+        if log.faults.keys() & ends.keys():
+            raise NoAnswer(" ".join(log.fault_sentences()))
+        ends.update({partition: span.stop for partition, span in spans.items()})
+        return letters
+
+    async def _flush(self) -> Written | None:
+        """Send what waits, as soon as the rate allows; None: nothing was sent."""
+        batch, self._waiting, self._waiting_bytes = self._waiting, [], 0
+        if batch:
+            await asyncio.sleep(max(0.0, self._next_at - time.monotonic()))
+        if not batch or self._tally.stop.is_set():
+            return None
+        self._next_at = time.monotonic() + len(batch) / self._change.rate
+        storing = asyncio.ensure_future(self._store(batch))
+        try:
+            written = await asyncio.shield(storing)
+        except asyncio.CancelledError:
+            # An open transaction would hold up the readers of the target.
+            await best_effort(storing, within_s=WITHIN_S)
+            raise
+        self._context.waiting(f"Sent back {self._tally.sent:,} of {self.due:,}.")
+        return written
+
+    async def _store(self, batch: Sequence[Outgoing]) -> Written:
+        letters = tuple(each.letter.id for each in batch)
+        is_plain = self._writer.transactional_id is None
+        written = await (self._store_plainly if is_plain else self._store_in_transaction)(batch, letters)
+        self._tally.sent += len(batch)
+        await self._note(partial(self._journal.end, is_stored=True))
+        return written
+
+    async def _store_plainly(self, batch: Sequence[Outgoing], letters: tuple[LetterId, ...]) -> Written:
+        await self._note(partial(self._journal.begin, Batch(letters)))
+        try:
+            return await self._writer.write(batch)
+        except AdapterError as error:
+            raise _unknown(error, batch, "The same command sends them again, and then the rest.") from None
+
+    async def _store_in_transaction(
+        self, batch: Sequence[Outgoing], letters: tuple[LetterId, ...]
+    ) -> Written:
+        try:
+            written = await self._writer.write(batch)
+            await self._note(partial(self._journal.begin, Batch(letters, written)))
+        except AdapterError:
+            await self._writer.abort()
+            raise
+        try:
+            await self._writer.commit()
+        except AdapterError as error:
+            within_s = self._context.patience.wait_s + self._context.timeout_s
+            ending = await best_effort(self._ending_of(Batch(letters, written)), within_s=within_s)
+            if ending is Ending.ABORTED:
+                raise
+            if ending is not Ending.COMMITTED:
+                raise _unknown(error, batch, "The same command finds that out, and goes on.") from None
+        return written
+
+    async def _note(self, write: Callable[[], None]) -> None:
+        try:
+            await asyncio.to_thread(write)
+        except OSError as error:
+            raise BadSettings(f"{self._choice.journal} cannot be written: {error.strerror}.") from None
+
+
+def _unknown(error: AdapterError, batch: Sequence[Outgoing], then: str) -> UnknownOutcome:
+    last = f"the last batch ({counted(len(batch), 'record')})"
+    return UnknownOutcome(f"{str(error).rstrip('.')}. Whether {last} is stored is not known. {then}")
+
+
+def _spans_of(letters: Collection[LetterId]) -> Mapping[int, range]:
+    spans: dict[int, range] = {}
+    for partition, offset, _ in letters:
+        known = spans.get(partition, range(offset, offset + 1))
+        spans[partition] = range(min(known.start, offset), max(known.stop, offset + 1))
+    return spans
+
+
+def _is_return(letter: Letter, made: Outgoing, written: Written) -> bool:
+    """By the place that it names, or by its bytes where it names none."""
+    if letter.origin is not None and letter.origin.offset is not None:
+        return letter.origin == written[:3]
+    record = letter.record
+    has_count = any(name == SENT_BACK for name, _ in record.headers)
+    return has_count and (record.key, record.value) == (made.record.key, made.record.value)

@@ -1,0 +1,288 @@
+"""Dead letters sent back to where they came from: one change and one audit line, however many there are."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+import re
+from collections.abc import Mapping
+from dataclasses import replace
+from functools import partial
+from typing import Final
+
+from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.change import (
+    YES,
+    Confirmation,
+    DocumentedChange,
+    Grant,
+    Need,
+    Subject,
+    SubjectKind,
+)
+from ktui.adapters.changes.dead_letters import words
+from ktui.adapters.changes.dead_letters.choice import RATE, WAIT_S, Choice, SendBack, Tally, choose
+from ktui.adapters.changes.dead_letters.requests import may_use
+from ktui.adapters.changes.dead_letters.sending import GOES_ON, Sending
+from ktui.adapters.changes.endings import with_sentence
+from ktui.adapters.changes.extras import best_effort, or_none
+from ktui.adapters.changes.groups.readers import readers_of
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
+from ktui.adapters.changes.plan import ChangeStage, Draft, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.topic_checks import topic_there
+from ktui.adapters.common.errors import (
+    AdapterError,
+    BadSettings,
+    NoAnswer,
+    NothingToDo,
+    Refused,
+    UnknownOutcome,
+)
+from ktui.adapters.dead_letters.journal import Ending, Journal, ending_of, journal_path, read_journal
+from ktui.adapters.dead_letters.logs import TopicLog
+from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.protocol.error_codes import Code, name_of
+from ktui.adapters.typed.fields import Field, Now, whole_number
+
+_CAUSE: Final = re.compile("[0-9a-f]{8}")
+_PLACE: Final = re.compile("([0-9]{1,9}):([0-9]{1,18})")
+_MOST_RATE: Final = 1_000_000
+_LONGEST_WAIT_S: Final = 3_600
+
+
+def _place(text: str, now: Now) -> tuple[int, int]:
+    del now
+    found = _PLACE.fullmatch(text)
+    if found is None:
+        raise ValueError("write partition and offset as 2:1500")
+    return int(found[1]), int(found[2])
+
+
+class SendBackOperation(Operation[SendBack]):
+    name = "send-back"
+    change = SendBack
+    uses = (
+        DocumentedChange(
+            "send dead letters back",
+            "dlq send-back",
+            Grant(AclOperation.READ, SubjectKind.TOPIC),
+            Grant(AclOperation.WRITE, SubjectKind.TOPIC),
+        ),
+    )
+    done = "written to"
+    fields = (
+        Field("topic", "Topic", metavar="TOPIC", is_needed=True, is_here=True),
+        Field("causes", "Causes", "Only this cause, by its id in `ktui dlq causes`; may be repeated.", option="--cause",
+              metavar="ID", is_many=True, hint="ids; empty: all"),
+        Field("only", "Record", "Only the dead letter at this partition and offset.", option="--record",
+              metavar="P:OFFSET", read=_place, is_for_shell=True),
+        Field("first", "How many", "Only the oldest N that were not sent back yet.", option="--first", metavar="N",
+              read=whole_number, hint="the oldest first; empty: all that wait"),
+        Field("rate", "Rate", f"Records a second; default: {RATE}.", option="--rate", metavar="N", read=whole_number,
+              first=str(RATE), hint="records a second"),
+        Field("to", "To", "Send them to this topic, and not to the one that their headers name.", option="--to",
+              metavar="TOPIC", hint="empty: where each one came from"),
+        Field("wait_s", "Wait", f"How long to wait whether the first of a cause fails again; default: {WAIT_S}.",
+              option="--wait", metavar="SECONDS", read=whole_number, first=str(WAIT_S),
+              hint="seconds in which the first one may fail again"),
+        Field("keeps_timestamp", "Keep times", "Keep the time of each record; default: now.",
+              option="--keep-timestamp", is_flag=True, hint="no: each record gets the time of now"),
+        Field("without_transactions", "No transactions", "For clusters that have no transactions.",
+              option="--no-transactions", is_flag=True, is_for_shell=True),
+    )  # fmt: skip
+
+    def check(self, change: SendBack) -> None:
+        for cause in change.causes:
+            if not _CAUSE.fullmatch(cause):
+                raise BadSettings(
+                    f"{cause!r} is not the id of a cause; `ktui dlq causes {change.topic}` lists them."
+                )
+        if change.first is not None and change.first < 1:
+            raise BadSettings("The number of dead letters must be 1 or more.")
+        if not 1 <= change.rate <= _MOST_RATE:
+            raise BadSettings(f"The rate must be from 1 to {_MOST_RATE:,} records a second.")
+        if not 0 <= change.wait_s <= _LONGEST_WAIT_S:
+            raise BadSettings(f"The wait must be from 0 to {_LONGEST_WAIT_S:,} seconds.")
+        if change.to == change.topic:
+            raise BadSettings(
+                f"The dead letters are in {change.topic} already; name another topic to send them to."
+            )
+
+    def subject(self, change: SendBack) -> Subject:
+        """The topics that are written to, which only a plan knows: those are what the guards must see."""
+        if change.choice is None:
+            return Subject.topics(change.to or change.topic)
+        return Subject.topics(*sorted(change.choice.by_target))
+
+    def needs(self, change: SendBack) -> tuple[Need, ...]:
+        """That it may read, the plan has seen."""
+        return tuple(Need.topic(AclOperation.WRITE, name) for name in self.subject(change).names)
+
+    def confirmation(self, change: SendBack) -> Confirmation:
+        return YES
+
+    def undone(self, change: SendBack) -> str:
+        return f"No dead letter of {change.topic} was sent back"
+
+    def words(self, change: SendBack) -> tuple[str, ...]:
+        options = (
+            *(("--cause", cause) for cause in change.causes),
+            ("--record", change.only and "{}:{}".format(*change.only)),
+            ("--first", change.first),
+            ("--rate", None if change.rate == RATE else change.rate),
+            ("--to", change.to),
+            ("--wait", None if change.wait_s == WAIT_S else change.wait_s),
+        )
+        flags = (
+            ("--keep-timestamp", change.keeps_timestamp),
+            ("--no-transactions", change.without_transactions),
+        )
+        given = (word for option, value in options if value is not None for word in (option, str(value)))
+        return (
+            "dlq",
+            "send-back",
+            change.topic,
+            *given,
+            *(flag for flag, is_on in flags if is_on),
+            "--execute",
+        )
+
+    async def plan(self, context: PlanContext, change: SendBack) -> Draft:
+        admin = context.admin
+        log = TopicLog(admin, await topic_there(admin, change.topic))
+        if change.to is not None:
+            await topic_there(admin, change.to)
+        choice = await _chosen(context, change, log)
+        faults = log.fault_sentences()
+        if not choice.letters:
+            raise _nothing_to_send(change, choice, faults)
+        ask = partial(may_use, transactional_id=change.transactional_id)
+        choice.in_transactions = not change.without_transactions and await admin.at_any(ask)
+        targets = [target.topic for target in choice.written_to]
+        readers = {topic.name: or_none(await best_effort(readers_of(admin, topic))) for topic in targets}
+        return Draft(
+            replace(change, choice=choice, tally=Tally(stop=change.tally.stop)),
+            request=f"Produce {words.letters(len(choice.letters))} of {change.topic}",
+            undo=f"Records cannot be taken back. The dead letters stay in {change.topic}.",
+            receiver="the leaders of the partitions",
+            facts=tuple(words.facts(change, choice)),
+            warnings=(*words.warnings(change, choice, readers), *faults, *_absent_causes(change, choice)),
+        )
+
+    def parameters(self, plan: Plan, change: SendBack) -> Mapping[str, object]:
+        assert change.choice is not None
+        return {
+            "from": change.topic,
+            "records": dict(change.choice.by_target),
+            "causes": sorted(cause.id for cause in change.choice.causes),
+            "rate": change.rate,
+            "transactional_id": change.transactional_id if change.choice.in_transactions else None,
+        }
+
+    async def recheck(self, admin: AdminClient, change: SendBack) -> None:
+        assert change.choice is not None
+        for target in change.choice.written_to:
+            await topic_there(admin, target.topic.name, target.topic.id)
+
+    def interrupted(self, change: SendBack, stage: ChangeStage) -> str:
+        if stage is ChangeStage.CHECKING:
+            return super().interrupted(change, stage)
+        return f"Interrupted. {_sent(change)}. {GOES_ON}"
+
+    async def apply(self, context: ApplyContext, plan: Plan, change: SendBack) -> Outcome:
+        choice = change.choice
+        assert choice is not None
+        with contextlib.ExitStack() as held:
+            try:
+                held.enter_context(Journal.lock(choice.journal))
+            except BlockingIOError:
+                raise _refused(
+                    f"Another ktui on this machine is sending back the dead letters of {change.topic}."
+                ) from None
+            except OSError as error:
+                raise BadSettings(
+                    f"{choice.journal} cannot be written: {error.strerror}. Nothing was sent."
+                ) from None
+            sending = Sending(context, change, choice, await asyncio.to_thread(Journal, choice.journal))
+            context.sent(plan)
+            try:
+                await sending.run()
+            except AdapterError as error:
+                return _ended_early(change, error, sending.due)
+        return _outcome(change, sending)
+
+
+async def _chosen(context: PlanContext, change: SendBack, log: TopicLog) -> Choice:
+    spans = await log.spans()
+    path = journal_path(context.state_folder, context.identity.cluster_id, log.name, log.id)
+    choice = Choice(log.id, path, {partition: span.start for partition, span in spans.items()})
+    sent = await asyncio.to_thread(read_journal, path)
+    if sent.last is not None:
+        ending = await ending_of(context.admin, sent.last)
+        if ending in (Ending.OPEN, Ending.UNTOLD):
+            choice.broken_off = len(sent.last.letters), ending
+        sent.end_last(is_stored=ending is Ending.COMMITTED)
+    if change.only is not None:
+        partition, offset = change.only
+        spans = {partition: range(offset, offset + 1)} if offset in spans.get(partition, ()) else {}
+    await choose(context.admin, change, choice, log.records(spans), sent.letters)
+    return choice
+
+
+def _absent_causes(change: SendBack, choice: Choice) -> list[str]:
+    """With a number of letters the reading may have ended before a cause was met."""
+    is_read = len(choice.letters) != change.first
+    absent = [cause for cause in change.causes if cause not in choice.met]
+    return [f"{change.topic} has no dead letter of cause {', '.join(absent)}."] if absent and is_read else []
+
+
+def _nothing_to_send(change: SendBack, choice: Choice, faults: tuple[str, ...]) -> AdapterError:
+    if faults:
+        return NoAnswer(" ".join(faults))
+    reasons = [*words.staying(choice), *_absent_causes(change, choice)]
+    if change.only is not None and not choice.met:
+        reasons = ["{} has no such dead letter at {}:{}.".format(change.topic, *change.only)]
+    if reasons:
+        return _refused(" ".join(("Nothing can be sent back.", *reasons)))
+    if choice.sent_before:
+        which = "this dead letter was" if choice.sent_before == 1 else f"all {choice.sent_before:,} were"
+        return NothingToDo(f"Nothing is left to send: {which} sent back before.")
+    return NothingToDo(f"{change.topic} holds no dead letters.")
+
+
+def _refused(sentence: str) -> Refused:
+    return Refused(Code.INVALID_REQUEST, name_of(Code.INVALID_REQUEST), sentence)
+
+
+def _sent(change: SendBack, due: int | None = None) -> str:
+    assert change.choice is not None
+    sent = change.tally.sent
+    count = words.letters(sent) if due in (None, sent) else f"{sent:,} of {words.letters(due or 0)}"
+    return f"Sent {count} of {change.topic} back to {', '.join(sorted(change.choice.by_target))}"
+
+
+def _ended_early(change: SendBack, error: AdapterError, due: int) -> Outcome:
+    """Raise it, unless letters were sent and all is known of them."""
+    if not change.tally.sent:
+        raise error
+    if isinstance(error, UnknownOutcome):
+        raise with_sentence(error, f"{_sent(change, due)}, then: {error}")
+    if change.tally.sent == due:
+        return Outcome(OutcomeState.DONE, f"{_sent(change)}.", notes=(str(error),))
+    return Outcome(
+        OutcomeState.INCOMPLETE, f"{_sent(change, due)}, then: {str(error).rstrip('.')}. {GOES_ON}"
+    )
+
+
+def _outcome(change: SendBack, sending: Sending) -> Outcome:
+    tally, notes = change.tally, tuple(sending.notes)
+    sent = f"{_sent(change, sending.due)}."
+    if tally.came_back:
+        causes = ", ".join(cause.id for cause in tally.came_back)
+        stay = ", so the others stay" if tally.sent < sending.due else ""
+        sentence = f"{sent} The first of cause {causes} failed again{stay}: mend that first."
+        return Outcome(OutcomeState.INCOMPLETE, sentence, notes=notes)
+    if tally.sent == sending.due:
+        return Outcome(OutcomeState.DONE, sent, notes=notes)
+    why = "It was stopped; the others wait." if tally.stop.is_set() else "The others are not there any more."
+    return Outcome(OutcomeState.INCOMPLETE, f"{sent} {why}", notes=notes)

@@ -1,0 +1,271 @@
+"""Sending dead letters back: what a plan says, what stays, and going on after a break."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import time
+from dataclasses import dataclass, replace
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from ktui.adapters.changes.change import SubjectKind
+from ktui.adapters.changes.dead_letters.choice import SendBack
+from ktui.adapters.changes.guard import GuardName
+from ktui.adapters.changes.operator import Operator, Paths
+from ktui.adapters.changes.plan import ChangeProgress, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.registry import operation_of
+from ktui.adapters.common.errors import BadSettings, ConnectionBroke, NothingToDo, Refused, UnknownOutcome
+from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.connections.target import Target
+from ktui.adapters.dead_letters.journal import Journal
+from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.protocol.error_codes import Code
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_letters import DLQ, LittleLetters, with_letters
+from tests.support.clients.dead_letters import connect_headers
+from tests.support.virtual_time import run_virtual
+
+ALL = [b"v%d" % number for number in range(6)]
+
+
+@dataclass
+class Stage:
+    """Six letters, sent two at a time; no time passes."""
+
+    little: LittleLetters
+    folder: Path
+    patch: pytest.MonkeyPatch
+    target: Target
+
+    @property
+    def operator(self) -> Operator:
+        return Operator(self.little.admin, self.target, paths=Paths(self.folder / "audit", self.folder))
+
+    @property
+    def seen(self) -> list[bytes]:
+        return sorted(self.little.offsets)
+
+    @property
+    def journal(self) -> Path:
+        (path,) = self.folder.glob("sent-back/*.jsonl")
+        return path
+
+    def plan(self, **given: Any) -> Plan:
+        return run_virtual(self.operator.plan(replace(SendBack(DLQ, rate=8, wait_s=0), **given)), self.patch)
+
+    def apply(self, plan: Plan, report: Any = None) -> Outcome:
+        return run_virtual(self.operator.apply(plan, typed="yes", report=report), self.patch)
+
+    def send(self, **given: Any) -> Outcome:
+        return self.apply(self.plan(**given))
+
+    def break_off(self, api: Api, *, has_effect: bool) -> None:
+        """From this request on the cluster cannot be reached, until ktui has given up."""
+        plan, link = self.plan(), self.little.admin.link
+        own, is_gone = link.request, [False]
+
+        async def request(api_key: int, *args: Any, **named: Any) -> bytes:
+            if api_key == api and has_effect and not is_gone[0]:
+                await own(api_key, *args, **named)
+            is_gone[0] |= api_key == api
+            if is_gone[0]:
+                raise ConnectionBroke("the network is gone")
+            return await own(api_key, *args, **named)
+
+        with self.patch.context() as patch:
+            patch.setattr(link, "request", request)
+            with pytest.raises(UnknownOutcome, match=r"last batch \(2 records\) is stored is not known"):
+                self.apply(plan)
+
+
+@pytest.fixture
+def stage(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Stage:
+    monkeypatch.setattr(os, "fsync", lambda handle: None)
+    return Stage(with_letters(FakeAdmin(), 6), tmp_path, monkeypatch, Target())
+
+
+def test_one_first_then_the_rest_and_then_nothing(stage: Stage) -> None:
+    assert stage.send(first=1).sentence == f"Sent 1 dead letter of {DLQ} back to orders."
+    assert stage.seen == ALL[:1]
+    assert "Leaves out 1 that was sent back before." in stage.plan().facts
+    assert stage.send().is_done
+    assert stage.seen == ALL
+    with pytest.raises(NothingToDo, match="all 6 were sent back before"):
+        stage.plan()
+
+
+def test_only_what_the_plan_has_shown_is_sent(stage: Stage) -> None:
+    plan = stage.plan()
+    stage.little.fail(6)
+    stage.apply(plan)
+    assert stage.seen == ALL
+
+
+def test_two_plans_of_the_same_letters_send_them_once(stage: Stage) -> None:
+    for plan in (stage.plan(first=4), stage.plan()):
+        assert stage.apply(plan).is_done
+    assert stage.seen == ALL
+
+
+def test_the_rate_is_kept(stage: Stage) -> None:
+    times: list[float] = []
+    stage.apply(
+        stage.plan(rate=2), lambda told: "Sent back" in told.sentence and times.append(time.monotonic())
+    )
+    assert [round(at - times[0], 1) for at in times] == [0, 0.5, 1, 1.5, 2, 2.5]
+
+
+@pytest.mark.parametrize("has_effect", [True, False])
+def test_after_a_lost_commit_the_target_says_whether_it_was_made(stage: Stage, *, has_effect: bool) -> None:
+    stage.break_off(Api.END_TXN, has_effect=has_effect)
+    assert ("Its transaction is ended first" in " ".join(stage.plan().warnings)) is not has_effect
+    assert stage.send().sentence.startswith(f"Sent {4 if has_effect else 6} dead letters")
+    assert stage.seen == ALL
+
+
+def test_where_the_target_has_lost_the_last_batch_that_is_said_beforehand(stage: Stage) -> None:
+    stage.break_off(Api.END_TXN, has_effect=True)
+    stage.little.logs["orders", 0][0].data = stage.little.logs[DLQ, 0][0].data
+    assert "whether they were stored is not known. They may come twice." in " ".join(stage.plan().warnings)
+    assert stage.send().sentence.startswith("Sent 6 dead letters")
+
+
+def test_without_transactions_no_more_than_the_last_batch_comes_twice(stage: Stage) -> None:
+    stage.little.allows_transactions = False
+    assert "after a break the last batch (up to 2 records) may come twice." in " ".join(stage.plan().warnings)
+    stage.break_off(Api.PRODUCE, has_effect=True)
+    assert "They may come twice." in " ".join(stage.plan().warnings)
+    stage.send()
+    assert stage.seen == [b"v0", *ALL]
+
+
+def test_who_may_not_read_the_target_is_not_promised_once(stage: Stage) -> None:
+    stage.little.admin.granted[SubjectKind.TOPIC, "orders"] = frozenset({AclOperation.WRITE})
+    plan = stage.plan()
+    assert "seen once" not in " ".join(plan.facts)
+    assert "the last batch cannot be looked up, and may come twice." in " ".join(plan.warnings)
+
+
+def test_a_batch_that_is_refused_is_aborted_and_sent_by_the_next_run(stage: Stage) -> None:
+    def refuse(told: ChangeProgress) -> None:
+        if told.sentence == "Sent back 2 of 6.":
+            stage.little.errors[Api.PRODUCE] = (Code.NOT_ENOUGH_REPLICAS, None)
+
+    outcome = stage.apply(stage.plan(), refuse)
+    assert outcome.state is OutcomeState.INCOMPLETE
+    assert "Sent 2 of 6" in outcome.sentence
+    assert "min.insync.replicas" in outcome.sentence
+    assert [read.committed for api, read in stage.little.admin.link.sent if api is Api.END_TXN] == [
+        True,
+        False,
+    ]
+    stage.little.errors.clear()
+    stage.send()
+    assert stage.seen == ALL
+
+
+def test_an_interrupt_lets_the_batch_end_that_is_under_way(stage: Stage) -> None:
+    plan = stage.plan()
+
+    async def interrupted() -> None:
+        task = asyncio.ensure_future(stage.operator.apply(plan, typed="yes"))
+        stage.little.admin.on_change = lambda: (
+            None if not stage.little.written or task.cancelling() else task.cancel()
+        )
+        await asyncio.wait([task])
+
+    run_virtual(interrupted(), stage.patch)
+    assert stage.seen == sorted(one.value for one in stage.little.read("orders", None)) == ALL[:2]
+    assert "Interrupted. Sent 2 dead letters" in (stage.folder / "audit").read_text()
+
+
+def test_a_cause_whose_first_letter_fails_again_stays_and_the_others_go(stage: Stage) -> None:
+    for number in (6, 7):
+        stage.little.fail(number, "too late")
+
+    def fail_again(told: ChangeProgress) -> None:
+        if told.sentence == "Sent back 1 of 8.":
+            stage.little.fail(0)
+
+    outcome = stage.apply(stage.plan(wait_s=5), fail_again)
+    assert outcome.state is OutcomeState.INCOMPLETE
+    assert "failed again, so the others stay" in outcome.sentence
+    assert stage.seen == [b"v0", b"v6", b"v7"]
+
+
+def test_what_cannot_be_sent_stays_and_the_plan_says_why(stage: Stage) -> None:
+    little = stage.little
+    little.fail(6, besides=[("ktui-sent-back", b"1")])
+    little.fail(7, besides=[("ktui-sent-back", b"2")])
+    little.put((DLQ, 0), b"k", b"no headers")
+    little.put((DLQ, 0), b"k", b"x" * (1 << 20), connect_headers("orders", 0, 1, "X", "large"))
+    little.put((DLQ, 0), b"k", b"v", connect_headers("gone", 0, 1, "X", "no"))
+    pointer = [
+        (f"__dlq.errors.{name}", value)
+        for name, value in (("topic", b"orders"), ("partition", b"0"), ("offset", b"99"))
+    ]
+    little.put((DLQ, 0), None, None, pointer)
+    plan = stage.plan()
+    assert [told.removeprefix("1 dead letter stays: ") for told in plan.warnings if " stays: " in told] == [
+        "sent back twice before, and failed each time.",
+        "no header names a topic to go back to; say where to (--to).",
+        "larger than the 1,048,576 bytes that orders takes (max.message.bytes).",
+        "there is no topic gone.",
+        "the share group made no copy, and the original is not in its topic any more.",
+    ]
+    stage.apply(plan)
+    assert stage.seen == [*ALL, b"v6"]
+    assert [one.headers for one in little.read("orders") if one.value == b"v6"] == [
+        [("ktui-sent-back", b"2")]
+    ]
+    with pytest.raises(Refused, match="Nothing can be sent back"):
+        stage.plan()
+
+
+def test_the_guards_see_the_topics_that_the_headers_name(stage: Stage) -> None:
+    stage.target = Target(protected_topics=("orders",))
+    assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.PROTECTED]
+    stage.target = Target()
+    stage.little.make("__consumer_offsets")
+    stage.little.put((DLQ, 0), b"k", b"v", connect_headers("__consumer_offsets", 0, 1, "X", "no"))
+    assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.INTERNAL]
+
+
+def test_a_line_that_was_cut_off_is_passed_over_and_a_damaged_one_is_not(stage: Stage) -> None:
+    stage.send(first=2)
+    stage.journal.write_text(stage.journal.read_text() + '{"letters":[[0,')
+    stage.send(first=2)
+    assert stage.seen == ALL[:4]
+    stage.journal.write_text("?" + stage.journal.read_text())
+    with pytest.raises(BadSettings, match="line 1 is damaged"):
+        stage.plan()
+
+
+def test_one_run_at_a_time(stage: Stage) -> None:
+    stage.send(first=1)
+    with Journal.lock(stage.journal), pytest.raises(Refused, match="Another ktui on this machine"):
+        stage.send()
+    assert stage.seen == ALL[:1]
+
+
+@pytest.mark.parametrize(
+    ("given", "said"),
+    [({"causes": ("00000000",)}, "no dead letter of cause 00000000"), ({"only": (0, 6)}, "no such dead letter at 0:6"),
+     ({"to": "nowhere"}, "no topic nowhere"), ({"topic": "nowhere"}, "no topic nowhere")],
+)  # fmt: skip
+def test_what_is_not_there_is_refused(stage: Stage, given: dict[str, Any], said: str) -> None:
+    with pytest.raises(Refused, match=said) as caught:
+        stage.plan(**given)
+    assert not isinstance(caught.value, NothingToDo)
+
+
+@pytest.mark.parametrize(
+    "given", [{"causes": ("x",)}, {"first": 0}, {"rate": 0}, {"wait_s": 3_601}, {"to": DLQ}]
+)
+def test_values_that_cannot_be_used(given: dict[str, Any]) -> None:
+    change = SendBack(DLQ, **given)
+    with pytest.raises(BadSettings):
+        operation_of(change).check(change)

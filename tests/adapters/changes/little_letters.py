@@ -1,0 +1,199 @@
+"""Logs and transactions behind the link of a `FakeAdmin`, for the faults that real brokers do not make on demand."""
+
+from __future__ import annotations
+
+import struct
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any
+from uuid import UUID, uuid4
+
+from aiokafka.record.default_records import DefaultRecordBatch, DefaultRecordBatchBuilder
+
+from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.protocol.error_codes import Code
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_groups import with_groups
+from tests.support.clients.dead_letters import Headers, connect_headers
+
+DLQ = "orders-dlq"
+NOW_MS = 1_798_000_000_000
+Place = tuple[str, int]
+
+
+@dataclass
+class Stored:
+    """A batch in a log."""
+
+    offset: int
+    data: bytes
+    count: int
+    producer: int = -1
+    state: str = "committed"
+
+
+@dataclass
+class LittleLetters:
+    """One transactional id. Transactions end without a marker, so an answer ends with the first aborted batch."""
+
+    admin: FakeAdmin
+    logs: dict[Place, list[Stored]] = field(default_factory=dict)
+    errors: dict[Api, tuple[int, str | None]] = field(default_factory=dict)
+    allows_transactions: bool = True
+    epoch: int = 0
+    transactions: int = 0
+    written: dict[tuple[Place, int, int], int] = field(default_factory=dict)
+    """Offsets by place, epoch and sequence: what comes twice is stored once."""
+
+    def __post_init__(self) -> None:
+        self.admin.cluster_id = uuid4().hex  # What was sent back on another one does not count.
+        answers = {
+            Api.FETCH: self._fetch, Api.LIST_OFFSETS: self._list_offsets, Api.FIND_COORDINATOR: self._find,
+            Api.INIT_PRODUCER_ID: self._init, Api.ADD_PARTITIONS_TO_TXN: self._add, Api.PRODUCE: self._produce,
+            Api.END_TXN: self._end,
+        }  # fmt: skip
+        for api, answering in answers.items():
+            self.admin.link.answer(api, answering)
+
+    def make(self, topic: str, partitions: int = 1) -> None:
+        self.admin.put(topic, ((1,),) * partitions, topic_id=topic.encode().ljust(16, b".")[:16])
+
+    def put(self, place: Place, key: bytes | None, value: bytes | None, headers: Headers = ()) -> None:
+        builder = DefaultRecordBatchBuilder(2, 0, 0, -1, -1, -1, 1 << 24)
+        builder.append(0, NOW_MS + self._end_of(place), key, value, list(headers))
+        self._append(place, bytes(builder.build()))
+
+    def fail(self, number: int, why: str = "no customer", besides: Headers = ()) -> None:
+        """A dead letter of Kafka Connect, from `orders`."""
+        headers = connect_headers("orders", number % 2, number, "DataException", f"{why} {number}")
+        self.put((DLQ, 0), b"k%d" % number, b"v%d" % number, (*besides, *headers))
+
+    def read(self, topic: str, state: str | None = "committed") -> list[Any]:
+        """As aiokafka reads them, partition after partition; None: whatever became of their transactions."""
+        batches = (each for place, log in sorted(self.logs.items()) if place[0] == topic for each in log)
+        return [
+            one for each in batches if state in (None, each.state) for one in DefaultRecordBatch(each.data)
+        ]
+
+    @property
+    def offsets(self) -> list[bytes]:
+        """What `Faults.truth` compares."""
+        return [record.value for record in self.read("orders")]
+
+    def _end_of(self, place: Place) -> int:
+        return sum(each.count for each in self.logs.get(place, ()))
+
+    def _stable(self, place: Place) -> int:
+        still_open = (each.offset for each in self.logs.get(place, ()) if each.state == "open")
+        return next(still_open, self._end_of(place))
+
+    def _append(self, place: Place, data: bytes, producer: int = -1, state: str = "committed") -> int:
+        offset, (count,) = self._end_of(place), struct.unpack_from(">i", data, 57)
+        self.logs.setdefault(place, []).append(
+            Stored(offset, offset.to_bytes(8) + data[8:], count, producer, state)
+        )
+        return offset
+
+    def _code(self, api: Api, epoch: int | None = None) -> int:
+        fenced = Code.PRODUCER_FENCED if epoch not in (None, self.epoch) else 0
+        code = self.errors.get(api, (0, None))[0] or fenced
+        if not code and self.admin.on_change is not None:
+            self.admin.on_change()
+        return code
+
+    def _finish(self, state: str) -> None:
+        for each in (each for log in self.logs.values() for each in log if each.state == "open"):
+            each.state = state
+
+    def _fetch(self, request: Any) -> Mapping[str, Any]:
+        (topic,) = request.topics
+        (asked,) = topic.partitions
+        name = next(each.name for each in self.admin.topics.values() if each.id == topic.topic_id.bytes)
+        place = (name, asked.partition)
+        stable = self._stable(place)
+        found = [
+            one for one in self.logs.get(place, ()) if asked.fetch_offset < one.offset + one.count <= stable
+        ]
+        found = [one for at, one in enumerate(found) if all(each.state != "aborted" for each in found[:at])]
+        part = {
+            "partition_index": asked.partition,
+            "error_code": Code.OFFSET_OUT_OF_RANGE if asked.fetch_offset > self._end_of(place) else 0,
+            "high_watermark": self._end_of(place),
+            "last_stable_offset": stable,
+            "aborted_transactions": [
+                {"producer_id": one.producer, "first_offset": one.offset}
+                for one in found
+                if one.state == "aborted"
+            ],
+            "records": b"".join(one.data for one in found),
+        }
+        return {"responses": [{"topic_id": UUID(bytes=topic.topic_id.bytes), "partitions": [part]}]}
+
+    def _list_offsets(self, request: Any) -> Mapping[str, Any]:
+        def told(name: str, part: Any) -> Mapping[str, int]:
+            offset = 0 if part.timestamp == -2 else self._stable((name, part.partition_index))
+            return {"partition_index": part.partition_index, "offset": offset}
+
+        topics = request.topics
+        return {
+            "topics": [
+                {"name": one.name, "partitions": [told(one.name, p) for p in one.partitions]}
+                for one in topics
+            ]
+        }
+
+    def _find(self, request: Any) -> Mapping[str, Any]:
+        return {"node_id": 1, "error_code": self.errors.get(Api.FIND_COORDINATOR, (0, None))[0]}
+
+    def _init(self, request: Any) -> Mapping[str, Any]:
+        if request.transactional_id is not None and not self.allows_transactions:
+            return {"error_code": Code.TRANSACTIONAL_ID_AUTHORIZATION_FAILED}
+        if not request.transaction_timeout:
+            return {
+                "error_code": self.errors.get(Api.INIT_PRODUCER_ID, (Code.INVALID_TRANSACTION_TIMEOUT,))[0]
+            }
+        if code := self._code(Api.INIT_PRODUCER_ID):
+            return {"error_code": code}
+        self._finish("aborted")
+        self.epoch += 1
+        return {"producer_id": 7, "producer_epoch": self.epoch}
+
+    def _add(self, request: Any) -> Mapping[str, Any]:
+        code = self._code(Api.ADD_PARTITIONS_TO_TXN, request.v3_and_below_producer_epoch)
+        parts = [{"partition_index": 0, "partition_error_code": code}]
+        return {"results_by_topic_v3_and_below": [{"name": "orders", "results_by_partition": parts}]}
+
+    def _produce(self, request: Any) -> Mapping[str, Any]:
+        (topic,) = request.topic_data
+        (part,) = topic.partition_data
+        place, data = (topic.name, part.index), bytes(part.records)
+        assert DefaultRecordBatch(data).validate_crc()
+        producer, epoch, sequence = struct.unpack_from(">qhi", data, 43)
+        code = self._code(Api.PRODUCE, epoch)
+        if not code and (place, epoch, sequence) not in self.written:
+            state = "committed" if request.transactional_id is None else "open"
+            self.written[place, epoch, sequence] = self._append(place, data, producer, state)
+        told = {
+            "index": part.index,
+            "error_code": code,
+            "base_offset": self.written.get((place, epoch, sequence), -1),
+        }
+        return {"responses": [{"name": topic.name, "partition_responses": [told]}]}
+
+    def _end(self, request: Any) -> Mapping[str, Any]:
+        code = self._code(Api.END_TXN, request.producer_epoch)
+        if not code:
+            self.transactions += 1
+            self._finish("committed" if request.committed else "aborted")
+        return {"error_code": code}
+
+
+def with_letters(admin: FakeAdmin, count: int = 3) -> LittleLetters:
+    """`orders`, which the group `billing` reads, and so many dead letters of it."""
+    with_groups(admin)
+    little = LittleLetters(admin)
+    little.make("orders", 2)
+    little.make(DLQ)
+    for number in range(count):
+        little.fail(number)
+    return little

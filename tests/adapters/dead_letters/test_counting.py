@@ -1,0 +1,90 @@
+"""Letters counted by cause, step by step."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.dead_letters import causes as module
+from ktui.adapters.dead_letters.causes import CauseCounter, Causes, writer_of
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_letters import DLQ, NOW_MS, LittleLetters, with_letters
+
+NOWHERE = Path("/nonexistent")
+
+
+@pytest.fixture
+def little() -> LittleLetters:
+    return with_letters(FakeAdmin(), 5)
+
+
+async def step(counter: CauseCounter, little: LittleLetters, within_s: float = 60) -> Causes:
+    return await counter.step(little.admin, NOWHERE, "a", within_s=within_s)
+
+
+async def test_the_most_frequent_first_with_first_and_last(little: LittleLetters) -> None:
+    little.fail(5, "too late")
+    little.put((DLQ, 0), b"k", b"no headers")
+    little.fail(7, "too late", [("ktui-sent-back", b"1")])
+    found = await step(CauseCounter(DLQ), little)
+    assert [
+        (one.cause.message, one.count, one.came_back, one.first_ms, one.last_ms) for one in found.causes
+    ] == [
+        ("no customer #", 5, 0, NOW_MS, NOW_MS + 4),
+        ("too late #", 2, 1, NOW_MS + 5, NOW_MS + 7),
+        (None, 1, 0, NOW_MS + 6, NOW_MS + 6),
+    ]
+    assert found.is_complete
+
+
+async def test_steps_count_each_letter_once_and_read_only_what_is_new(little: LittleLetters) -> None:
+    counter = CauseCounter(DLQ)
+    unread = [(await step(counter, little, -1)).unread for _ in range(5)]
+    assert unread == [4, 3, 2, 1, 0]
+    little.fail(5)
+    little.admin.link.sent.clear()
+    assert (await step(counter, little)).records == 6
+    fetches = [read for api, read in little.admin.link.sent if api is Api.FETCH]
+    assert [read.topics[0].partitions[0].fetch_offset for read in fetches] == [5]
+
+
+async def test_a_topic_made_anew_is_counted_anew(little: LittleLetters) -> None:
+    counter = CauseCounter(DLQ)
+    await step(counter, little)
+    little.admin.put(DLQ, ((1,),), topic_id=b"another one.....")
+    assert (await step(counter, little)).records == 5
+
+
+async def test_a_partition_without_a_leader_is_not_taken_for_empty(little: LittleLetters) -> None:
+    little.admin.put(DLQ, ((1,), (2,)), topic_id=little.admin.topics[DLQ].id, leaderless=(1,))
+    found = await step(CauseCounter(DLQ), little)
+    assert (found.records, found.partitions, found.is_complete) == (5, 1, False)
+    assert found.faults == (f"Partition 1 of {DLQ} could not be read to the end: {DLQ}-1 has no leader now.",)
+
+
+async def test_a_damaged_batch_is_told_also_in_later_steps(little: LittleLetters) -> None:
+    stored, counter = little.logs[DLQ, 0][1], CauseCounter(DLQ)
+    stored.data = stored.data[:-1] + b"?"
+    for _ in range(2):
+        found = await step(counter, little)
+        assert (found.records, found.is_complete) == (4, False)
+        assert "offset 1 is damaged" in found.faults[0]
+
+
+async def test_limits_are_told(little: LittleLetters, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(module, "MOST_LETTERS", 6)
+    monkeypatch.setattr(module, "MOST_CAUSES", 1)
+    for number in (5, 6):
+        little.fail(number, "other")
+    assert (await step(CauseCounter(DLQ), little)).faults == (
+        "Only the oldest 6 records are counted.",
+        "Only 1 causes are listed; 1 records have others.",
+    )
+
+
+async def test_the_newest_records_say_whether_a_topic_holds_dead_letters(little: LittleLetters) -> None:
+    little.put(("orders", 0), b"k", b"v", [("traceparent", b"1")])
+    assert await writer_of(little.admin, DLQ) == "Kafka Connect"
+    assert await writer_of(little.admin, "orders") is None

@@ -1,0 +1,207 @@
+"""Dead letters on real brokers: counted by cause, and sent back once whenever ktui is killed."""
+
+from __future__ import annotations
+
+import json
+import random
+import signal
+import subprocess
+import sys
+import time
+from collections import Counter
+from collections.abc import Callable
+from pathlib import Path
+from typing import Final
+from uuid import uuid4
+
+import pytest
+from confluent_kafka import Consumer, TopicPartition
+
+from ktui.adapters.sandbox.cluster import Sandbox
+from tests.integration.real import ROOT, Real
+from tests.support.clients.dead_letters import (
+    Written,
+    quarkus_headers,
+    read_all,
+    spring_headers,
+    streams_headers,
+    write,
+)
+from tests.support.clients.independent import wait_until, while_it_passes
+from tests.support.patience import PATIENCE_S
+from tests.support.programs.killed_in_batch import STEPS
+from tests.support.programs.terminal import Terminal, ktui
+
+pytestmark = pytest.mark.integration
+NewTopic = Callable[..., str]
+TRACE: Final = ("traceparent", b"00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
+ONCE: Final = ("ktui-sent-back", b"1")
+
+
+@pytest.fixture
+def real(cluster: Sandbox, tmp_path: Path) -> Real:
+    return Real.of(cluster, tmp_path)
+
+
+def fill(real: Real, dlq: str, target: str, count: int) -> list[Written]:
+    """Letters of two causes with bytes that are no text, for three partitions; returns how they must come back."""
+    chance = random.Random(count)
+    due = [
+        Written(target, n % 3, b"\xff%d" % n, chance.randbytes(chance.randrange(200)), (TRACE, ONCE))
+        for n in range(count)
+    ]
+    letters = (
+        Written(
+            dlq,
+            n % 2,
+            one.key,
+            one.value,
+            (TRACE, *spring_headers(target, n % 3, n, f"x.{'AB'[n % 5 < 1]}", "no")),
+        )
+        for n, one in enumerate(due)
+    )
+    write(real.cluster.bootstrap_servers, letters, **{"compression.type": "lz4"})
+    return due
+
+
+def test_causes_counts_and_targets_by_the_headers_of_spring_quarkus_and_streams(
+    real: Real, new_topic: NewTopic
+) -> None:
+    servers, dlq = real.cluster.bootstrap_servers, new_topic(2)
+    writers = {new_topic(2): spring_headers, new_topic(2): quarkus_headers, new_topic(2): streams_headers}
+    counts = dict(zip(writers, (5, 3, 2), strict=True))
+    originals = [
+        Written(name, 1, b"k%d" % n, b"\0%d" % n, (TRACE,)) for name in writers for n in range(counts[name])
+    ]
+    write(servers, originals)
+    for name, headers_of in writers.items():
+        own = () if headers_of is streams_headers else (TRACE,)
+        told = (headers_of(name, 1, n, "com.shop.Unknown", f"no customer c{n}") for n in range(counts[name]))
+        write(servers, (Written(dlq, 0, b"k%d" % n, b"\0%d" % n, (*own, *one)) for n, one in enumerate(told)))
+    group, first = f"reports-{uuid4().hex[:8]}", next(iter(writers))
+    reader = Consumer({"bootstrap.servers": servers, "group.id": group})
+    while_it_passes(lambda: reader.commit(offsets=[TopicPartition(first, 1, 1)], asynchronous=False))
+    reader.close()
+
+    document = json.loads(real.done("dlq", "causes", dlq, "--json"))
+    assert document["read"] == {"partitions": 2, "records": 10, "complete": True}
+    assert [(one["topic"], one["exception"], one["message"], one["count"]) for one in document["causes"]] == [
+        (name, "com.shop.Unknown", "no customer #", count) for name, count in counts.items()
+    ]
+    ran = real.ktui("dlq", "send-back", dlq, "--wait", "0", "--execute")
+    assert ran.returncode == 0, ran.stderr
+    assert f"The group {group} (not running) reads {first} and will see these 5 records twice." in ran.stderr
+    for name in writers:
+        before = [one for one in originals if one.topic == name]
+        assert read_all(servers, name, "read_uncommitted") == [
+            *before,
+            *(one._replace(headers=(TRACE, ONCE)) for one in before),
+        ]
+    intent, result = real.audit()
+    assert (intent["parameters"]["records"], result["outcome"]) == (counts, "done")
+
+
+def test_killed_at_each_step_of_a_batch_every_letter_is_seen_once(real: Real, new_topic: NewTopic) -> None:
+    servers, dlq, target = real.cluster.bootstrap_servers, new_topic(2), new_topic(3)
+    due = fill(real, dlq, target, 1_500)
+    words = ("dlq", "send-back", dlq, "--rate", "800", "--wait", "0", "--execute")
+    for step in STEPS:
+        program = [
+            sys.executable,
+            "-m",
+            "tests.support.programs.killed_in_batch",
+            step,
+            *words,
+            "-b",
+            servers,
+        ]
+        ran = subprocess.run(
+            program, env=real.env, cwd=ROOT, capture_output=True, timeout=PATIENCE_S, check=False
+        )
+        assert ran.returncode == -signal.SIGKILL, ran.stderr
+    assert "Sent 700 dead letters" in real.done(*words)
+    wait_until(lambda: len(read_all(servers, target)) >= len(due), PATIENCE_S, "the last commit is seen")
+    assert Counter(read_all(servers, target)) == Counter(due)
+    assert len(read_all(servers, target, "read_uncommitted")) == len(due) + 2 * 200
+
+
+@pytest.mark.matrix
+def test_ten_thousand_are_sent_back_once_with_five_kills_in_between(real: Real, new_topic: NewTopic) -> None:
+    servers, dlq, target = real.cluster.bootstrap_servers, new_topic(2), new_topic(3)
+    due, chance = fill(real, dlq, target, 10_000), random.Random(5)
+    words = ("dlq", "send-back", dlq, "--rate", "2000", "--wait", "0", "--execute")
+
+    def noted() -> int:
+        return sum(
+            path.read_text().count("],[") for path in (real.state / "ktui" / "sent-back").glob("*.jsonl")
+        )
+
+    for goal in range(1_000, 8_000, 1_500):
+        with subprocess.Popen([sys.executable, "-m", "ktui", *words, "-b", servers], env=real.env) as sender:
+            try:
+                wait_until(lambda goal=goal: noted() >= goal, PATIENCE_S, f"{goal} are sent")
+                time.sleep(chance.uniform(0, 0.25))  # anywhere in the next batch
+            finally:
+                sender.kill()
+        assert sender.returncode == -signal.SIGKILL
+    real.done(*words)
+    wait_until(lambda: len(read_all(servers, target)) >= len(due), PATIENCE_S, "the last commit is seen")
+    assert Counter(read_all(servers, target)) == Counter(due)
+    assert "all 10,000 were sent back before" in real.refused(0, *words)
+    causes = json.loads(real.done("dlq", "causes", dlq, "--json"))["causes"]
+    assert [(one["count"], one["sent_back"]) for one in causes] == [(8_000, 8_000), (2_000, 2_000)]
+
+
+@pytest.mark.matrix
+def test_in_a_topic_that_has_grown_the_key_decides(real: Real, new_topic: NewTopic) -> None:
+    servers, dlq, target, like = real.cluster.bootstrap_servers, new_topic(1), new_topic(2), new_topic(5)
+    write(servers, (Written(name, -1, b"c%d" % n, b"old") for name in (target, like) for n in range(40)))
+    old = read_all(servers, target)
+    write(
+        servers,
+        (
+            Written(dlq, 0, one.key, b"again", quarkus_headers(target, one.partition, 0, "X", "no"))
+            for one in old
+        ),
+    )
+    real.done("topic", "alter", target, "--partitions", "5")
+    ran = real.ktui("dlq", "send-back", dlq, "--wait", "0", "--execute")
+    assert f"{target} has 5 partitions now" in ran.stderr
+    wait_until(lambda: len(read_all(servers, target)) == 80, PATIENCE_S, "the commit is seen")
+    again = {one.key: one.partition for one in read_all(servers, target) if one.value == b"again"}
+    assert again == {one.key: one.partition for one in read_all(servers, like)}
+
+
+@pytest.mark.matrix
+def test_by_keyboard_from_the_topic_to_sent_back_and_stopped(real: Real, new_topic: NewTopic) -> None:
+    servers, target, dlq = real.cluster.bootstrap_servers, new_topic(1), f"billing-{uuid4().hex[:8]}_error"
+    real.client.create(dlq, 1, 3)
+    records = [Written(target, 0, b"c%d" % n, b'{"order": %d}' % n) for n in range(3_000)]
+    write(servers, records)
+    told = (
+        spring_headers(target, 0, n, "com.shop.Unknown", f"no customer c{n}") for n in range(len(records))
+    )
+    write(
+        servers,
+        (one._replace(topic=dlq, headers=headers) for one, headers in zip(records, told, strict=True)),
+    )
+    with Terminal(ktui("-b", servers, "--topic", dlq), columns=110, rows=34, env=real.env) as terminal:
+        terminal.wait_for("dead letters, written by Spring Kafka", PATIENCE_S)
+        terminal.press("Q")
+        for words in ("3,000 dead letters of 1 cause", "no customer #", f"Original  {target}-0 at 2,999"):
+            terminal.wait_for(words, PATIENCE_S)
+        terminal.wait_for(lambda lines: any(line.count('"order": 2999') == 2 for line in lines), PATIENCE_S)
+        terminal.press("K")
+        terminal.wait_for("How many", PATIENCE_S)
+        terminal.press("ctrl+s")
+        terminal.wait_for("Sends 3,000 dead letters", PATIENCE_S)
+        terminal.type("yes")
+        terminal.press("enter")
+        terminal.wait_for("of 3,000.", PATIENCE_S)
+        terminal.press("escape")
+        terminal.wait_for("stopped", PATIENCE_S)
+        wait_until(lambda: len(real.audit()) == 2, PATIENCE_S, "it has ended")
+        sent = len(read_all(servers, target, "read_uncommitted")) - len(records)
+        assert 0 < sent < len(records)
+        terminal.wait_for(f"{sent:,} sent back", PATIENCE_S)
+    real.client.delete(dlq)

@@ -1,0 +1,39 @@
+"""`ktui`, which kills itself with SIGKILL at one step of its second batch of dead letters: STEP WORDS..."""
+
+from __future__ import annotations
+
+import os
+import signal
+import sys
+from itertools import count
+from typing import Any, Final
+
+from ktui.adapters.changes.dead_letters.writer import BatchWriter
+from ktui.adapters.dead_letters.journal import Journal
+from ktui.tui.cli.root import run
+
+STEPS: Final = {
+    "written, not noted": (Journal, "begin"),
+    "noted, not committed": (BatchWriter, "commit"),
+    "committed, not noted": (Journal, "end"),
+}
+"""The method that it does not come to call."""
+
+
+def main() -> None:
+    owner, name = STEPS[sys.argv.pop(1)]
+    own, calls = getattr(owner, name), count(1)
+    # Where the run before broke off, `end` is called for its batch first.
+    fatal = 3 if name == "end" else 2
+
+    def or_die(*args: Any, **named: Any) -> Any:
+        if next(calls) == fatal:
+            os.kill(os.getpid(), signal.SIGKILL)
+        return own(*args, **named)
+
+    setattr(owner, name, or_die)
+    run()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,87 @@
+"""What `ktui dlq send-back` shows and does."""
+
+from __future__ import annotations
+
+import time
+from math import inf
+from typing import Any, Final
+
+from ktui.adapters.changes.dead_letters.choice import SendBack
+from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Outcome, Plan
+from ktui.adapters.changes.registry import BY_NAME
+from ktui.adapters.common.errors import NothingToDo
+from ktui.adapters.connections.target import Target
+from ktui.adapters.live.one_round import open_cluster
+from ktui.tui.cli.changes.change_command import values_given
+from ktui.tui.cli.changes.run_change import report_lost, show_plan, tell
+from ktui.tui.cli.exits import Exit, complain, note, run_command
+from ktui.tui.cli.printing import print_json, tell_change
+
+_PROGRESS_S: Final = 5.0
+
+
+def send_back(target: Target, given: dict[str, Any]) -> None:
+    """Show the plan, or carry it out."""
+    executes, as_json = given.pop("executes"), given.pop("as_json")
+    operation = BY_NAME["send-back"]
+    change = operation.asked(values_given(operation, given))
+    operation.check(change)
+    run_command(lambda: _send_back(target, change, executes=executes, as_json=as_json))
+
+
+async def _send_back(target: Target, change: SendBack, *, executes: bool, as_json: bool) -> int:
+    async with open_cluster(target) as cluster:
+        await cluster.snapshot()
+        operator = cluster.operator
+        if not executes and not as_json:
+            return await show_plan(operator, change, then="with --execute they are sent.")
+        try:
+            plan = await operator.plan(change)
+        except NothingToDo:
+            if as_json:
+                print_json(_document(change, None, None))
+            raise
+        if not executes:
+            print_json(_document(change, plan, None))
+            return Exit.DONE
+        for sentence in () if plan.refusals else (*plan.facts, *plan.warnings):
+            note(sentence)
+        outcome = await operator.apply(plan, typed=plan.confirmation.expected, report=_Progress().report)
+    if as_json:
+        print_json(_document(change, plan, outcome))
+    return tell(outcome, complain if as_json else tell_change)
+
+
+def _document(asked: SendBack, plan: Plan | None, outcome: Outcome | None) -> dict[str, Any]:
+    """Without a plan there is nothing to send."""
+    change = asked if plan is None else plan.change
+    assert isinstance(change, SendBack)
+    choice = change.choice
+    return {
+        "topic": change.topic,
+        "state": "done" if plan is None else "planned" if outcome is None else outcome.state.value,
+        "targets": {} if choice is None else dict(choice.by_target),
+        "sent": change.tally.sent,
+        "left": []
+        if choice is None
+        else [{"reason": why, "count": n} for why, n in choice.left.most_common()],
+        "failed_again": [cause.id for cause in change.tally.came_back],
+        "transactions": None if choice is None else choice.in_transactions,
+        "warnings": [] if plan is None else list(plan.warnings),
+        "refusals": [] if plan is None else [refusal.sentence for refusal in plan.refusals],
+    }
+
+
+class _Progress:
+    """A line now and then, and not one for each batch."""
+
+    def __init__(self) -> None:
+        self._told_at = -inf
+
+    def report(self, progress: ChangeProgress) -> None:
+        report_lost(progress)
+        if progress.stage is ChangeStage.SENT:
+            self._told_at = time.monotonic()
+        elif progress.stage is ChangeStage.WAITING and time.monotonic() - self._told_at >= _PROGRESS_S:
+            self._told_at = time.monotonic()
+            complain(progress.sentence)

@@ -1,0 +1,20 @@
+"""Causes of dead letters in words."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui.adapters.dead_letters.letter import Cause
+from ktui.tui.text.sanitise import safe
+
+NOT_TOLD: Final = "no header says why"
+
+
+def exception_name(cause: Cause) -> str:
+    """Without its package."""
+    return safe((cause.exception or "").rpartition(".")[2])
+
+
+def cause_text(cause: Cause) -> str:
+    """`DataException: no customer #`"""
+    return ": ".join(filter(None, (exception_name(cause), safe(cause.message or "")))) or NOT_TOLD
