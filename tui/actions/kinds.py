@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 FILES: Final = (
     "cluster", "topics", "partitions", "brokers", "records", "groups", "acls", "users", "quotas", "connectors",
-    "schemas",
+    "schemas", "dead_letters",
 )  # fmt: skip
 """In `ktui.tui.kinds`; their commands stand in the help in this order."""
 KINDS: Final[tuple[Kind, ...]] = tuple(import_module(f"ktui.tui.kinds.{name}").KIND for name in FILES)

@@ -14,6 +14,7 @@ from ktui.tui.cells.rates import RateLook
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text.sanitise import safe
+from ktui.tui.views.dead_letters.holders import HolderNote
 from ktui.tui.views.help_page import REPLICAS, HelpPage
 from ktui.tui.views.overview.traffic import OF_CLUSTER
 from ktui.tui.views.tabbed_view import TabbedView
@@ -42,6 +43,7 @@ class TopicView(TabbedView):
 
     def __init__(self, state: ConsoleState) -> None:
         self._details = DetailsReader(state, self, self.update_view)
+        self._dead_letters = HolderNote(state, self, self.update_view)
         context = TabContext(state, self, self._details, self.update_view)
         self._tabs = {make.NAME: make(context) for make in TABS}
         super().__init__(state, {name: tab.table for name, tab in self._tabs.items()})
@@ -70,7 +72,7 @@ class TopicView(TabbedView):
             self._details.keep_fresh(topic)
         look = RateLook(self.state.rates, OF_CLUSTER.at(self.room))
         lines = facts(self.state.snapshot, topic, look) if topic is not None else ()
-        self.show_facts(lines)
+        self.show_facts(lines and (*lines, *self._dead_letters.lines(self.subject)))
         self._tab.draw(topic)
         self.show_tabs(self._tab.note())
         super().update_view()

@@ -12,6 +12,7 @@ from ktui.adapters.cluster.health import ALL_WELL
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.connectors.model import NOT_ASKED, SINK, ConnectorsView
+from ktui.adapters.dead_letters.names import is_named_so
 from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
 from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates
@@ -90,6 +91,8 @@ def _troubled_title(topic: Topic, readers: Readers) -> Iterator[Run]:
 
 def _title(topic: Topic, written: LastWrites) -> Iterator[Run]:
     yield Run(safe(topic.name), Tone.TITLE)
+    if is_named_so(topic.name):
+        yield Run("  dead letters", Tone.ACCENT)
     words = [counted(topic.partition_count, "partition")]
     if (at := written.at_ms.get(topic.name)) is not None:
         words.append(f"last write {written.times.short(at / 1_000, written.now)}")

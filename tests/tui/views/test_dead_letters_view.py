@@ -1,0 +1,86 @@
+"""The screen of dead letters, on logs made of values."""
+
+from __future__ import annotations
+
+from contextlib import AbstractAsyncContextManager
+from dataclasses import replace
+from pathlib import Path
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+
+from ktui.adapters.changes.operator import Operator, Paths
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.connections.target import Target
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_letters import DLQ, LittleLetters, with_letters
+from tests.support.clients.dead_letters import spring_headers
+from tests.tui.builders import small, topic
+from tests.tui.harness import Console, console
+from tests.tui.scripted_feed import SilentPool
+
+ORDER = b'{"card": "4111", "order": 7}'
+
+
+@pytest.fixture
+def little() -> LittleLetters:
+    """Two letters of Spring whose originals are there; that of the newer one has other bytes."""
+    made = with_letters(FakeAdmin(), 0)
+    for offset, original in enumerate((ORDER, ORDER.replace(b" ", b""))):
+        made.put(("orders", 1), b"c42", original)
+        made.put(
+            (DLQ, 0), b"c42", ORDER, spring_headers("orders", 1, offset, "a.Unknown", "no \x1b[2Jcustomer 42")
+        )
+    return made
+
+
+def on(little: LittleLetters, folder: Path, **settings: Any) -> AbstractAsyncContextManager[Console]:
+    operator = Operator(little.admin, Target(), paths=Paths(folder / "audit", folder))
+    snapshot = replace(small(), topics=TopicMap.of([topic("orders"), topic(DLQ)]))
+    return console(snapshot, cluster=SimpleNamespace(operator=operator, pool=SilentPool()), **settings)
+
+
+async def test_from_the_topics_to_one_letter_sent_back(little: LittleLetters, tmp_path: Path) -> None:
+    async with on(little, tmp_path) as ui:
+        await ui.press("3", "down")
+        await ui.until(lambda: f"{DLQ}  dead letters" in ui.text)
+        await ui.press("Q")
+        await ui.until(lambda: "Original  orders-1 at 1" in ui.text)
+        assert "2 dead letters of 1 cause" in ui.text
+        assert "Its key or value has other bytes." in ui.text
+        assert "\x1b" not in ui.text
+        await ui.press("enter", "down")
+        await ui.until(lambda: "Original  orders-1 at 0" in ui.text)
+        assert "other bytes" not in ui.text
+        await ui.press("K")
+        await ui.until(lambda: "the letter 0:0" in ui.text)
+        await ui.press("tab", "backspace", "0", "ctrl+s")
+        await ui.until(lambda: "Sends 1 dead letter" in ui.text)
+        await ui.press("y", "e", "s", "enter")
+        await ui.until(lambda: len(little.offsets) == 3)
+        await ui.until(lambda: "Sent 1 dead letter" in ui.text)
+        await ui.pass_time(5)
+        await ui.until(lambda: "sent back" in ui.line_with("orders-1 at 0"))
+        assert "waits" in ui.line_with("orders-1 at 1")
+
+
+@pytest.mark.parametrize("masked", ["orders", DLQ])
+async def test_the_masks_of_both_topics_hold(little: LittleLetters, tmp_path: Path, masked: str) -> None:
+    async with on(little, tmp_path, mask_rules=(MaskRule(masked, ".card"),)) as ui:
+        await ui.press("Q", "enter")
+        await ui.until(lambda: "Original" in ui.text)
+        assert ui.text.count("***") == 2
+        assert "4111" not in ui.text
+
+
+async def test_an_ordinary_topic_is_not_called_one_of_dead_letters(
+    little: LittleLetters, tmp_path: Path
+) -> None:
+    async with on(little, tmp_path) as ui:
+        await ui.press("colon")
+        await ui.type("dlq orders")
+        await ui.press("enter")
+        await ui.until(lambda: "are no dead letters" in ui.text)
+        assert "send back" not in ui.keys

@@ -1,0 +1,71 @@
+"""Dead letters: their screen, and sending them back."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import TYPE_CHECKING, Any, Final
+
+from ktui.frozen import frozen
+from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup
+from ktui.tui.actions.kind import Kind
+from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.screen import Screen
+from ktui.tui.actions.selected import Shown, Thing
+from ktui.tui.kinds.topics import names_from
+
+if TYPE_CHECKING:
+    from ktui.tui.actions.rights import Seen
+
+SCREEN: Final = "dlq"
+
+
+@frozen
+class LettersHere(Thing):
+    """The cause under the cursor, or one letter of it."""
+
+    kind = "dead letter"
+    topic: str
+    cause: str
+    only: tuple[int, int] | None = None
+    """Partition and offset."""
+    to: str = ""
+    """Where they probably came from, if no header says it."""
+
+    @property
+    def values(self) -> Mapping[str, Any]:
+        return {"topic": self.topic, "causes": (self.cause,), "only": self.only}
+
+
+def _of_topic_here(view: Shown) -> Place:
+    """Of the topic here if it may hold some; else the list of those that may."""
+    from ktui.adapters.dead_letters.names import is_worth_a_look
+
+    topic = view.topic_here()
+    connectors = view.picture.connectors.connectors or ()
+    may_hold = topic is not None and (
+        is_worth_a_look(topic) or any(one.dead_letters == topic for one in connectors)
+    )
+    return Place(SCREEN, topic if may_hold else None)
+
+
+def _seen() -> tuple[Seen, ...]:
+    from ktui.tui.actions.rights import READ_TOPIC, THE_SCREEN_SAYS_IT, Seen
+
+    return (Seen("dead letters", (READ_TOPIC,), "dead-letters", ("dlq causes",), without=THE_SCREEN_SAYS_IT),)
+
+
+KIND: Final = Kind(
+    "dead letter",
+    (
+        Screen(SCREEN, "dead_letters.view.DeadLettersView", "Q", "dead letters by cause; send them back",
+               ("dead-letters",), title="dead letters", short="causes", words=("dead-letters",),
+               argument=Argument("[TOPIC]", names=names_from), in_replay=False,
+               choice="dead_letters.choice.DeadLetterTopics", under="topics", leads=_of_topic_here),
+    ),
+    (
+        Command("send-back", "K", "send back", "the dead letters here, to their topic", HelpGroup.CHANGING,
+                words=("send-back",), operation="send-back", opens="views.dead_letters.changes.send_back",
+                is_local=True),
+    ),
+    _seen,
+)  # fmt: skip

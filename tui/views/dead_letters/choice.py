@@ -1,0 +1,60 @@
+"""Whose dead letters: the topics that hold some, or may."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Mapping
+from typing import ClassVar
+
+from textual import on
+
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.dead_letters.names import is_worth_a_look
+from ktui.tui.actions.page_stack import Place
+from ktui.tui.kinds.dead_letters import SCREEN
+from ktui.tui.text.formats import counted
+from ktui.tui.views.help_page import HelpPage
+from ktui.tui.views.messages import Go
+from ktui.tui.views.topics.view import TopicsView
+from ktui.widgets.tables.big_table import BigTable
+from ktui.widgets.tables.rows import RowModel
+from ktui.widgets.text.cells import Line, Run, Tone
+
+
+class DeadLetterTopics(TopicsView):
+    ABOUT = HelpPage(
+        "Which topics hold dead letters?",
+        (("TOPIC", "those whose name or connector says so; any other: :dlq TOPIC"),),
+        (("open", "its dead letters by cause"), ("filter", "by name")),
+    )
+    KEYS: ClassVar[Mapping[str, str]] = {"open": "causes", "filter": "filter", "sort": "sort"}
+
+    def _holds(self) -> Callable[[Topic], bool]:
+        matches = self.name_filter.matches
+        of_connectors = {each.dead_letters for each in self.state.connectors.connectors or ()}
+        return lambda topic: (
+            (is_worth_a_look(topic.name) or topic.name in of_connectors) and matches(topic.name)
+        )
+
+    def show_place(self, place: Place) -> None:
+        self._kept_for = None  # Other connectors may be known by now.
+        super().show_place(place)
+
+    def title(self) -> Line:
+        if not self.state.snapshot.is_loaded:
+            return super().title()
+        topics = counted(self.table.model.count, "topic")
+        return Run("Dead letters", Tone.TITLE), Run(f"  {topics} that may hold some", Tone.MUTED)
+
+    def empty_text(self, model: RowModel) -> str:
+        if self.state.snapshot.knows_topics and self.name_filter.is_empty:
+            return "No topic is named like one of dead letters. :dlq TOPIC looks into any."
+        return super().empty_text(model)
+
+    def offers(self) -> frozenset[str]:
+        return super().offers() & {"open", "filter", "sort", "reverse", "copy"}
+
+    @on(BigTable.Selected)
+    def _open(self, event: BigTable.Selected) -> None:
+        event.stop()
+        event.prevent_default()
+        self.post_message(Go(Place(SCREEN, str(event.key))))

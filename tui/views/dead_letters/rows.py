@@ -1,0 +1,102 @@
+"""Causes and their letters as rows."""
+
+from __future__ import annotations
+
+from collections.abc import Set
+from typing import Final
+
+from ktui.adapters.dead_letters.causes import CauseCount, Causes, Listed
+from ktui.adapters.dead_letters.letter import MOST_RETURNS, LetterId, Origin
+from ktui.tui.text.dead_letters import NOT_TOLD, exception_name
+from ktui.tui.text.formats import UNKNOWN, counted, number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import Times
+from ktui.widgets.tables.rows import Row
+from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, Run, Tone
+
+LETTER_COLUMNS: Final = (
+    ColumnSpec("time", "TIME", 12),
+    ColumnSpec("partition", "P", 3, Align.RIGHT),
+    ColumnSpec("offset", "OFFSET", 10, Align.RIGHT, min_width=7),
+    ColumnSpec("key", "KEY", 10, grow=True, min_width=8, max_width=40),
+    ColumnSpec("from", "CAME FROM", 30, grow=True, min_width=24, max_width=50),
+    ColumnSpec("state", "STATE", 15),
+)
+
+
+def cause_columns(causes: Causes | None) -> tuple[ColumnSpec, ...]:
+    """The cause gets the room that numbers and names do not need."""
+    counts = () if causes is None else causes.causes
+    digits = max((len(number(each.count)) for each in counts), default=0)
+    longest = max((len(each.cause.topic or "") for each in counts), default=0)
+    return (
+        ColumnSpec("count", "COUNT", max(5, digits), Align.RIGHT),
+        ColumnSpec("waiting", "WAITING", max(7, digits), Align.RIGHT),
+        ColumnSpec("from", "FROM", min(32, max(4, longest)), min_width=12),
+        ColumnSpec("cause", "CAUSE", 40, grow=True, min_width=22),
+        ColumnSpec("first", "FIRST", 8, rank=1),
+        ColumnSpec("last", "LAST", 8),
+        ColumnSpec("id", "ID", 8, rank=2, leaves=30),
+    )
+
+
+def cause_row(each: CauseCount, times: Times, now: float) -> Row:
+    """Its key is the id of the cause."""
+    waiting = each.count - each.sent_back
+    cells: tuple[Cell, ...] = (
+        Run(number(each.count)),
+        Run(number(waiting), Tone.WARN if waiting else Tone.MUTED),
+        Run(safe(each.cause.topic or UNKNOWN)),
+        _cause(each),
+        *(
+            Run(UNKNOWN if at is None else times.short(at / 1000, now))
+            for at in (each.first_ms, each.last_ms)
+        ),
+        Run(each.cause.id, Tone.MUTED),
+    )
+    return Row(each.cause.id, cells)
+
+
+def _cause(each: CauseCount) -> Line:
+    name, message = exception_name(each.cause), safe(each.cause.message or "")
+    if not name:
+        return (Run(message),) if message else (Run(NOT_TOLD, Tone.MUTED),)
+    return Run(name), Run(f"  {message}", Tone.MUTED)
+
+
+def letter_row(letter: Listed, key: str, sent: Set[LetterId], times: Times, now: float) -> Row:
+    """Its key is the id of the letter; `key`: the text of the record's."""
+    partition, offset, at = letter.id
+    cells = (
+        Run(UNKNOWN if at < 0 else times.exact(at / 1000, now)),
+        Run(str(partition)),
+        Run(number(offset)),
+        Run(safe(key)),
+        Run(place_text(letter.origin)),
+        _state(letter, sent),
+    )
+    return Row(letter.id, cells)
+
+
+def _state(letter: Listed, sent: Set[LetterId]) -> Run:
+    if letter.id in sent:
+        return Run("sent back", Tone.GOOD)
+    if letter.returns >= MOST_RETURNS:
+        return Run("came back twice", Tone.BAD)
+    return Run("came back once", Tone.WARN) if letter.returns else Run("waits")
+
+
+def place_text(origin: Origin | None) -> str:
+    """`orders-3 at 12,345`"""
+    if origin is None:
+        return UNKNOWN
+    partition = "" if origin.partition is None else f"-{origin.partition}"
+    return safe(origin.topic) + partition + ("" if origin.offset is None else f" at {origin.offset:,}")
+
+
+def summary(causes: Causes) -> str:
+    """`812 dead letters of 3 causes, 12 sent back`"""
+    sent = sum(each.sent_back for each in causes.causes)
+    words = f"{counted(causes.records, 'dead letter')} of {counted(len(causes.causes), 'cause')}"
+    words += f", {sent:,} sent back" if sent else ""
+    return words + (f"; reading, {causes.unread:,} to go" if causes.unread else "")
