@@ -45,6 +45,8 @@ class Screen(NamedTuple):
     """Which problems its tab counts."""
     is_useful: Callable[[ClusterPicture], bool] = _always
     """Whether this cluster has what it shows; without it there is no tab."""
+    is_recorded: Callable[[ClusterPicture], bool] = _always
+    """Whether this picture of a replay has what it shows."""
     leads: Callable[[Shown], Place | None] | None = None
     """What its key and its word show from here, where that hangs on what is under the cursor."""
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from typing import Final, Protocol
 
-from ktui.adapters.groups.view import EMPTY_GROUPS
 from ktui.tui.actions.commands import COMMANDS, Command
 from ktui.tui.actions.page_stack import PageStack, Place, ScreenName
+from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.tty import terminal
 from ktui.tui.views.view import View
@@ -16,7 +16,6 @@ _SHOWN: Final = frozenset(
     {("chart", ScreenName.CHART), ("tail-here", ScreenName.TAIL), ("may-stop", ScreenName.MAY_STOP)}
 )
 """Commands where they would lead."""
-_RECORDED_WITH_GROUPS: Final = frozenset({"groups", "group", "connectors", "connector", "connected"})
 
 
 class HasView(Protocol):
@@ -71,8 +70,8 @@ def _why_elsewhere(shown: Shown, command: Command) -> str | None:
     settings, is_replay = shown.state.settings, shown.state.player is not None
     if is_replay and (command.in_replay is False or command.changes_cluster):
         return "This is a replay: there is no cluster to ask or to change."
-    if is_replay and command.name in _RECORDED_WITH_GROUPS and shown.state.groups is EMPTY_GROUPS:
-        return "Groups and connectors are not in this recording."
+    if is_replay and command.name in SCREENS and not SCREENS[command.name].is_recorded(shown.state.picture):
+        return "That is not in this recording."
     if command.name == "earlier" and terminal.is_served():
         return "A page in a browser shows the cluster as it is now."
     if not is_replay and command.in_replay:

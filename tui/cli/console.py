@@ -8,11 +8,11 @@ from typing import TYPE_CHECKING, Any, NoReturn
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.garbage import MANY, kept
 from ktui.adapters.connections.target import Target
+from ktui.tui.application.earlier import run_with_its_past
 from ktui.tui.cli.all_clusters import AllClusters
 from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.exits import Exit, complain, failed_unexpectedly
 from ktui.tui.cli.options import has_address, require_address, take_connection, target_from
-from ktui.tui.cli.recordings.earlier import run_with_its_past
 from ktui.tui.profiles.config import Config, read_config
 from ktui.tui.tty import terminal
 from ktui.tui.tty.charset import charset_for

@@ -56,6 +56,10 @@ def _at(key: str, picture: ClusterPicture) -> ConnectorHere | None:
     return None if found is None else ConnectorHere(found.name, found.connect)
 
 
+def _are_asked(picture: ClusterPicture) -> bool:
+    return picture.connectors.is_asked
+
+
 def _seen() -> tuple[Seen, ...]:
     from ktui.tui.actions.rights import Seen
 
@@ -90,9 +94,10 @@ KIND: Final = Kind(
         Screen("connectors", "connectors.view.ConnectorListView", "0", "what Kafka Connect moves, and what failed",
                ("connectors",), argument=FILTER, tab=("Connectors", "Conn"),
                problems=(ProblemKind.CONNECTOR_FAILED, ProblemKind.TASK_FAILED),
-               is_useful=lambda picture: picture.connectors.is_asked),
+               is_useful=_are_asked, is_recorded=_are_asked),
         Screen("connector", "connectors.connector_view.ConnectorView", "",
-               "why one failed, its tasks, topics, offsets", ("connectors",), argument=CONNECTOR, under="connectors"),
+               "why one failed, its tasks, topics, offsets", ("connectors",), argument=CONNECTOR, under="connectors",
+               is_recorded=_are_asked),
     ),
     (
         Command("connected", "C", "connector", "of the group or topic here, and back", HelpGroup.MOVING,

@@ -52,6 +52,10 @@ def _at(name: str, picture: ClusterPicture) -> GroupHere:
     return GroupHere(name)
 
 
+def _are_recorded(picture: ClusterPicture) -> bool:
+    return picture.groups.revision > 0
+
+
 def _seen() -> tuple[Seen, ...]:
     from ktui.tui.actions.rights import (
         DESCRIBE_CLUSTER,
@@ -81,9 +85,10 @@ KIND: Final = Kind(
     "group",
     (
         Screen("groups", "groups.view.GroupListView", "6", "who reads, how far behind", ("groups",),
-               words=("lag",), argument=FILTER, tab=("Groups", "Group"), problems=_PROBLEMS),
+               words=("lag",), argument=FILTER, tab=("Groups", "Group"), problems=_PROBLEMS,
+               is_recorded=_are_recorded),
         Screen("group", "groups.group_view.GroupView", "", "how far one group has read, its members", ("lag",),
-               argument=GROUP, under="groups"),
+               argument=GROUP, under="groups", is_recorded=_are_recorded),
         Screen("why", "causes.view.CausesView", "", "why a group is behind, and since when", ("causes",),
                argument=GROUP, in_replay=False, under="groups"),
         Screen("group-history", "group_history.view.GroupHistoryView", "", "lag, members and rebalances of the past",

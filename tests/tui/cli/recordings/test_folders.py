@@ -10,7 +10,7 @@ from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.tui.application.app import KtuiApp
-from ktui.tui.cli.recordings.earlier import run_with_its_past
+from ktui.tui.application.earlier import run_with_its_past
 from ktui.tui.console.past import Past
 from ktui.tui.console.settings import ConsoleSettings
 from tests.adapters.recordings.shown.scenes import incident

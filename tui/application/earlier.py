@@ -27,10 +27,10 @@ def run_with_its_past(app: KtuiApp) -> KtuiApp:
 def _replay_of(live: KtuiApp, past: Past) -> KtuiApp:
     from ktui.adapters.groups.view import NOTHING
     from ktui.adapters.recordings.replay_feed import ReplayFeed
+    from ktui.tui.actions.screens import BY_NAME as SCREENS
     from ktui.tui.application.app import KtuiApp
-    from ktui.tui.cli.screens import RECORDED
 
-    state, screen = live.state, live.page_stack.places[0].screen
+    state, screen = live.state, _first_screen(live)
     state.feed.look_at_groups(NOTHING)
     keys = f"{state.key('pause')} plays, :seek goes to any moment, {state.key('quit')} goes back to now."
     feed = ReplayFeed(
@@ -39,7 +39,7 @@ def _replay_of(live: KtuiApp, past: Past) -> KtuiApp:
     settings = replace(
         state.settings,
         is_read_only=True,
-        first_screen=screen if screen in RECORDED else "events",
+        first_screen=screen if SCREENS[screen].in_replay is None else "events",
         first_topic=None,
         uses_utc=state.times.is_utc,
         leads_back=True,
@@ -47,13 +47,18 @@ def _replay_of(live: KtuiApp, past: Past) -> KtuiApp:
     return KtuiApp(feed, settings, player=feed)
 
 
+def _first_screen(app: KtuiApp) -> str:
+    """The one from which the way to what is shown began; a console may have been opened on a topic."""
+    place = app.page_stack.places[0]
+    return place.screen if place.subject is None else "topics"
+
+
 def _again(left: KtuiApp) -> KtuiApp:
     """An application runs once: another one goes on with the same feed."""
     from ktui.tui.application.app import KtuiApp
 
     state = left.state
-    screen = left.page_stack.places[0].screen
-    app = KtuiApp(state.feed, replace(state.settings, first_screen=screen, first_topic=None))
+    app = KtuiApp(state.feed, replace(state.settings, first_screen=_first_screen(left), first_topic=None))
     app.state.times, app.state.pace = state.times, state.pace
     app.state.take(state.picture)
     return app
