@@ -5,9 +5,10 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
+from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
@@ -26,9 +27,9 @@ from ktui.adapters.changes.reassignments.hidden import Hidden, hidden_on
 from ktui.adapters.changes.reassignments.move_throttle import MoveThrottle, brokers_of
 from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
 from ktui.adapters.changes.reassignments.progress import running_moves
+from ktui.adapters.changes.reassignments.replicas_now import refuse_other_replicas, replicas_now
 from ktui.adapters.changes.reassignments.throttle import CLEAR, Throttled, look_at
 from ktui.adapters.changes.reassignments.wanted import MOVE_FIELDS, NOTHING_WANTED, WantedMoves
-from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.changes.topics.warnings import named_brokers
 from ktui.adapters.common.errors import (
@@ -76,6 +77,8 @@ class Reassign(Change):
     """The broker that is to hold nothing afterwards, where that is what the moves are for."""
     wanted: WantedMoves = NOTHING_WANTED
     """What was typed, as long as the moves are still to be worked out from it."""
+    before: Mapping[PartitionKey, Replicas] | None = None
+    """Where the partitions were when it was planned."""
 
 
 class ReassignOperation(Operation[Reassign]):
@@ -148,7 +151,7 @@ class ReassignOperation(Operation[Reassign]):
             hidden = await hidden_on(context.admin, change.drained, lambda name: topics.get(name) is not None)
         if not change.moves:
             raise _nothing(hidden)
-        now = await _now(context.admin, change)
+        now = await replicas_now(context.admin, change.moves)
         down = sorted(
             {broker for new in change.moves.values() for broker in new} - context.identity.brokers.keys()
         )
@@ -162,7 +165,7 @@ class ReassignOperation(Operation[Reassign]):
         throttled = await best_effort(look_at(context.admin, ())) if change.throttle is not None else UNKNOWN
         busy = frozenset() if running is UNKNOWN else brokers_of(running.values())
         return Draft(
-            change,
+            replace(change, before=now),
             request=f"AlterPartitionReassignments: {counted(len(change.moves), 'partition')}{_rate(change)}",
             undo="While it runs: cancel it. Afterwards: move the partitions back to what stands before the arrows.",
             facts=tuple(_facts(change, now)),
@@ -178,14 +181,17 @@ class ReassignOperation(Operation[Reassign]):
         moves = {f"{topic}-{index}": list(new) for (topic, index), new in change.moves.items()}
         return {"moves": moves, "throttle": change.throttle}
 
+    async def recheck(self, admin: AdminClient, change: Reassign) -> None:
+        if change.before is not None:
+            await refuse_other_replicas(admin, change.before)
+
     def interrupted(self, change: Reassign, stage: ChangeStage) -> str:
         said = super().interrupted(change, stage)
         return said if change.throttle is None or stage is ChangeStage.CHECKING else f"{said} {_STAYS_ON}"
 
     async def apply(self, context: ApplyContext, plan: Plan, change: Reassign) -> Outcome:
-        throttle = MoveThrottle(
-            context.admin, await _now(context.admin, change), change.moves, context.timeout_s
-        )
+        now = await replicas_now(context.admin, change.moves)
+        throttle = MoveThrottle(context.admin, now, change.moves, context.timeout_s)
         context.sent(plan)
         try:
             if change.throttle is not None:
@@ -247,17 +253,6 @@ def _nothing(hidden: Hidden | None) -> Refused:
     if hidden.is_down:
         return NothingToDo(text)
     return NotPermitted(Code.TOPIC_AUTHORIZATION_FAILED, "TOPIC_AUTHORIZATION_FAILED", text)
-
-
-async def _now(admin: AdminClient, change: Reassign) -> dict[PartitionKey, Replicas]:
-    """The replicas of now; Refused for a partition that is not there."""
-    topics: Mapping[str, TopicSeen] = await admin.topics_named(sorted({topic for topic, _ in change.moves}))
-    now = {(name, p.index): p.replicas for name, topic in topics.items() for p in topic.partitions}
-    for key in change.moves:
-        if key not in now:
-            text = f"There is no partition {key[0]}-{key[1]}, or this principal may not see it."
-            raise Refused(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
-    return {key: now[key] for key in change.moves}
 
 
 async def _watch(

@@ -69,6 +69,16 @@ async def test_two_moves_that_are_asked_for_at_once_leave_no_throttle(
     assert throttled(cluster) == set()
 
 
+async def test_a_copy_that_was_added_after_the_plan_is_not_taken_away(
+    operator: Operator, cluster: SlowCluster, admin: FakeAdmin
+) -> None:
+    plan = await operator.plan(Reassign({ORDERS: (2, 1)}, waits=False))
+    admin.put("orders", ((1, 2, 3), (2, 3)))
+    with pytest.raises(Refused, match="Nothing was moved: orders-0 has other replicas by now"):
+        await operator.apply(plan, typed="yes")
+    assert not cluster.moving
+
+
 def throttled(cluster: SlowCluster) -> set[str]:
     return {broker for broker, values in cluster.brokers.items() if values}
 

@@ -1,0 +1,29 @@
+"""Where the partitions of a move are, and whether that is still what its plan showed."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+
+from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
+from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
+from ktui.adapters.common.errors import Refused
+
+
+async def replicas_now(admin: AdminClient, keys: Collection[PartitionKey]) -> dict[PartitionKey, Replicas]:
+    """Refused for a partition that is not there."""
+    topics = await admin.topics_named(sorted({topic for topic, _ in keys}))
+    now = {(name, p.index): p.replicas for name, topic in topics.items() for p in topic.partitions}
+    for key in keys:
+        if key not in now:
+            text = f"There is no partition {key[0]}-{key[1]}, or this principal may not see it."
+            raise Refused(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+    return {key: now[key] for key in keys}
+
+
+async def refuse_other_replicas(admin: AdminClient, planned: Mapping[PartitionKey, Replicas]) -> None:
+    """A copy that somebody has added since would be taken away, and the plan did not show that."""
+    for (topic, index), replicas in (await replicas_now(admin, planned)).items():
+        if replicas != planned[topic, index]:
+            text = f"Nothing was moved: {topic}-{index} has other replicas by now. Look at it again."
+            raise Refused(0, "CHANGED_MEANWHILE", text)
