@@ -176,11 +176,13 @@ def _outcome(
     if not unseen:
         state = OutcomeState.INCOMPLETE if refusals else OutcomeState.DONE
         return Outcome(state, text, notes=(*reasons, *refusals))
+    seen = (text,) if done else ()  # "Changed 0" would say that none was.
     if lost is not None:
         unknown = f"What became of {unseen} is not known: the brokers do not tell of it."
-        raise UnknownOutcome(" ".join((text, lost, unknown, *refusals)))
+        raise UnknownOutcome(" ".join((*seen, lost, unknown, *refusals)))
     untold = f"The cluster took the change of {unseen}, but its brokers do not tell of it yet."
-    return Outcome(OutcomeState.INCOMPLETE, text, notes=(untold, *refusals))
+    sentence, *notes = (*seen, untold, *refusals)
+    return Outcome(OutcomeState.INCOMPLETE, sentence, notes=tuple(notes))
 
 
 def _undo(

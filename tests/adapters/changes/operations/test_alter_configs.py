@@ -94,6 +94,20 @@ async def test_a_lost_answer_is_looked_up_for_each(
     assert (outcome.is_done, len(outcome.notes)) == (True, 1)
 
 
+async def test_where_none_is_seen_it_is_not_said_that_none_was_changed(
+    admin: FakeAdmin, operator_of: Make, little: LittleCluster
+) -> None:
+    admin.takes_effect = False
+    plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
+    outcome = await operator_of().apply(plan, typed="yes")
+    assert (outcome.is_done, outcome.notes) == (False, ())
+    assert outcome.sentence.startswith("The cluster took the change of orders, ")
+    admin.link.breaks = {Api.INCREMENTAL_ALTER_CONFIGS}
+    with pytest.raises(UnknownOutcome, match="What became of orders, ") as caught:
+        await operator_of().apply(plan, typed="yes")
+    assert "Changed" not in str(caught.value)
+
+
 async def test_a_check_that_was_not_finished_in_time_has_shown_nothing(
     operator_of: Make, little: LittleCluster
 ) -> None:
