@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import contextlib
-import json
 import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import field
@@ -14,6 +13,8 @@ from uuid import UUID
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import AdapterError, ConnectionBroke, Refused
+from ktui.adapters.common.exact_json import exact_text, last_of_each
+from ktui.adapters.records.decoding import json_text
 from ktui.adapters.records.decoding.registry_client import (
     PROTOBUF,
     Absent,
@@ -94,10 +95,10 @@ class Version:
 
     @property
     def laid_out(self) -> str:
-        """The text for people: indented where it is JSON."""
+        """The text for people: indented where it is JSON, with the digits that its numbers have."""
         if self.kind != PROTOBUF:
             with contextlib.suppress(ValueError, RecursionError):
-                return json.dumps(json.loads(self.text), indent=2, ensure_ascii=False)
+                return "\n".join(json_text.laid_out(exact_text(last_of_each(self.text))))
         return self.text.expandtabs(_TAB)
 
 

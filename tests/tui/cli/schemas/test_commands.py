@@ -75,6 +75,17 @@ def test_names_are_one_question(stub: StubRegistry) -> None:
     assert stub.asked == ["/subjects"] * 2
 
 
+def test_numbers_of_a_schema_are_shown_as_they_were_registered() -> None:
+    """The file is registered again somewhere, and would be another schema."""
+    version = Version("s", 1, 1, "JSON", '{"maximum":12345678901234567.89,"default":1.10}')
+    assert list(schema_lines(version, is_coloured=False)) == [
+        "{",
+        '  "maximum": 12345678901234567.89,',
+        '  "default": 1.10',
+        "}",
+    ]
+
+
 def test_a_schema_is_shown_ready_for_a_file(stub: StubRegistry) -> None:
     assert json.loads(run(stub, "show", "orders-value").stdout) == order(CURRENCY)
     assert json.loads(run(stub, "show", "orders-value", "1").stdout) == order()
