@@ -50,6 +50,24 @@ def test_what_is_wrong_stands_at_its_field() -> None:
     assert "write a time as" in form().faults({**typed(until="a time"), "until value": "soon"})["until value"]
 
 
+@pytest.mark.parametrize("text", ["2026-12-23 01:27", "7"])
+def test_what_is_typed_beside_a_choice_that_takes_nothing_is_not_left_out(text: str) -> None:
+    reset = BY_NAME["reset-offsets"]
+    (to,) = (field for field in reset.fields if isinstance(field, OneOf))
+    plain = [way.label for way in to.ways if way.is_flag]
+    assert "the first record" in plain
+    for label in plain:
+        found = form(reset).faults({to.name: label, f"{to.name} value": text})
+        assert found[f"{to.name} value"] == f'leave it empty: "{label}" needs nothing more'
+
+
+def test_a_rule_on_the_cluster_drops_no_name_that_was_typed() -> None:
+    rules = BY_NAME["create-acls"]
+    texts = {"who": "Allow", "who value": "User:a", "operations": "Describe", "cluster": "yes"}
+    change = rules.asked(values_typed(rules, {**texts, "topic": "payments"}, NOW))
+    assert [entry.name for entry in change.entries] == ["payments", "kafka-cluster"]
+
+
 def test_signs_alone_do_not_mean_all() -> None:
     for signs in (",", " , ", ";"):
         assert form().faults({**typed(partitions=signs), "until value": "5"}) == {
