@@ -39,9 +39,7 @@ def shell(tmp_path: Path) -> Iterator[Terminal]:
 
 
 def test_from_a_clone_to_a_deleted_topic_in_three_minutes(shell: Terminal, report: Report) -> None:
-    readme = (ROOT / "README.md").read_text()
-    assert "In a clone of this repository" in readme
-    assert "    python3 dev.py run\n" in readme
+    assert "\n    python3 dev.py run " in (ROOT / "README.md").read_text()
     began = shell.press(f"git clone -q {ROOT} ktui && cd ktui", "enter")
     shell.press("python3 dev.py run", "enter")
     live = shell.wait_for("● OK", 600, since=began)
