@@ -11,6 +11,7 @@ from ktui.adapters.changes.dead_letters.sending import batch_length
 from ktui.adapters.changes.dead_letters.targets import TargetTopic
 from ktui.adapters.changes.groups.readers import ReadingGroup
 from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.dead_letters.causes import MOST_LETTERS
 from ktui.adapters.dead_letters.journal import Ending
 
@@ -18,6 +19,7 @@ Readers = Mapping[str, Sequence[ReadingGroup] | None]
 """By target; None: not known."""
 _MINUTE_S: Final = 60
 _NAMED: Final = 5
+_RETRY_ENDS: Final = ("-retry", "-retry-0", ".retry", "_retry")
 
 
 def letters(count: int) -> str:
@@ -40,6 +42,14 @@ def facts(change: SendBack, choice: Choice) -> Iterator[str]:
         yield f"At {change.rate:,} a second it takes about {takes}."
     if choice.in_transactions and not any(target.is_unreadable for target in choice.written_to):
         yield "Each batch is a transaction: with read_committed each record is seen once, also after a break."
+
+
+def retry_topics(choice: Choice, topics: TopicMap) -> Iterator[str]:
+    """Only the application that failed reads its own, so no other group would see the records twice."""
+    for name in choice.by_target:
+        retry = next((name + end for end in _RETRY_ENDS if topics.get(name + end) is not None), None)
+        if retry is not None:
+            yield f"There is a topic {retry}. Sent there (--to), they spare the other readers of {name}."
 
 
 def warnings(change: SendBack, choice: Choice, readers: Readers) -> Iterator[str]:

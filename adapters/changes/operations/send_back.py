@@ -158,14 +158,18 @@ class SendBackOperation(Operation[SendBack]):
             raise _nothing_to_send(change, choice, faults)
         ask = partial(may_use, transactional_id=change.transactional_id)
         choice.in_transactions = not change.without_transactions and await admin.at_any(ask)
-        targets = [target.topic for target in choice.written_to]
-        readers = {topic.name: or_none(await best_effort(readers_of(admin, topic))) for topic in targets}
+        readers = {
+            target.topic.name: or_none(
+                await best_effort(readers_of(admin, target.topic), within_s=context.target.timeout_s)
+            )
+            for target in choice.written_to
+        }
         return Draft(
             replace(change, choice=choice, tally=Tally(stop=change.tally.stop)),
             request=f"Produce {words.letters(len(choice.letters))} of {change.topic}",
             undo=f"Records cannot be taken back. The dead letters stay in {change.topic}.",
             receiver="the leaders of the partitions",
-            facts=tuple(words.facts(change, choice)),
+            facts=(*words.facts(change, choice), *words.retry_topics(choice, context.snapshot.topics)),
             warnings=(*words.warnings(change, choice, readers), *faults, *_absent_causes(change, choice)),
         )
 

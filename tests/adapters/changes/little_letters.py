@@ -48,7 +48,7 @@ class LittleLetters:
     def __post_init__(self) -> None:
         self.admin.cluster_id = uuid4().hex  # What was sent back on another one does not count.
         answers = {
-            Api.FETCH: self._fetch, Api.LIST_OFFSETS: self._list_offsets, Api.FIND_COORDINATOR: self._find,
+            Api.FETCH: self._fetch, Api.LIST_OFFSETS: self.list_offsets, Api.FIND_COORDINATOR: self._find,
             Api.INIT_PRODUCER_ID: self._init, Api.ADD_PARTITIONS_TO_TXN: self._add, Api.PRODUCE: self._produce,
             Api.END_TXN: self._end,
         }  # fmt: skip
@@ -129,7 +129,7 @@ class LittleLetters:
         }
         return {"responses": [{"topic_id": UUID(bytes=topic.topic_id.bytes), "partitions": [part]}]}
 
-    def _list_offsets(self, request: Any) -> Mapping[str, Any]:
+    def list_offsets(self, request: Any) -> Mapping[str, Any]:
         def told(name: str, part: Any) -> Mapping[str, int]:
             offset = 0 if part.timestamp == -2 else self._stable((name, part.partition_index))
             return {"partition_index": part.partition_index, "offset": offset}

@@ -17,6 +17,8 @@ from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import ChangeProgress, Outcome, OutcomeState, Plan
 from ktui.adapters.changes.registry import operation_of
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import BadSettings, ConnectionBroke, NothingToDo, Refused, UnknownOutcome
 from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.connections.target import Target
@@ -24,9 +26,11 @@ from ktui.adapters.dead_letters.journal import Journal
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.protocol.error_codes import Code
 from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_cluster import LittleCluster
 from tests.adapters.changes.little_letters import DLQ, LittleLetters, with_letters
 from tests.support.clients.dead_letters import connect_headers
 from tests.support.virtual_time import run_virtual
+from tests.tui.builders import topic
 
 ALL = [b"v%d" % number for number in range(6)]
 
@@ -108,6 +112,19 @@ def test_two_plans_of_the_same_letters_send_them_once(stage: Stage) -> None:
     for plan in (stage.plan(first=4), stage.plan()):
         assert stage.apply(plan).is_done
     assert stage.seen == ALL
+
+
+def test_the_plan_warns_of_a_compacted_target_and_names_a_retry_topic(stage: Stage) -> None:
+    LittleCluster(stage.little.admin, topics={"orders": {"cleanup.policy": "compact"}})
+    stage.little.admin.link.answer(Api.LIST_OFFSETS, stage.little.list_offsets)
+    operator = stage.operator
+    operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("orders-retry-0")]))
+    plan = run_virtual(operator.plan(SendBack(DLQ)), stage.patch)
+    assert (
+        "orders is compacted: each record that is sent back replaces any newer one of its key."
+        in plan.warnings
+    )
+    assert plan.facts[-1].startswith("There is a topic orders-retry-0.")
 
 
 def test_the_rate_is_kept(stage: Stage) -> None:
