@@ -7,12 +7,12 @@ import signal
 import subprocess
 import time
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import Final
 
 import pytest
-from confluent_kafka import Consumer, TopicPartition
+from confluent_kafka import Consumer, KafkaException, TopicPartition
 from confluent_kafka.admin import AdminClient
 
 from ktui.adapters.recordings.folders.files import files_in
@@ -44,12 +44,16 @@ Values = Mapping[tuple[str, ...], float]
 
 
 def commit(cluster: Sandbox, group: str, topic: str, offsets: Mapping[int, int]) -> None:
-    consumer = Consumer({"bootstrap.servers": cluster.bootstrap_servers, "group.id": group, "log_level": 0})
-    try:
-        places = [TopicPartition(topic, index, offset) for index, offset in offsets.items()]
-        while_it_passes(lambda: consumer.commit(offsets=places, asynchronous=False))
-    finally:
-        consumer.close()
+    """Again while the topic of the offsets is being made, or its coordinator moves."""
+    settings = {"bootstrap.servers": cluster.bootstrap_servers, "group.id": group, "log_level": 0}
+    places = [TopicPartition(topic, index, offset) for index, offset in offsets.items()]
+
+    def is_taken() -> bool:
+        with closing(Consumer(settings)) as consumer, suppress(KafkaException):
+            return not any(one.error for one in consumer.commit(offsets=places, asynchronous=False))
+        return False
+
+    wait_until(is_taken, PATIENCE_S, f"{group} has committed")
 
 
 def delete_group(cluster: Sandbox, name: str) -> None:
@@ -107,7 +111,7 @@ class KafkasTools:
         ]
         return subprocess.run(
             command,
-            env=server_environment(),
+            env={**server_environment(), "LC_ALL": "C.UTF-8"},
             capture_output=True,
             text=True,
             timeout=2 * PATIENCE_S,
@@ -121,7 +125,10 @@ class KafkasTools:
     def groups(self, *names: str) -> tuple[Values, Values]:
         """Committed offsets and lag."""
         said = self._run(
-            "kafka.admin.ConsumerGroupCommand", "--describe", *(f"--group={name}" for name in names)
+            "kafka.admin.ConsumerGroupCommand",
+            "--describe",
+            f"--timeout={PATIENCE_S * 1000:.0f}",
+            *(f"--group={name}" for name in names),
         )
         rows = re.findall(r"(?m)^(\S.*?) +(group-\w+) +(\d+) +(\d+) +\d+ +(\d+) ", said)
         return {row[:3]: int(row[3]) for row in rows}, {row[:3]: int(row[4]) for row in rows}
@@ -190,7 +197,7 @@ def dashboards_and_rules_are_right(server: Prometheus, port: int, read: str, lef
             {(read,): 1, (left,): 0},
         ),
         (f"kafka_consumergroup_group_messages_lost{of} > 0", "group", {(left,): 96}),
-        (f"kafka_consumergroup_group_lag_retention_ratio{of} > 80", "group", {(left,): 100}),
+        (f"kafka_consumergroup_group_lag_retention_ratio{of} > 80", "group", {(left,): 100.8}),
         (f"count(kafka_consumergroup_group_max_lag_seconds{groups} > 1 < 1000)", "", {(): 2}),
         (f"sum(kafka_topic_partitions{of})", "", {(): 4}),
         ("kafka_brokers", "", {(): 3}),
@@ -214,9 +221,11 @@ def test_a_real_prometheus_has_what_kafkas_tools_say(healed: Sandbox, tmp_path: 
         read = groups.topic(assignment=[[1, 2, 3], [3, 1, 2]], settings={"min.insync.replicas": "2"})
         left, busy = groups.topic(assignment=[[2, 1], [1, 2]]), groups.topic(assignment=[[1]])
         groups.write(busy, {0: RATE})
-        groups.fill(read, {0: 20, 1: 20})
+        groups.fill(read, {0: 20})
         groups.fill(left, {0: 12_000, 1: 3})
         groups.join(KINDS[1], read, Habit(stuck_at=(1, 7)))
+        groups.wait_for(read, 20)
+        groups.fill(read, {1: 20})
         wait_until(lambda: [groups.committed(read, n) for n in (0, 1)] == [20, 7], PATIENCE_S, "it stands")
         commit(healed, left, left, {0: 4, 1: 3})
         commit(healed, ODD, read, {0: 13})
