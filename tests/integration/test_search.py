@@ -86,6 +86,29 @@ def test_it_follows_until_it_is_interrupted(cluster: Sandbox, steps: list[str]) 
     )
 
 
+@pytest.mark.matrix
+def test_a_long_search_is_announced_and_keeps_what_it_has(
+    cluster: Sandbox, new_topic: Callable[..., str]
+) -> None:
+    """The match is younger than all of the large topic, so it waits for that until the search is stopped."""
+    large, small = new_topic(1), new_topic(1)
+    for topic, count, value in ((large, 3_000, b"x" * 1_000), (small, 1, b"wanted")):
+        pen = Pen(cluster.bootstrap_servers, topic, **{"batch.size": 4_000})
+        for _ in range(count):
+            pen.write(None, value)
+        pen.flush()
+    with begin(cluster, large, small, "--where", "wanted", "--max-bytes-per-second", "20000") as process:
+        try:
+            assert process.stderr is not None
+            assert "up to 3,001 records (about 2.9 MiB) to read in 2 partitions" in process.stderr.readline()
+            process.send_signal(signal.SIGINT)
+            printed, said = process.communicate(timeout=PATIENCE_S)
+        finally:
+            process.kill()
+    assert printed.endswith("wanted\n")
+    assert f"Found in 1 of 2 topics; {large} not read through." in said
+
+
 def test_from_the_search_to_the_record_that_is_sent_again(
     cluster: Sandbox, steps: list[str], tmp_path: Path
 ) -> None:

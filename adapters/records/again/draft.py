@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
-from typing import NamedTuple
+from typing import Final, NamedTuple
 
 from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.common.exact_json import last_of_each
@@ -15,6 +15,9 @@ from ktui.adapters.records.writing.new_records import Header, NewRecord
 from ktui.frozen import frozen
 
 Texts = Mapping[str, str]
+_LONGEST_HEADER: Final = 1_000
+"""Bytes that are shown; a stack trace has more."""
+_LEFT_OUT: Final = " bytes, as they were>"
 
 
 class Edited(NamedTuple):
@@ -79,7 +82,20 @@ class Draft:
             if same := as_they_were.get(line):
                 yield same.pop(0)
             elif line.strip():
-                yield parse_header(line)
+                yield self._typed_header(line)
+
+    def _typed_header(self, line: str) -> Header:
+        """One that was shown in hexadecimal is typed so."""
+        name, value = parse_header(line)
+        if line.endswith(_LEFT_OUT):
+            raise BadSettings(f"Header {name}: a long one stays as it is, or its line is deleted.")
+        was_bytes = any(other == name and old and not _is_text(old) for other, old in self.original.headers)
+        if not was_bytes or value is None or not value.startswith(b"0x"):
+            return name, value
+        try:
+            return name, bytes.fromhex(value[2:].decode())
+        except ValueError:
+            raise BadSettings(f"Header {name}: write two hexadecimal digits for each byte.") from None
 
     def _differences(self, topic: str, new: NewRecord, texts: Texts) -> Iterator[str]:
         old = self.original
@@ -110,8 +126,13 @@ def _line(header: Header) -> str:
     shown = name if name.isprintable() else ascii(name)[1:-1]
     if value is None:
         return shown
-    text = value.decode("utf-8", "surrogateescape")
-    return f"{shown}={text}" if text.isprintable() else f"{shown}=0x{value.hex()}"
+    if len(value) > _LONGEST_HEADER:
+        return f"{shown}=<{len(value):,}{_LEFT_OUT}"
+    return f"{shown}={value.decode()}" if _is_text(value) else f"{shown}=0x{value.hex()}"
+
+
+def _is_text(value: bytes) -> bool:
+    return value.decode("utf-8", "surrogateescape").isprintable()
 
 
 def _of_headers(old: tuple[Header, ...], new: tuple[Header, ...]) -> list[str]:
@@ -119,7 +140,7 @@ def _of_headers(old: tuple[Header, ...], new: tuple[Header, ...]) -> list[str]:
     for name in dict.fromkeys(name for name, _ in (*old, *new)):
         before, after = ([value for other, value in headers if other == name] for headers in (old, new))
         if before != after:
-            text = short((after[-1] or b"").decode("utf-8", "replace")) if after else ""
+            text = short(_line(("", after[-1])).removeprefix("=")) if after else ""
             told.append(
                 f'header {name} {"changed" if before else "added"}: "{text}"'
                 if after

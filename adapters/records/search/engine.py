@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import logging
 from dataclasses import replace
 from itertools import cycle
 from typing import Final
@@ -22,6 +23,8 @@ from ktui.adapters.records.search.topics import MOST_FOLLOWED, NoSuchTopics, is_
 from ktui.adapters.records.tail_view import StopReason, TailSnapshot, TailState
 from ktui.adapters.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.requests.metadata.request import fetch_metadata
+
+log = logging.getLogger(__name__)
 
 _VIEW_S: Final = 0.1
 _POOLS: Final = 8
@@ -49,6 +52,9 @@ class Search:
             await self._read()
         except AdapterError as error:
             run.fail(error)
+        except Exception as error:
+            log.exception("the search in %s failed", run.spec.topic)
+            run.fail(AdapterError(f"unexpected {type(error).__name__}: {error}; the log has the details"))
         finally:
             publishing.cancel()
             run.finish(StopReason.INTERRUPT, "It was stopped.")

@@ -55,7 +55,6 @@ class TailView(View):
         "from": "from when",
         "follow": "follow",
         "open": "whole record",
-        "stop-reading": "stop",
         "find-elsewhere": "where else",
         "schema-here": "schema",
         "all-partitions": "all partitions",
@@ -85,8 +84,8 @@ class TailView(View):
         self._tail: TailSnapshot | None = None
         self._filter_text = ""
         self._begun_at = Place("")
-        """`_is_filtered_anew`: another filter was typed since."""
-        self._is_filtered_anew = False
+        """`_is_changed_since`: another filter was typed since, or it was stopped."""
+        self._is_changed_since = False
         self._filter_error = ""
         self._record_shown: tuple[str, int, int] | None = None
         self._asked_of: Record | None = None
@@ -135,7 +134,7 @@ class TailView(View):
         topic, text = str(place.subject), place.aspect or ""
         wanted = self._parsed(text)
         self._topic, self._filter_text = topic, text if wanted is not None else ""
-        self._begun_at, self._is_filtered_anew = place, False
+        self._begun_at, self._is_changed_since = place, False
         self._list.begin(is_search=is_several(topic))
         wanted = wanted or EVERYTHING
         self.lines.stands_on_first = bool(place.start)
@@ -253,7 +252,7 @@ class TailView(View):
         offered = {"follow", "filter", "from", "budget", "export"}
         if self.lines.cursor is not None:
             offered |= {"open", "copy", "find-elsewhere"}
-        if self._tail is not None and self._tail.state is TailState.READING:
+        if self._tail is not None and self._tail.state is not TailState.ENDED:
             offered.add("stop-reading")
         if self.schema_here() is not None:
             offered.add("schema-here")
@@ -267,10 +266,11 @@ class TailView(View):
                 self._turn_following()
             case "stop-reading" if self._run is not None:
                 self._run.stop()
+                self._is_changed_since = True
             case "find-elsewhere" if (here := self.chosen().one(RecordHere)) is not None:
                 self.lines.follow(False)
                 ask_where_else(self, self.state, self.decoder, here.record)
-            case "begin" if self._is_filtered_anew:
+            case "begin" if self._is_changed_since:
                 self._begin(self._begun_at)
             case "all-partitions" if self._run is not None and self._tail is not None:
                 reads_all = not self._tail.spec.reads_all_partitions
@@ -343,7 +343,7 @@ class TailView(View):
     def set_filter(self, text: str) -> None:
         wanted = self._parsed(text)
         if wanted is not None and text != self._filter_text and self._run is not None:
-            self._filter_text, self._is_filtered_anew = text, True
+            self._filter_text, self._is_changed_since = text, True
             self._run.want(filtered_anew(self._run.spec, wanted))
         super().update_view()
 

@@ -99,6 +99,17 @@ async def test_differences_are_told_by_field() -> None:
     assert (edited.record.headers, edited.record.partition) == ((*ODD_HEADERS[1:], ("fixed", b"yes")), None)
 
 
+async def test_headers_that_are_no_short_texts() -> None:
+    trace = ("trace", b"at a.b(C.java)\n" * 100)
+    draft = await opened(headers=(("n", b"\0\3"), trace))
+    assert draft.texts["headers"] == "n=0x0003\ntrace=<1,500 bytes, as they were>"
+    edited = changed(draft, "headers", "0003", "0004")
+    assert edited.record is not None
+    assert edited.record.headers == (("n", b"\0\4"), trace)
+    assert "hexadecimal" in changed(draft, "headers", "0003", "003").faults["headers"]
+    assert "stays as it is" in changed(draft, "headers", "trace", "other").faults["headers"]
+
+
 async def test_each_fault_stands_at_its_text() -> None:
     draft = await opened(key=b"\xff")
     edited = draft.edited({"key": "f", "value": '{\n"id": }', "headers": "x", "partition": "-1"})
