@@ -24,12 +24,12 @@ from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.dead_letters import rows
 from ktui.tui.views.dead_letters.beside import LetterTexts, Pair, pair_lines, read_pair
-from ktui.tui.views.dead_letters.holders import connector_of
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.fresh_reader import FreshReader
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Go
 from ktui.tui.views.tail.reading import decoder_of
+from ktui.tui.views.topic.dead_letter_note import connector_of
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import EMPTY_MODEL, Row, RowModel, TupleModel
 from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone

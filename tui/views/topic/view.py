@@ -14,10 +14,10 @@ from ktui.tui.cells.rates import RateLook
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.dead_letters.holders import HolderNote
 from ktui.tui.views.help_page import REPLICAS, HelpPage
 from ktui.tui.views.overview.traffic import OF_CLUSTER
 from ktui.tui.views.tabbed_view import TabbedView
+from ktui.tui.views.topic.dead_letter_note import DeadLetterNote
 from ktui.tui.views.topic.details import DetailsReader
 from ktui.tui.views.topic.facts import facts, title
 from ktui.tui.views.topic.tabs import TABS, TabContext, TopicTab
@@ -43,7 +43,7 @@ class TopicView(TabbedView):
 
     def __init__(self, state: ConsoleState) -> None:
         self._details = DetailsReader(state, self, self.update_view)
-        self._dead_letters = HolderNote(state, self, self.update_view)
+        self._dead_letters = DeadLetterNote(state, self, self.update_view)
         context = TabContext(state, self, self._details, self.update_view)
         self._tabs = {make.NAME: make(context) for make in TABS}
         super().__init__(state, {name: tab.table for name, tab in self._tabs.items()})

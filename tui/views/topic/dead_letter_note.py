@@ -1,4 +1,4 @@
-"""Which topics hold dead letters, and how the page of one says so."""
+"""How the page of a topic says that it holds dead letters."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ def connector_of(connectors: ConnectorsView, topic: str) -> Connector | None:
     return next((each for each in connectors.connectors or () if each.dead_letters == topic), None)
 
 
-class HolderNote:
+class DeadLetterNote:
     """The newest records are looked at only where the name gives a reason."""
 
     def __init__(self, state: ConsoleState, owner: Widget, changed: Callable[[], None]) -> None:
