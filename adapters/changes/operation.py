@@ -106,7 +106,7 @@ class ApplyContext:
 
 
 def _is_given_up(told: object) -> bool:
-    """Whether the time was up for a part of what was asked: that is no refusal, since the controller may go on."""
+    """Whether the time was up for a part of what was asked: that is not a refusal, since the controller may go on."""
     parts = (
         told.values() if isinstance(told, Mapping) else told if isinstance(told, list | tuple) else (told,)
     )

@@ -62,7 +62,7 @@ def _config_fault(spec: CreateTopic) -> str | None:
         try:
             f"{name}{value}".encode()
         except UnicodeEncodeError:
-            return f"Configuration {name!a} has bytes that are no text."
+            return f"Configuration {name!a} has bytes that are not text."
     return None
 
 

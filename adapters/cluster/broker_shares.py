@@ -101,7 +101,7 @@ class _Counts:
 
 
 def _members(sets: Mapping[int, int]) -> Counter[int]:
-    """How often each broker is in replica sets that occur so many times."""
+    """How often each broker is in replica sets that occur this many times."""
     members: Counter[int] = Counter()
     for number, times in sets.items():
         if times:

@@ -93,7 +93,7 @@ class TopicsReplaced:
     steps: Sequence[TableStep | None] = field(default=(), compare=False)
     """How the table of each topic came of the one that was told before, where the source knows it; not recorded."""
     by_rights: Collection[str] = ()
-    """Names among the topics that are no new ones, and among the removed that are still there: the right to describe
+    """Names among the topics that are not new, and among the removed that are still there: the right to describe
     them was given or taken away."""
 
 

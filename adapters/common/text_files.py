@@ -61,7 +61,7 @@ def text_of(data: bytes, what: str, *, otherwise: str | None = None) -> str:
         text = data.decode(otherwise)
     if "\0" in text:
         raise BadSettings(
-            f"{what} {'is saved as UTF-16; ' + _ADVICE if is_utf_16(data) else 'is no text file'}"
+            f"{what} {'is saved as UTF-16; ' + _ADVICE if is_utf_16(data) else 'is not a text file'}"
         )
     return text.replace("\r\n", "\n").replace("\r", "\n")
 

@@ -27,11 +27,11 @@ _SLACK: Final = 1 << 12
 """Bytes of a `bytearray` that are left over: its beginning moves on each time when a header is cut off."""
 _MOST_KEPT: Final = 1 << 23
 _WIDEST: Final = 2
-"""So many times as long as an answer the memory may be that it is received into: what is over is lost."""
+"""The memory that receives an answer may be this many times its size: what is left over is wasted."""
 _used: Final[deque[bytearray]] = deque(maxlen=4)
 _MOST: Final = 1 << 23
 _PART: Final = 3
-"""Of the room that the system has for what came, one in so many parts at most is waited for: packets take more room
+"""Of the room that the system has for what came, one in this many parts at most is waited for: packets take more room
 than what is in them, and what does not fit would never come."""
 
 
@@ -47,11 +47,11 @@ class AnswerFrame:
         """`time.monotonic()` of its first piece."""
 
     def start(self, count: int) -> bytes:
-        """So many bytes from its beginning, fewer where there are not so many."""
+        """This many bytes from its beginning, fewer where there are not that many."""
         return bytes(self._data[_LENGTH : _LENGTH + count])
 
     def after(self, skipped: int) -> bytes:
-        """All that comes behind so many bytes."""
+        """All that comes behind this many bytes."""
         memory = self.memory_after(skipped)
         data = bytes(memory)
         give_back(memory)
@@ -194,7 +194,7 @@ class WakeMark:
         """0: not known yet."""
 
     def wait_for(self, count: int) -> None:
-        """At least so many bytes are still to come of an answer; 1: nobody knows."""
+        """At least this many bytes are still to come of an answer; 1: nobody knows."""
         if self._socket is None or (count == 1 == self._now):
             return
         with suppress(OSError):

@@ -20,7 +20,7 @@ log = logging.getLogger(__name__)
 
 PERIOD_S: Final = 2.0
 _REST: Final = 3
-"""So many times as long as an answer took it is left alone: thousands of traces are some megabytes."""
+"""The worker is left alone this many times as long as its answer took: thousands of traces are some megabytes."""
 
 ReadTimes = Callable[[Sequence[Connector]], Awaitable[Mapping[Part, float] | None]]
 """Since when states hold that held at the first look; None: it cannot be read yet."""

@@ -41,9 +41,9 @@ MOST_PARTS: Final = 100_000
 _KEPT: Final = 50_000
 """Objects that are made of one answer: a collection that looked through all of a very large group took 0.4 s."""
 _SPARE: Final = 1_000
-"""So many partitions of no group may be kept until they are looked for."""
+"""This many partitions of no group may be kept until they are looked for."""
 _MOST_PUT_OFF: Final = 5
-"""After so many answers all is shown, also where more are waiting."""
+"""After this many answers all is shown, also where more are waiting."""
 _SLEPT_S: Final = 5.0
 """Clocks are set right by less."""
 

@@ -20,7 +20,7 @@ RETURNS_S: Final = 600.0
 RESTLESS_S: Final = 300.0
 """While members come and go, as in a deployment."""
 _PAUSES: Final = 2.0
-"""So many times as long as it usually pauses a group may stand still."""
+"""A group may stand still this many times as long as it usually pauses."""
 _LONGER_S: Final = 15.0
 """Who has paused for so much longer than usual is no longer called slow; it may be stuck."""
 _SEEN_SHARE: Final = 0.8

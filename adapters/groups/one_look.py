@@ -30,12 +30,12 @@ T = TypeVar("T")
 PERIOD_S: Final = 5.0
 """Between two looks while a trend is measured, or less."""
 MOST_READ: Final = 1_000
-"""Of so many groups records are read, to say since when they wait."""
+"""Records are read for this many groups, to say since when they wait."""
 _PAUSE_S: Final = 0.2
 """Before a coordinator is asked again that has not loaded its groups yet."""
 _STARTING: Final = frozenset({Code.COORDINATOR_LOAD_IN_PROGRESS, Code.COORDINATOR_NOT_AVAILABLE})
 LOOKS: Final = 6
-"""At least so many looks make a trend."""
+"""At least this many looks make a trend."""
 
 
 class GroupReader:
@@ -81,7 +81,7 @@ class GroupReader:
     async def details(
         self, groups: Sequence[GroupListed], *, over_s: float | None = None
     ) -> Mapping[str, GroupDetail]:
-        """Members, offsets and lag by name; with their trend and status when watched for so many seconds."""
+        """Members, offsets and lag by name; with their trend and status when watched for this many seconds."""
         book = GroupStore()
         book.in_sight = frozenset(group.name for group in groups)
         await self._look(groups, book)

@@ -48,7 +48,7 @@ class GroupTold:
 
 
 def batches(items: Sequence[T], size: int) -> Iterable[Sequence[T]]:
-    """So many at a time."""
+    """This many at a time."""
     return (items[start : start + size] for start in range(0, len(items), size))
 
 

@@ -20,7 +20,7 @@ LATE_ROUND_S: Final = 10.0
 PARTITIONS_PER_S: Final = 250.0
 """Each costs some 70 bytes. With more than 15,000 a round takes longer than a minute."""
 _USUAL_PER_S: Final = 170.0
-"""So many on average make a round longer than `LEAST_ROUND_S`, up to `ROUND_S`."""
+"""This many on average make a round longer than `LEAST_ROUND_S`, up to `ROUND_S`."""
 
 
 class Rounds:
@@ -65,7 +65,7 @@ class Rounds:
         return [group for group in some if group.name not in shown]
 
     def spend(self, partitions: int, pace: float) -> None:
-        """So many were asked for: the next ones wait."""
+        """This many were asked for: the next ones wait."""
         self.due_at = time.monotonic() + partitions / PARTITIONS_PER_S * max(1.0, pace)
 
     def skip(self, broker: int) -> None:

@@ -49,7 +49,7 @@ _BYTES: Final = 2_048
 _AHEAD_BYTES: Final = 1 << 20
 """The same where all before was aborted: a transaction may have gigabytes."""
 _MOST_AHEAD: Final = 16
-"""After so many such answers others have their turn; the next look goes on from there."""
+"""After this many such answers others have their turn; the next look goes on from there."""
 _PLACES: Final = 200
 """In one request."""
 _AT_ONCE: Final = 20 * _PLACES
@@ -92,7 +92,7 @@ class _Question(NamedTuple):
     reads_committed: bool = False
     """Whether records of aborted transactions are left out: they may be all that is there."""
     ahead: int = 0
-    """So many answers before had none but these."""
+    """This many answers before had none but these."""
 
 
 def _by_topic(places: Iterable[PartitionOffset]) -> Mapping[str, list[PartitionOffset]]:

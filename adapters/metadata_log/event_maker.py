@@ -65,7 +65,7 @@ def controller_of(state: ClusterState) -> Controller | None:
 
 
 def everything(state: ClusterState) -> tuple[Journal, TopicsChange]:
-    """A whole state; configuration, access rules and features are not told of: they are no news."""
+    """A whole state; configuration, access rules and features are not told of: they are not news."""
     journal = Journal(
         has_new_brokers=True,
         has_new_leader=state.leader is not None,

@@ -37,7 +37,7 @@ async def fetch_last_writes(
 
 
 def _in_turn(topics: Iterable[Topic]) -> Iterator[Sequence[Topic]]:
-    """So many as may be asked for at once; small ones first, so that a large one hides no others."""
+    """As many as may be asked for at once; small ones first, so that a large one hides no others."""
     some, left = list[Topic](), MOST
     for topic in sorted(topics, key=attrgetter("partition_count")):
         if topic.partition_count > MOST:

@@ -248,7 +248,7 @@ class Allowance:
         self._moved = 0
 
     def wait_s(self, moved: int) -> float:
-        """How long nothing more may be asked, when so many bytes have been moved in all."""
+        """How long nothing more may be asked, when this many bytes have been moved in all."""
         now = self._clock()
         earned = self._left + (now - self._at) * self._bytes_per_s
         self._left = min(earned, self._bytes_per_s * SAVED_S) - (moved - self._moved)

@@ -33,7 +33,7 @@ GENTLE_S: Final = 5.0
 HURRIED_BYTES_PER_S: Final = 4_000_000
 """The same when brokers or the controller changed a moment ago."""
 SLOWER: Final = 4
-"""A full answer may take so many times longer than the one before, until another broker is asked."""
+"""A full answer may take this many times longer than the one before, until another broker is asked."""
 VISIBLE_MOST: Final = 200
 SOME: Final = "some topics"
 """The fault of those that a broker answers for with an error."""

@@ -13,7 +13,7 @@ NOT_TOLD: Final = -(2**31)
 
 
 _FIRST_BIT: Final = 3
-"""Codes 0 to 2 are UNKNOWN, ANY and ALL (`AclOperation`), which are no operations of their own."""
+"""Codes 0 to 2 are UNKNOWN, ANY and ALL (`AclOperation`), which are not operations of their own."""
 
 
 def operations_of(bits: int) -> frozenset[AclOperation] | None:

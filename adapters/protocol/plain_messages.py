@@ -50,7 +50,7 @@ class WireMessage(NamedTuple):
         return _write_fields(self.request, values, version, version >= self.flexible_from)
 
     def decode(self, version: int, data: bytes) -> Any:
-        """ValueError, IndexError or struct.error for bytes that are no such answer."""
+        """ValueError, IndexError or struct.error for bytes that are not such an answer."""
         wire = WireReader(data, is_flexible=version >= self.flexible_from)
         answer = _read_fields(self.answer, wire, version)
         wire.end()
@@ -118,7 +118,7 @@ def _write_text(text: str | None, _: int, is_flexible: bool) -> bytes:
 
 
 def array(entry: WireKind, *, least_bytes: int) -> WireKind:
-    """Of values that take at least so many bytes each; None is written as null, and null read as empty."""
+    """Of values that take at least this many bytes each; None is written as null, and null read as empty."""
 
     def read(wire: WireReader, version: int) -> tuple[Any, ...]:
         return tuple(entry.read(wire, version) for _ in range(wire.array_length(item_bytes=least_bytes)))

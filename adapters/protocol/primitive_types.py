@@ -99,7 +99,7 @@ class WireReader:
         return self.take(length).decode()
 
     def take(self, length: int) -> bytes:
-        """So many bytes as they are."""
+        """This many bytes as they are."""
         end = self.position + length
         if end > len(self.data):
             raise ValueError("the answer is cut off")
@@ -108,7 +108,7 @@ class WireReader:
         return part
 
     def array_length(self, *, item_bytes: int) -> int:
-        """Entries of an array (null reads as none) whose entries take at least so many bytes each."""
+        """Entries of an array (null reads as none) whose entries take at least this many bytes each."""
         if self.is_flexible:
             length, self.position = uvarint(self.data, self.position)
             length = max(0, length - 1)

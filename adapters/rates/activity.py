@@ -9,7 +9,7 @@ STEADY: Final = 5
 STILL: Final = 3
 """Samples without movement after which a topic has stopped that moved in every one."""
 PATIENCE: Final = 12
-"""One that pauses is given so many of its usual pauses more."""
+"""One that pauses is given this many of its usual pauses more."""
 LONGEST_PAUSE: Final = 30
 """Samples: a longer one says little of what is usual."""
 NEWEST_PART: Final = 0.3

@@ -91,7 +91,7 @@ class Frames:
         return changes
 
     def push(self, frame: Frame, limits: Sequence[int]) -> Steps:
-        """Add the newest moment, in steps; of each tier no more than so many are kept."""
+        """Add the newest moment, in steps; of each tier no more than this many are kept."""
         self._kept[0].append(frame)
         for number, tier in enumerate(self.tiers[1:], 1):
             end = self._bucket_ends[number]

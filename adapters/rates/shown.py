@@ -23,7 +23,7 @@ class Shown:
         self.value: float | None = None
 
     def add(self, rate: float, seconds: float) -> float:
-        """Take the mean rate over the last so many seconds; returns the new number."""
+        """Take the mean rate over this many seconds back; returns the new number."""
         mean = self.value
         if mean is not None:
             difference = abs(rate - mean)

@@ -13,7 +13,7 @@ from ktui.adapters.rates.slots import SlotFrames
 from ktui.adapters.rates.track import Track
 
 SHOWN_MISSES: Final = 2
-"""A number is shown until so many samples in a row were missing."""
+"""A number is shown until this many samples in a row were missing."""
 
 
 class _Sums:

@@ -140,7 +140,7 @@ class Track:
                 self.stamps[index] = at
 
     def wake(self, clock: float, samples: int) -> None:
-        """Nobody looked at it for so many samples, until this tick, because nothing moved."""
+        """Nobody looked at it for this many samples, until this tick, because nothing moved."""
         if self.covers_from is not None:
             self.covers_from = clock
         self.activity.still += samples

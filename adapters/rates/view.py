@@ -85,7 +85,7 @@ class RatesView:
         return self.totals.number(key)
 
     def spark(self, key: Key, width: int) -> tuple[float | None, ...]:
-        """The newest moments, so many, the newest last."""
+        """This many of the newest moments, the newest last."""
         values = self._values(key, self._frames(key, 0, width))
         return (*(None,) * (width - len(values)), *values)
 
@@ -165,7 +165,7 @@ class RatesView:
         ]
 
     def _frames(self, key: Key, tier: int, count: int) -> Sequence[Frame]:
-        """The newest moments of a tier, so many."""
+        """This many of the newest moments of a tier."""
         if isinstance(key, tuple):
             return self.partitions.get(key[0], ())[-count:] if tier == 0 else ()
         return (self.topics if isinstance(key, str) else self.totals).tiers[tier][-count:]

@@ -25,7 +25,7 @@ _TOPIC: Final = 2
 _TYPES_FROM: Final = 3
 _FLEXIBLE_FROM: Final = 4
 _KINDS: Final = 32
-"""So many different ways of being set are compared with; a topic that is set in another way is read."""
+"""This many different ways of being set are compared with; a topic that is set in another way is read."""
 
 
 class ToldSettings(NamedTuple):

@@ -11,7 +11,7 @@ from ktui.widgets.text.cells import Line, Run, Tone, line
 
 READING = line(Run("Reading what would be changed…", Tone.MUTED))
 _FEW: Final = 6
-"""So many facts leave room for the warnings in a terminal of 24 lines."""
+"""This many facts leave room for the warnings in a terminal of 24 lines."""
 _GOOD = frozenset({OutcomeState.DONE, OutcomeState.STARTED})
 
 

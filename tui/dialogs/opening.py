@@ -41,7 +41,7 @@ async def open_change(app: DialogHost, command: Command, chosen: Selection) -> N
     if command.makes_new:
         chosen = Selection()
     elif (kind := kind_of(chosen.thing)) is not None and command not in kind.commands:
-        # The user of a quota is no user of the list of users, though both say so by the same word.
+        # The user of a quota is not a SCRAM user, though both say so by the same word.
         chosen = replace(chosen, thing=None)
     await ask(app, BY_NAME[command.operation], chosen)
 

@@ -1,4 +1,4 @@
-"""The first so many rows of another order, found in slices; no single call sorts more than some 15,000 rows."""
+"""The first rows of another order, found in slices; no single call sorts more than some 15,000 rows."""
 
 from __future__ import annotations
 

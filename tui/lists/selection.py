@@ -149,7 +149,7 @@ class PartitionsKept:
         self._kept: dict[Chunk, KeptPartitions | None] = {}
 
     def select(self, topics: TopicMap, limit: int | None = None) -> Steps[SomePartitions]:
-        """All that are picked; with a limit no further chunk is looked at once so many were found."""
+        """All that are picked; with a limit no further chunk is looked at once this many were found."""
         kept: dict[Chunk, KeptPartitions | None] = {}
         found = 0
         for chunk in topics.chunks:

@@ -79,7 +79,7 @@ def _clock_marks(start: float, end: float, step: int, zone: tzinfo | None) -> li
 
 
 def _day_marks(start: float, end: float, days: int, zone: tzinfo | None) -> list[float]:
-    """Midnights, each so many days after the one before."""
+    """Midnights, each this many days after the one before."""
     midnight = clock(start, zone).replace(hour=0, minute=0, second=0, microsecond=0, tzinfo=zone, fold=0)
     first = midnight.toordinal()
     later = ((midnight + timedelta(days=day)).timestamp() for day in count((-first) % days, days))

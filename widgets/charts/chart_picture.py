@@ -43,7 +43,7 @@ class ChartPicture:
 def chart_picture(
     data: ChartData, width: int, height: int, *, glyphs: Glyphs = Glyphs.BLOCKS
 ) -> ChartPicture:
-    """The chart in so many cells, or a sentence that says why there is none."""
+    """The chart in this many cells, or a sentence that says why there is none."""
     lines = _lines(data, width, height, glyphs)[: max(0, height)]
     if glyphs is Glyphs.ASCII:
         lines = tuple(tuple((text.translate(_TO_ASCII), ink) for text, ink in line) for line in lines)

@@ -57,7 +57,7 @@ _GAPS: Final = {Glyphs.BLOCKS: "·", Glyphs.ASCII: " "}
 _NOT_YET: Final = " "
 _CALM: Final = frozenset((_NOT_YET, *_GAPS.values(), *(ramp[0] for ramp in _RAMPS.values())))
 _NEWEST: Final = 4
-"""One cell of so many is new."""
+"""One cell of this many is new."""
 
 
 def spark(values: Values, width: int, *, top: float | None = None, shape: SparkShape = SQUEEZED) -> str:

@@ -42,7 +42,7 @@ class KeysInOrder(App[Result]):
         self._following: asyncio.Task[None] | None = None
         self._has_more = asyncio.Event()
         self.inputs = 0
-        """So many keys, pastes and clicks came."""
+        """This many keys, pastes and clicks came."""
 
     @property
     def has_waiting_keys(self) -> bool:

@@ -51,7 +51,7 @@ class FramesUnderWay:
         return max(ROOM, speed * PART_S) if speed < SLOW_BYTES_PER_S else float("inf")
 
     def question(self, size: int) -> str:
-        """What ends a frame of so many bytes; empty for a terminal that answers nothing."""
+        """What ends a frame of this many bytes; empty for a terminal that answers nothing."""
         if not self._asks:
             return ""
         self._number = (self._number + 1) % _NUMBERS

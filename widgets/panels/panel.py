@@ -12,7 +12,7 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import cell_width, cut_line, fit_line
 
 SIDES: Final = 5
-"""Cells of a row that are no text: the frame, the mark of the selected one, and blanks."""
+"""Cells of a row that are not text: the frame, the mark of the selected one, and blanks."""
 RULE: Final = Tone.RULE
 
 

@@ -66,7 +66,7 @@ class ColumnSpec:
 
     `min_width` is the least it may shrink to (0: its width), `max_width` the most it may grow to (0: any).
     Of columns that do not fit the highest rank is left out first; rank 0 always stays. One with `leaves` is shown only
-    where the others have so many cells more than their least.
+    where the others have this many cells more than their least.
     """
 
     key: str

@@ -53,7 +53,7 @@ MOST: Final = 1_000
 _SELDOM: Final = 5
 """A move takes its time: it is looked at so much less often than what is done at once."""
 _BLIND: Final = 20
-"""So many times as long as for other changes we wait while nobody tells whether anything moves."""
+"""While nobody tells whether anything moves, we wait this many times as long as for other changes."""
 _MOST_FACTS: Final = 400
 _Left = Mapping[PartitionKey, Replicas | None]
 """Partitions that are not where they should be, with the brokers that they are on; None: they are gone."""

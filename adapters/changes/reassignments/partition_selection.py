@@ -60,7 +60,7 @@ def not_preferred(
 def moves_to_factor(
     snapshot: ClusterSnapshot, topics: Topics, factor: int, running: Running
 ) -> Mapping[PartitionKey, Replicas]:
-    """So that each partition of these topics has so many replicas."""
+    """So that each partition of these topics has this many replicas."""
     return with_factor(_as_they_will_be(rows_of(snapshot, topics), running), factor, takers(snapshot))
 
 

@@ -56,7 +56,7 @@ class Brokers:
 def with_factor(
     rows: Iterable[tuple[PartitionKey, Partition]], factor: int, brokers: Brokers
 ) -> dict[PartitionKey, Replicas]:
-    """Moves after which each partition has so many replicas; BadSettings when there are too few brokers."""
+    """Moves after which each partition has this many replicas; BadSettings when there are too few brokers."""
     if not 1 <= factor <= len(brokers.racks):
         raise BadSettings(
             f"A replication factor of {factor} needs as many brokers; {len(brokers.racks)} are up."

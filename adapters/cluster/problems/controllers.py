@@ -57,7 +57,7 @@ def silent(asked: Sequence[AskedController]) -> list[AskedController]:
 
 
 def majority(voters: int) -> int:
-    """So many are needed to decide anything."""
+    """This many are needed to decide anything."""
     return voters // 2 + 1
 
 

@@ -16,7 +16,7 @@ from ktui.adapters.groups.model import EMPTY_STATES, NEAR_START, Member, PartKey
 HABIT: Final = 20
 """The newest commits, which tell how a group commits."""
 LEAST_MOVES: Final = 3
-"""So many commits tell how often a group commits."""
+"""This many commits tell how often a group commits."""
 UNKNOWN_PATIENCE_S: Final = 30.0
 """A group that has not shown how often it commits may take so long for what it reads at once."""
 LEAST_PATIENCE_S: Final = 10.0

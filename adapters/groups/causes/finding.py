@@ -34,7 +34,7 @@ class StandsStill:
     waiting: tuple[PartKey, ...] = ()
     """Others of the same member, which stand still too."""
     at_once: int = 0
-    """So many records it usually commits together: any of them may be the one. 0: not known."""
+    """How many records it usually commits together: any of them may be the one. 0: not known."""
     has_begun: bool = True
     """Whether it has ever committed anything of the partition."""
     is_pause_known: bool = True
@@ -71,7 +71,7 @@ class FallsBehind:
     partitions: int
     """That are written to."""
     needed: int | None = None
-    """So many members would keep up, at this pace."""
+    """This many members would keep up, at this pace."""
     share: float | None = None
     """The part of the topic's records that the partition gets, from 0 to 1."""
     key_share: float | None = None

@@ -19,7 +19,7 @@ from ktui.adapters.groups.causes.restless import restless
 from ktui.adapters.groups.causes.standing import held_together, stuck
 
 _HOT: Final = 3.0
-"""A hot partition gets so many times as much as the others do on average…"""
+"""A hot partition gets this many times as much as the others do on average…"""
 _HOT_SHARE_OF_LAG: Final = 0.6
 """…and has this part of the topic's lag."""
 _HOT_KEY: Final = 0.5

@@ -126,7 +126,7 @@ def rebalancing(facts: GroupFacts) -> Iterator[Finding]:
 
 
 def no_members(facts: GroupFacts) -> Iterator[Finding]:
-    """Readers that choose their partitions by themselves are no members: they are there as long as they commit."""
+    """Readers that choose their partitions by themselves are not members: they are there as long as they commit."""
     left = [part for part in facts.parts if part.stands_since(facts.now) is not None]
     is_restless = restless(facts.rosters, facts.now) or may_be_restless(facts.rosters, facts.now)
     if not facts.is_empty or not left or is_restless:

@@ -15,7 +15,7 @@ MOST_WATCHED_S: Final = 30.0
 USUAL_PAUSE_S: Final = 6.0
 """Clients commit every 5 s unless told otherwise."""
 _USUALLY: Final = 1.5
-"""A pause is longer than usual when it is so many times as long as most."""
+"""A pause is longer than usual when it is this many times as long as most."""
 _AT_ONCE_S: Final = 1.0
 """Commits within this time were made together."""
 

@@ -19,7 +19,7 @@ from ktui.adapters.requests.list_offsets import list_offsets
 
 _BYTES: Final = 1 << 15
 _MOST_FETCHES: Final = 5
-"""So many answers may hold nothing but the ends of transactions, or records that were aborted."""
+"""This many answers may hold nothing but the ends of transactions, or records that were aborted."""
 _SAMPLE: Final = 500
 _LEAST_SAMPLE: Final = 20
 """Fewer keys tell nothing."""

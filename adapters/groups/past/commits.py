@@ -1,4 +1,4 @@
-"""Commits by the hundred thousand, in 32 bytes each: a large group makes so many in an hour."""
+"""Commits by the hundred thousand, in 32 bytes each: a large group makes that many in an hour."""
 
 from __future__ import annotations
 

@@ -34,7 +34,7 @@ _COMMITS_MISSED: Final = 3
 _FIRST_STEP_MS: Final = 300_000
 """So far back one looks first, then twice as far, and so on."""
 _HALVINGS: Final = 6
-"""The moment when it began is looked for between two points, in so many steps."""
+"""The moment when it began is looked for between two points, in this many steps."""
 _MOST_SEARCHED: Final = 3
 MOST_ENDINGS: Final = 20
 """More transactions than that seldom end one after the other: a longer lag has records."""
@@ -211,7 +211,7 @@ class _Lags:
         )
 
     def _positions(self, at_ms: int) -> Mapping[PartKey, int]:
-        """Where the group went on reading. What is deleted by now is no lag now; when it was deleted nobody tells."""
+        """Where the group went on reading. What is deleted by now is not lag now; when it was deleted nobody tells."""
         committed = {key: self._committed(key, at_ms) for key in self.ends.at(at_ms)}
         is_now = at_ms == self._now_ms
         return {
@@ -287,7 +287,7 @@ async def _turn(lags: _Lags, late: Collection[PartKey], before: int, after: int,
     return after
 
 
-# What a group had before it at offsets that it committed: the end of a transaction takes an offset, and is no lag.
+# What a group had before it at offsets that it committed: the end of a transaction takes an offset, and is not lag.
 class NextRecords:
     """Each place is read once. Where that fails every offset counts as a record."""
 

@@ -30,7 +30,7 @@ _USUAL_BYTES: Final = 150.0
 _LEAST_BYTES: Final = 1 << 14
 _TOO_MUCH: Final = 2
 _MOST_GROWTH: Final = 16
-"""Where most was compacted away, stretches get so many times longer at once."""
+"""Where most was compacted away, stretches get this many times longer at once."""
 _ANSWER_S: Final = 5.0
 
 _OF_SHARE_GROUPS: Final = "only its members are told: the offsets of share groups are not in this log"

@@ -47,7 +47,7 @@ class LogScan:
         return self._next
 
     def records(self) -> list[OwnRecord]:
-        """Those of the group that are no commits, in the order of the log."""
+        """Those of the group that are not commits, in the order of the log."""
         return self._records[::-1]
 
     def commits(self) -> Steps[dict[PartKey, Commits]]:

@@ -33,7 +33,7 @@ _LEAST_RECORD: Final = 7
 
 
 class Damaged(ValueError):
-    """Bytes that are no batch; `position` is where it would start, `next_position` where another one may."""
+    """Bytes that are not a batch; `position` is where it would start, `next_position` where another one may."""
 
     def __init__(self, position: int, reason: str, next_position: int | None = None) -> None:
         super().__init__(reason)

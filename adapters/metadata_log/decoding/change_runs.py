@@ -55,7 +55,7 @@ class ChangeRuns:
         self._shapes: dict[int, ChangeShape] = {}
 
     def take(self, data: bytes, frame: RecordParts, most: int) -> Taken | None:
-        """The records of known shapes from here on, at most so many; None: the one here is not like any other."""
+        """The records of known shapes from here on, at most this many; None: the one here is not like any other."""
         records = self._records(data, frame.start)
         if not records:
             self._learn(data, frame)

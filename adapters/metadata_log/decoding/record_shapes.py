@@ -49,7 +49,7 @@ class RecordParts(NamedTuple):
 
 
 class RowForm:
-    """Rows of Partition records with so many replicas and directories, and no tagged field."""
+    """Rows of Partition records with this many replicas and directories, and no tagged field."""
 
     def __init__(
         self, attributes: bytes, delta_width: int, frame: bytes, replicas: int, directories: int
@@ -125,7 +125,7 @@ class RowForm:
         return b"".join([numbers[shape.in_sync].read(_INT * rows) for shape, rows in runs])
 
     def _sets(self, block: bytes, place: int, size: int) -> bytes:
-        """The numbers of the sets in an array of so many brokers."""
+        """The numbers of the sets in an array of this many brokers."""
         numbers = numbers_in(block, place + 1, self.stride, size)
         if numbers is None:
             arrays = struct.Struct(f"{_INT * size}s{self.stride - _INT * size}x").iter_unpack(
@@ -202,7 +202,7 @@ def _filling(narrow: str, wide: str, rows: int) -> tuple[struct.Struct, struct.S
 
 
 ShapedRows: TypeAlias = tuple[RecordShape, int]
-"""So many records of a shape."""
+"""This many records of a shape."""
 _Counts: TypeAlias = tuple[int, int, int]
 """Replicas, in-sync replicas, and directories; -1: its version has none."""
 _form: Final = lru_cache(maxsize=256)(RowForm)

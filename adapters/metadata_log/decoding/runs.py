@@ -55,7 +55,7 @@ class Runs:
         return True
 
     def take(self, start: int, most: int) -> tuple[int, int] | None:
-        """The records from here on that are as others before them: how many, at most so many, and where they end."""
+        """The records from here on that are as others before them: how many, at most this many, and where they end."""
         data = self._data
         shape = self._shapes.get(data[start : start + _KEY])
         if shape is None or start + shape.stride > len(data):

@@ -26,7 +26,7 @@ class BusyTopics:
     def __init__(self, room_bytes: float) -> None:
         self.tracks: dict[str, Track] = {}
         self.turns = 1
-        """Every topic that moves has its turn once in so many ticks."""
+        """Every topic that moves has its turn once in this many ticks."""
         self.is_changed = True
         """Whether other partitions are to be asked for than before."""
         self.visible: tuple[str, ...] = ()

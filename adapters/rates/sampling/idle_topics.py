@@ -44,7 +44,7 @@ class Round:
         """Where it goes on."""
 
     def next(self, topics: TopicMap, skipped: Mapping[str, object], room_bytes: float) -> list[Topic]:
-        """The next topics whose samples fit in so many bytes; at least one, if there is any."""
+        """The next topics whose samples fit in this many bytes; at least one, if there is any."""
         found: list[Topic] = []
         total = len(topics)
         for _ in range(total):

@@ -28,7 +28,7 @@ LOG_DIRS_S: Final = 10.0
 EXACT: Final = 0.005
 """A moment must be known to this part of the time that is measured, or the broker is asked again…"""
 ASKED_AGAIN: Final = 6
-"""…so many times."""
+"""…this many times."""
 TOLD: Final = 0.03
 """An error of the rates that may be greater than this is told."""
 
@@ -70,7 +70,7 @@ class _Look:
 
 
 async def measure_rates(pool: OffsetsLinks, snapshot: ClusterSnapshot, seconds: float) -> Measured:
-    """Look, wait for so many seconds, and look again. What one broker does not answer, costs only its own topics."""
+    """Look, wait for this many seconds, and look again. What one broker does not answer, costs only its own topics."""
     topics = list(snapshot.topics)
     lines = {broker.id: OffsetsLine(pool, broker.id, timeout_s=LOG_DIRS_S) for broker in snapshot.brokers}
     up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]

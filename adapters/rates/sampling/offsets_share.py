@@ -97,7 +97,7 @@ class Share:
             track.fail(refused)
 
     def _bind(self, rows: Rows) -> Steps[None]:
-        """Who gets which rows; those with an error are no samples."""
+        """Who gets which rows; those with an error are not samples."""
         pace, bound, failed = StepPace(), list[_Bound](), list[tuple[Track, list[int]]]()
         self.refusals = {}
         for name, first, end in rows.topics:

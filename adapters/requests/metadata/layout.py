@@ -152,7 +152,7 @@ def topic_end(data: bytes, position: int, layout: Layout) -> tuple[int | None, i
 
 
 class PartitionsShape:
-    """Partitions without an error, without tags, and with so many replicas, ISR and offline replicas: all as long.
+    """Partitions without an error, without tags, and with this many replicas, ISR and offline replicas: all as long.
 
     A replica that left the ISR with its broker is among the offline ones: the partition is as long as before. If
     `is_loose`, only the length is the same, and who uses it has to look whether the arrays fill it.
@@ -185,7 +185,7 @@ class PartitionsShape:
         self._expected: Final[dict[int, bytes]] = {}
 
     def fits(self, block: bytes, partitions: int) -> bool:
-        """Whether the block is so many partitions of this shape.
+        """Whether the block is this many partitions of this shape.
 
         By induction: the first has this length, so the second starts where its counts are looked for, and so on.
         """

@@ -224,5 +224,5 @@ def ints(data: bytes) -> array[int]:
 
 @lru_cache(maxsize=512)
 def ascending(count: int, first: int = 0) -> bytes:
-    """So many numbers from the first one on, as native int32."""
+    """This many numbers from the first one on, as native int32."""
     return array("i", range(first, first + count)).tobytes()

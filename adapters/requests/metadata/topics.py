@@ -219,7 +219,7 @@ def mixed_partitions(data: bytes, head: TopicHead, layout: Layout, pace: StepPac
 def _read_flexible(
     data: bytes, position: int, partitions: int, heads: list[tuple[int, ...]], regions: list[bytes]
 ) -> int:
-    """The position after so many partitions (versions from 9 all have an epoch and three arrays)."""
+    """The position after this many partitions (versions from 9 all have an epoch and three arrays)."""
     unpack_head = _HEAD.unpack_from
     for _ in range(partitions):
         heads.append(unpack_head(data, position))
@@ -256,7 +256,7 @@ def _read_legacy(
     regions: list[bytes],
     layout: Layout,
 ) -> int:
-    """The position after so many partitions."""
+    """The position after this many partitions."""
     form = _HEAD if layout.has_epoch else _HEAD_WITHOUT_EPOCH
     for _ in range(partitions):
         heads.append(form.unpack_from(data, position))

@@ -8,7 +8,7 @@ from ktui.adapters.requests.offsets.wire import OffsetsEntry
 
 
 def in_pieces(parts: Mapping[str, Sequence[int]], most: int) -> Iterator[list[OffsetsEntry]]:
-    """In their order, so many partitions at a time."""
+    """In their order, this many partitions at a time."""
     piece: list[OffsetsEntry] = []
     room = most
     for name, indexes in parts.items():

@@ -25,7 +25,7 @@ class ReadAhead:
         self._at = 0
 
     def recv(self, most: int) -> bytes:
-        """Up to so many bytes; b"" at the end. Raises what the socket raises when nothing is there."""
+        """Up to this many bytes; b"" at the end. Raises what the socket raises when nothing is there."""
         if self._at == len(self._piece):
             self._piece, self._at = b"", 0
             self._piece = self._sock.recv(max(most, PIECE))

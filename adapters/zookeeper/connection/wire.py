@@ -43,7 +43,7 @@ _GOT_DATA: Final = _HEADER.pack(GET_DATA, 0, 0)
 _ask_data: Final = Interned[int, str](
     lambda length: (_HEADER.pack(GET_DATA, 0, -1) + _INT.pack(length)).decode("latin-1")
 )
-"""What is before a path of so many bytes, a letter for each; behind it is a zero: no watch."""
+"""What is before a path of this many bytes, a letter for each; behind it is a zero: no watch."""
 
 
 class ZNode(NamedTuple):

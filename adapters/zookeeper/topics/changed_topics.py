@@ -52,7 +52,7 @@ class ChangedTopics:
                 del self._rows[name]
 
     def take(self, most_nodes: int) -> dict[str, set[int]]:
-        """Take out what changed first, about so many nodes of it."""
+        """Take out what changed first, about this many nodes of it."""
         taken: dict[str, set[int]] = {}
         while self._rows and most_nodes > 0:
             name = next(iter(self._rows))

@@ -110,7 +110,7 @@ def _cut(answer: bytes, offset: int) -> States | None:
 
 @lru_cache(maxsize=64)
 def _stats(nodes: int) -> Struct:
-    """Of so many nodes: one call for all takes half as long."""
+    """Of this many nodes: one call for all takes half as long."""
     return Struct("!" + _STAT * nodes)
 
 
@@ -131,7 +131,7 @@ def _one_by_one(answer: bytes, offset: int) -> States:
 
 
 def state_of(data: bytes) -> State:
-    """UnreadableNode for bytes that are no state."""
+    """UnreadableNode for bytes that are not a state."""
     path = "a partition's state"
     held = object_of(data, path)
     leader = integer(held.get("leader"), path, "leader")

@@ -57,7 +57,7 @@ def _replicas(assigned: Mapping[str, object]) -> array[int]:
     try:
         numbers = list(map(_sets.__getitem__, map(tuple, assigned.values())))  # type: ignore[arg-type]
     except TypeError:
-        raise Impossible("replicas that are no broker ids") from None
+        raise Impossible("replicas that are not broker ids") from None
     places = _places(tuple(assigned))
     if None not in places:
         return array("i", [*map(numbers.__getitem__, places)])  # type: ignore[arg-type]
@@ -82,11 +82,11 @@ class Impossible(ValueError):
 def set_number(written: object) -> int:
     """The number in `replica_sets` of broker ids as JSON holds them; Impossible."""
     if type(written) is not list:
-        raise Impossible("replicas that are no list")
+        raise Impossible("replicas that are not a list")
     try:
         return _sets[tuple(written)]
     except TypeError:
-        raise Impossible("replicas that are no broker ids") from None
+        raise Impossible("replicas that are not broker ids") from None
 
 
 def readable(node: ZNode) -> bytes:
@@ -108,7 +108,7 @@ def _index(text: str) -> int:
 
 def _number(brokers: tuple[object, ...]) -> int:
     if not all(type(broker) is int and 0 <= broker < MOST_INT for broker in brokers):
-        raise Impossible("replicas that are no broker ids")
+        raise Impossible("replicas that are not broker ids")
     return number_of(brokers)  # type: ignore[arg-type]
 
 

@@ -32,7 +32,7 @@ def test_a_spec_may_leave_everything_to_the_cluster() -> None:
         (CreateTopic("a", assignment=((1, 2), (3,))), "partition 1 1 replicas"),
         (CreateTopic("a", assignment=((2**31,),)), "not a broker id"),
         (CreateTopic("a", configs={"": "1"}), "needs a name"),
-        (CreateTopic("a", configs={"k": "\udc80"}), "no text"),
+        (CreateTopic("a", configs={"k": "\udc80"}), "not text"),
     ],
 )
 def test_a_value_that_cannot_be_used_is_named(spec: CreateTopic, part: str) -> None:

@@ -70,7 +70,7 @@ def test_files_that_cannot_be_read(tmp_path: Path) -> None:
             read_properties(name)
     binary = tmp_path / "store.jks"
     binary.write_bytes(b"\xfe\xed\xfe\xed\0\0\0\2")
-    with pytest.raises(BadSettings, match=r"store\.jks is no text file"):
+    with pytest.raises(BadSettings, match=r"store\.jks is not a text file"):
         read_properties(binary)
 
 

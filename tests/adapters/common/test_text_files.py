@@ -32,7 +32,7 @@ def test_a_text_is_the_same_however_it_was_saved() -> None:
         ("a=1".encode("utf-16-le"), "f is saved as UTF-16; save it as UTF-8"),
         ("a=1".encode("utf-16-be"), "f is saved as UTF-16; save it as UTF-8"),
         (codecs.BOM_UTF16_LE + b"a", "f is damaged, or no text; save it as UTF-8"),
-        (b"PK\x03\x04 and so on\0", "f is no text file"),
+        (b"PK\x03\x04 and so on\0", "f is not a text file"),
     ],
 )
 def test_what_cannot_be_read_is_told_with_its_cause(data: bytes, sentence: str) -> None:

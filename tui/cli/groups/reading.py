@@ -66,6 +66,6 @@ async def describe_groups(
 
 
 def _check(reader: GroupReader, groups: Sequence[object]) -> None:
-    """Nothing at all was heard: that is no empty list."""
+    """Nothing at all was heard: that is not an empty list."""
     if not groups and reader.faults:
         raise NoAnswer("; ".join(f"{fault.where}: {fault.reason}" for fault in reader.faults))
