@@ -25,9 +25,9 @@ OFF_BROKER: Final = "off a broker"
 MOVE_FIELDS: Final = (
     OneOf("how", "Move", (
         Field("factor", "other replication factor", "Give each partition N replicas.", option="--replication-factor",
-              metavar="N", read=whole_number, hint="the replication factor"),
+              metavar="N", read=whole_number, hint="a factor"),
         Field("from_broker", OFF_BROKER, "Move everything off this broker.", option="--from-broker", metavar="ID",
-              read=whole_number, hint="the broker's id"),
+              read=whole_number, hint="a broker's id"),
         Field("moves", "one by one", "One partition, to these brokers.", option="--move", metavar="T:P=ID:ID",
               is_many=True, hint="orders:0=1:2"),
         Field("file", "as a file says", "Moves as kafka-reassign-partitions reads them.",
@@ -36,7 +36,7 @@ MOVE_FIELDS: Final = (
     Field("topics", "Topics", "Only partitions of this topic; again for more.", option="--topic", metavar="T",
           is_many=True, hint="empty: all topics; another factor needs one"),
     Field("throttle", "Throttle", "Bytes a second that each broker may use for it: 20M.", option="--throttle",
-          metavar="BYTES", read=bytes_a_second, hint="bytes a second for each broker, as 20M; empty: none"),
+          metavar="BYTES", read=bytes_a_second, hint="bytes a second a broker, as 20M; empty: none"),
 )  # fmt: skip
 
 
