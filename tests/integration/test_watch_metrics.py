@@ -206,7 +206,7 @@ def dashboards_and_rules_are_right(server: Prometheus, port: int, read: str, lef
         (rate, "topic", {(busy,): pytest.approx(RATE, rel=0.1)}),
     ):
         becomes(server, query, by, wanted)
-    assert server.values('count({__name__=~"k.*"} != {__name__=~"k.*"})') == {}, "NaN"
+    assert server.values('count({job="ktui"}) - count({job="ktui"} > -Inf)') == {(): 0}, "NaN"
 
 
 @pytest.mark.matrix
