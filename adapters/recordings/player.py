@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import replace
 from datetime import UTC, datetime
 from typing import Final, NamedTuple
@@ -74,6 +75,8 @@ class Player:
         self._lost: str | None = None
         self._known: frozenset[str] | None = None
         """What was wrong when a search for problems was interrupted."""
+        self.lacks_past = False
+        """Whether the timeline begins later than it would after `recall`."""
         self.unknown = 0
         """Events that this program does not know."""
         self._begin(tape.begins_at)
@@ -166,12 +169,26 @@ class Player:
         self._begin(self.tape.begins_at)
 
     def seek(self, at: float, *, with_past: bool = True) -> None:
-        """Go to any moment, forward or back. `with_past`: whether the timeline shall have what happened before."""
+        """Go to any moment, forward or back. Without `with_past` it is quick, and leaves the rest to `recall`."""
         at = min(max(at, self.tape.begins_at), self.tape.ends_at)
         own = self.tape.chapter_at(at)
-        first = self.tape.chapter_at(at - WARM_S) if with_past else own
-        if at < self.at or first > self._last_at or own > self._last_at + NEAR_S:
+        first = self.tape.chapter_at(at - WARM_S)
+        is_far = at < self.at or first > self._last_at or own > self._last_at + NEAR_S
+        if is_far and (with_past or first == own or not self._begins_at(own)):
             self._begin(first, own)
+        self.play_until(at)
+
+    def _begins_at(self, chapter_at: float) -> bool:
+        """False where its state is damaged: the chapter before knows how things stood."""
+        with suppress(BadAnswer):
+            self._begin(chapter_at)
+            self.lacks_past = self.at == chapter_at
+        return self.lacks_past
+
+    def recall(self) -> None:
+        """Stay at this moment, and put on the timeline what happened before its chapter."""
+        at = self.at
+        self._begin(self.tape.chapter_at(at - WARM_S), self.tape.chapter_at(at))
         self.play_until(at)
 
     def step_back(self) -> bool:
@@ -208,7 +225,7 @@ class Player:
 
     def _begin(self, chapter_at: float, in_full_at: float = 0.0) -> None:
         self._steps = self.tape.steps(chapter_at, in_full_at)
-        self._lost, self._last_at = None, chapter_at
+        self._lost, self._last_at, self.lacks_past = None, chapter_at, False
         self._next = next(self._steps, None)
         while self._next is not None and not isinstance(self._next, Opening):
             self._take()

@@ -183,7 +183,7 @@ class ReplayFeed:
 
     def _obey(self) -> bool:
         """Do what was asked for; without anything to play, wait for it. False: leave."""
-        is_busy = self._playing.is_running or self._playing.is_searching
+        is_busy = self._playing.is_searching or self._player.lacks_past
         wait_s: float | None = TICK_S if self._playing.is_running else 0.0 if is_busy else None
         while True:
             try:
@@ -207,6 +207,9 @@ class ReplayFeed:
             found = self._player.look_for_problem()
             if found is not None:
                 self._stand(found, "No other problem follows.")
+            return
+        if self._player.lacks_past:  # the moment is on the screen already, and no other jump waits
+            self._player.recall()
             return
         if not now.is_running:
             return
@@ -232,7 +235,7 @@ class ReplayFeed:
 
     def _seek(self, at: float) -> None:
         self._tell(is_searching=True)
-        self._player.seek(at)
+        self._player.seek(at, with_past=False)
         self._tell(is_searching=False)
 
     def _find(self, look: Callable[[], bool], otherwise: str) -> None:

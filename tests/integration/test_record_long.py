@@ -179,14 +179,17 @@ def has_stuck_group(player: Player) -> bool:
     return is_read and any(each.about.group == "reports" for each in wrong_in(player).problems)
 
 
-def opened(folder: Path, at: float) -> tuple[dict[str, Any], float, float]:
-    """From the closed folder to all that the screens show; with the seconds of the processor and of the clock."""
+def opened(folder: Path, at: float) -> tuple[dict[str, Any], float, float, float]:
+    """From the closed folder to the picture, in seconds of processor and clock; then until earlier events are in it."""
     began = time.thread_time(), time.monotonic()
     player = Player(tape_of(folder))
-    player.seek(at)
+    player.seek(at, with_past=False)
     player.rates()
     shown = shown_by(player)
-    return shown, time.thread_time() - began[0], time.monotonic() - began[1]
+    processor_s, clock_s = time.thread_time() - began[0], time.monotonic() - began[1]
+    player.recall()
+    assert shown_by(player) == shown
+    return shown, processor_s, clock_s, time.thread_time() - began[0]
 
 
 @pytest.mark.timeout(int(60 * MINUTES + 1_500))
@@ -213,13 +216,14 @@ def test_a_long_run_of_faults_is_in_the_recording(busy: WithConnect, tmp_path: P
     seconds, size = tape.ends_at - tape.begins_at, sum(path.stat().st_size for path in files)
     moments = [*(tape.begins_at + seconds * step / 60 for step in range(61)), *(at for at, _ in run.moments)]
     found = {at: opened(folder, at) for at in moments}
-    processor_s, clock_s = (max(each[which] for each in found.values()) for which in (1, 2))
+    processor_s, clock_s, past_s = (max(each[which] for each in found.values()) for which in (1, 2, 3))
     report(
         "recorded", f"{seconds:.0f} s, {run.faults} faults, {len(files)} files, {memory >> 20} MiB resident"
     )
     report("its size", f"{size:,} bytes", f"{MOST_BYTES_AN_HOUR * seconds / 3600:,.0f}")
     report(f"slowest of {len(found)} moments, processor", f"{processor_s:.2f} s", f"{OPENS_S} s")
     report("the same by the clock", f"{clock_s:.2f} s at load {os.getloadavg()[0]:.1f}")
+    report("with the events of the half hour before, processor", f"{past_s:.2f} s")
     report("lost by kill -9", f"{lost_s:.1f} s")
     assert seconds >= 60 * MINUTES - LOST_S
     assert size < MOST_BYTES_AN_HOUR * seconds / 3600

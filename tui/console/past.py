@@ -51,5 +51,5 @@ def past_at(folder: Path, cluster_id: str | None, moment: str | float, now: floa
     playing = Playing(now, tape.begins_at, tape.ends_at)
     at = moment_of(moment, playing, times) if isinstance(moment, str) else moment
     player = Player(tape)
-    player.seek(at)
+    player.seek(at, with_past=False)
     return Past(player, beyond(at, playing, times))

@@ -132,7 +132,7 @@ def test_a_search_for_problems_ends_at_one_or_says_that_there_is_none(
 def test_where_nothing_can_be_read_no_problem_is_looked_for(
     watch: Callable[..., Watched], studio: Studio, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def seek(_: Player, at: float) -> None:
+    def seek(_: Player, at: float, *, with_past: bool) -> None:
         raise BadAnswer("the recording is damaged")
 
     monkeypatch.setattr(Player, "seek", seek)

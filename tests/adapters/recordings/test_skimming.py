@@ -3,18 +3,22 @@
 from __future__ import annotations
 
 from pathlib import Path
+from queue import SimpleQueue
 from typing import Any
 
 import pytest
 
 from ktui.adapters import recordings
+from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.recordings.documents import Batch, CaughtUp, HealthRecorded, Opening, RatesMoment, Step
 from ktui.adapters.recordings.payload import split
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
+from ktui.adapters.recordings.replay_feed import ReplayFeed
 from ktui.adapters.recordings.skimming import skimmer
 from tests.adapters.cluster.histories import picture
 from tests.adapters.recordings.studio import Studio
+from tests.support.patience import PATIENCE_S
 
 DEMO = Path(recordings.__file__).with_name("demo.ktui")
 
@@ -73,6 +77,30 @@ def test_what_sources_only_repeat_is_not_reduced_again() -> None:
     assert isinstance(skimmed[-1], CaughtUp)
     assert not any(isinstance(step, RatesMoment) for step in skimmed)
     assert 3 * events_in(skimmed) < events_in(whole)
+
+
+def test_the_moment_is_shown_first_and_what_happened_before_follows() -> None:
+    tape, pictures = Recording(DEMO), SimpleQueue[ClusterPicture]()
+    played, feed = Player(tape), ReplayFeed(Player(tape), is_running=False)
+    played.play_until(tape.ends_at)
+    feed.seek(tape.ends_at)
+    feed.start(pictures.put)
+    try:
+        _, first, second = (pictures.get(timeout=PATIENCE_S) for _ in range(3))
+    finally:
+        feed.stop()
+    assert picture(first.snapshot) == picture(second.snapshot) == picture(played.snapshot)
+    assert len(first.timeline.stories) < len(second.timeline.stories) == len(played.timeline().stories)
+
+
+def test_a_quick_jump_into_a_damaged_chapter_shows_how_things_stood_before(tmp_path: Path) -> None:
+    data, chapter = bytearray(DEMO.read_bytes()), Recording(DEMO).index.chapters[1]
+    data[chapter.offset + 100] ^= 0xFF
+    (tmp_path / "r").write_bytes(data)
+    player = Player(Recording(tmp_path / "r"))
+    player.at = player.tape.ends_at  # so that it goes back
+    player.seek(chapter.at + 5, with_past=False)
+    assert (player.at, player.lacks_past, player.tape.is_damaged) == (chapter.at + 5, False, True)
 
 
 def events_in(steps: list[Step]) -> int:

@@ -112,7 +112,7 @@ def play(
     if is_demo:
         go_before_the_problem(player)
     elif before_end_s is not None and given.get("begin") is None:
-        player.seek(tape.ends_at - before_end_s)
+        player.seek(tape.ends_at - before_end_s, with_past=False)
     else:
         player.go_to_first_broker()
     return _console(player, given, loops=is_demo, greeting=greeting)
@@ -134,7 +134,7 @@ def _picture(player: Player, given: dict[str, Any]) -> int:
     from ktui.tui.text.times import Times
 
     tape, times = player.tape, Times(is_utc=True)
-    outside = _go_to(player, given, times, otherwise=tape.ends_at)
+    outside = _go_to(player, given, times, otherwise=tape.ends_at, with_past=True)
     if outside:
         complain(f"note: {outside}")
     begins, ends, here = (
@@ -164,11 +164,11 @@ def _tell_damage(player: Player) -> bool:
     return tape.is_damaged
 
 
-def _go_to(player: Player, given: dict[str, Any], times: Times, *, otherwise: float) -> str:
+def _go_to(player: Player, given: dict[str, Any], times: Times, *, otherwise: float, with_past: bool) -> str:
     """A sentence where the moment that was asked for is not in the recording; else empty."""
     text: str | None = given.get("begin")
     if text is None:
-        player.seek(otherwise)
+        player.seek(otherwise, with_past=with_past)
         return ""
     from ktui.adapters.recordings.playing import Playing
     from ktui.tui.text.replay import beyond, moment_of
@@ -180,7 +180,7 @@ def _go_to(player: Player, given: dict[str, Any], times: Times, *, otherwise: fl
         at = moment_of(text, playing, times)
     except ValueError as error:
         raise BadSettings(f"--from: {error}") from None
-    player.seek(at)
+    player.seek(at, with_past=with_past)
     return beyond(at, playing, times)
 
 
@@ -192,7 +192,7 @@ def _console(player: Player, given: dict[str, Any], *, loops: bool, greeting: st
 
     config = read_config()
     times = Times(bool(given.get("utc")) or config.uses_utc)
-    outside = _go_to(player, given, times, otherwise=player.at)
+    outside = _go_to(player, given, times, otherwise=player.at, with_past=False)
     terminal.prepare()
     terminal.favour_the_screen()
     with first_frame(player.tape.name, "loading…", charset_for(config.wants_ascii)):
