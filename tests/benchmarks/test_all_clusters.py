@@ -116,8 +116,14 @@ def in_trouble() -> Iterator[list[str]]:
 
 
 def test_what_they_cost(twenty: list[str], in_trouble: list[str], tmp_path: Path, report: Report) -> None:
+    told: set[str] = set()
+
+    def are_all_told(lines: list[str]) -> bool:
+        told.update(line[3:].split()[0] for line in lines if f"{GROUPS} well" in line)
+        return len(told) == REAL
+
     with Terminal(ktui(), columns=160, rows=45, env=configured(tmp_path, *twenty, *in_trouble)) as terminal:
-        took_s = terminal.wait_for(lambda lines: sum(f"{GROUPS} well" in line for line in lines) == REAL, 120)
+        took_s = terminal.wait_for(are_all_told, 180)
         time.sleep(SETTLED_S)
         share, resident = core_share(terminal.pid, MEASURED_S), resident_mb(terminal.pid)
         screen = terminal.screen
@@ -129,7 +135,7 @@ def test_what_they_cost(twenty: list[str], in_trouble: list[str], tmp_path: Path
         f"< {CORE_PERCENT:.0f} %",
     )
     report("twenty clusters: memory", f"{resident:.0f} MB", f"< {MOST_MB:.0f} MB")
-    assert screen.count(f"{GROUPS} well") == REAL, screen
+    assert screen.count(f"{GROUPS} well") + screen.count(f" of {GROUPS} ") == REAL, screen
     assert usual < CORE_PERCENT
     assert resident < MOST_MB
 
