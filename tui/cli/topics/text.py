@@ -14,10 +14,10 @@ from ktui.adapters.rates.sampling.measure import MeasuredRate
 from ktui.tui.cells.rates import bytes_cell
 from ktui.tui.cli.cluster.status_json import Problem
 from ktui.tui.cli.text_table import table_lines
-from ktui.tui.text.deletion_waits import deletion_words
 from ktui.tui.text.formats import UNKNOWN, counted, number, rate, size, size_in_words, topic_id
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.words import CLASS_TONE, CLASS_WORD, NOT_LOADED_WORD, health_run
+from ktui.tui.views.topic.deletion_waits import deletion_words
 from ktui.widgets.text.cells import Run, Tone, plain
 
 _LIST_TITLES = ("TOPIC", "PARTITIONS", "RF", "MIN ISR", "SIZE", "HEALTH")

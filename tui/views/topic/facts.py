@@ -10,12 +10,12 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.rates.view import EMPTY_VIEW
 from ktui.tui.cells.rates import RateLook, bytes_words, samples
-from ktui.tui.text.deletion_waits import deletion_words
 from ktui.tui.text.faults import mark_for
 from ktui.tui.text.formats import UNKNOWN, counted, duration_ms, number, rate, size_in_words, topic_id
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.words import CLASS_TONE, CLASS_WORD, health_run
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
+from ktui.tui.views.topic.deletion_waits import deletion_words
 from ktui.widgets.charts.sparklines import coloured, spark
 from ktui.widgets.text.cells import Line, Run, Tone, line
 

@@ -21,12 +21,12 @@ from ktui.tui.lists.ordering import LIMIT
 from ktui.tui.lists.selection import TopicsKept
 from ktui.tui.lists.slices import at_once
 from ktui.tui.lists.topic_order import SortKey, health_order, ordered
-from ktui.tui.text.deletion_waits import BEING_DELETED, deletion_words
 from ktui.tui.text.faults import mark_for
 from ktui.tui.text.formats import UNKNOWN, duration_ms, number, size
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.words import health_run
 from ktui.tui.views.brokers.rows import LOG_DIRECTORIES
+from ktui.tui.views.topic.deletion_waits import BEING_DELETED, deletion_words
 from ktui.tui.views.topics.readers import NOT_KNOWN, Readers
 from ktui.tui.views.topics.written import LastWrites
 from ktui.widgets.tables.rows import Row
