@@ -24,6 +24,7 @@ from tests.support.figures import Report
 pytestmark = [pytest.mark.bench, pytest.mark.kraft, pytest.mark.timeout(1800)]
 
 TOPICS: Final = tuple(f"step-{number:02d}" for number in range(12))
+PATTERN: Final = "step-*"
 PARTITIONS: Final = 12
 ORDERS: Final = 416_670
 VALUE: Final = b'{"amount": 12345, "state": "delivered", "note": "nothing that matters very much here"}'
@@ -98,7 +99,7 @@ def timed(command: Sequence[str]) -> Timed:
 
 def followed(servers: str, key: bytes) -> Timed:
     ran = timed(
-        [sys.executable, "-m", "ktui", "tail", "step-*", "--key", key.decode(), "--json", "-b", servers]
+        [sys.executable, "-m", "ktui", "tail", PATTERN, "--key", key.decode(), "--json", "-b", servers]
     )
     records, summary = (
         [json.loads(line) for line in ran.done.stdout.splitlines()],
