@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import os
 import shutil
+import sys
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
@@ -39,6 +40,9 @@ def pytest_configure(config: pytest.Config) -> None:
         if name in HIDDEN or (name.startswith(HIDDEN_PREFIXES) and not name.startswith("KTUI_TEST_")):
             del os.environ[name]
     os.environ["TERM"] = "xterm-256color"
+    # Containers often forbid bytecode. Each of the hundreds of ktui that tests start would compile itself anew.
+    os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
+    sys.dont_write_bytecode = False
     folder = Path(tempfile.mkdtemp(prefix="ktui-tests-"))
     config.stash[own_folders] = folder
     for name in OWN_FOLDERS:
