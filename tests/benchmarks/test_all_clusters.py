@@ -126,7 +126,7 @@ def test_what_they_cost(twenty: list[str], in_trouble: list[str], tmp_path: Path
         took_s = terminal.wait_for(are_all_told, 180)
         time.sleep(SETTLED_S)
         share, resident = core_share(terminal.pid, MEASURED_S), resident_mb(terminal.pid)
-        screen = terminal.screen
+        screen = terminal.screen()
     report("twenty clusters: all are told with their groups", f"{took_s:.1f} s")
     usual = usual_cores(share)
     report(

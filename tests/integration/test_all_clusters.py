@@ -125,7 +125,7 @@ def test_three_incidents_are_told_in_their_order_without_a_key(
                 terminal.wait_for(words)
             took_s = time.monotonic() - began
             report(f"all clusters: {what}, at both sizes", f"{took_s:.1f} s", f"< {limit_s:.0f} s")
-            assert took_s < limit_s, terminals[-1].screen
+            assert took_s < limit_s, terminals[-1].screen()
 
         told("all are well", 60, "all well", "● away", "● loses", "● sticks")
         loses.fault(Fault.KILL, "broker-2")
