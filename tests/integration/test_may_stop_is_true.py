@@ -4,18 +4,19 @@ from __future__ import annotations
 
 import json
 import random
-from collections.abc import Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping
 from pathlib import Path
-from typing import Any, Final
+from typing import Any, Final, NamedTuple
 
 import pytest
-from confluent_kafka import KafkaException, Producer
+from confluent_kafka import KafkaError, KafkaException, Producer
+from confluent_kafka.admin import AdminClient, NewTopic  # type: ignore[attr-defined]
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
-from tests.support.clients.suffering import Suffering, suffering
+from tests.support.clients.suffering import suffering
 from tests.support.figures import Report
 from tests.support.patience import PATIENCE_S
 
@@ -24,14 +25,38 @@ pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 SEED: Final = 20_261_223
 TOPICS: Final = 30
 BROKERS: Final = (1, 2, 3, 4, 5)
-PATIENT: Final = {"replica.lag.time.max.ms": "10000", "broker.session.timeout.ms": "6000"}
-"""On a busy machine copies would fall out of sync by themselves, and brokers be missed."""
-HELD_BACK: Final = {**PATIENT, "replication.quota.window.size.seconds": "60"}
-"""A copy that is throttled gets a batch in ten minutes."""
-BEHIND: Final = 8
-"""Topics of which brokers 4 and 5 lack records, and get next to none."""
-SLOW: Final = frozenset(f"random-{number}" for number in range(BEHIND))
-LATE: Final = (4, 5)
+PATIENT: Final = {
+    "replica.lag.time.max.ms": "30000",
+    "broker.session.timeout.ms": "9000",
+    "initial.broker.registration.timeout.ms": "120000",
+    "controller.quorum.fetch.timeout.ms": "5000",
+    "controller.quorum.election.timeout.ms": "2000",
+    "controller.quorum.request.timeout.ms": "4000",
+}
+"""With the short times of a sandbox, a busy machine loses copies, brokers and elections that nobody touched."""
+BATCH_BYTES: Final = 5_000
+HELD_BACK: Final = {
+    **PATIENT,
+    "replication.quota.window.size.seconds": "600",
+    "replica.fetch.max.bytes": str(BATCH_BYTES),
+}
+"""A fetch brings one batch, and a throttle forgets nothing while the test runs."""
+LACKING: Final = 300
+"""Batches. A broker that starts gets some before its throttle holds."""
+LATE: Final = frozenset((4, 5))
+BEHIND: Final = 15
+"""So many of the topics have their copies on the late brokers out of sync."""
+UNDECIDED_S: Final = 20
+
+
+class Drawn(NamedTuple):
+    """A random topic."""
+
+    name: str
+    assignment: list[list[int]]
+    minimum: int
+    held_back: frozenset[tuple[int, int]]
+    """Index and broker of the copies that stay out of sync."""
 
 
 @pytest.fixture
@@ -57,93 +82,136 @@ def named(node: Mapping[str, Any], *kinds: str) -> frozenset[str]:
     return frozenset(name for reason in reasons for name in reason["partitions"] if not name.startswith("__"))
 
 
-def make_topics(real: Real) -> None:
+def drawn() -> Iterator[Drawn]:
     chance = random.Random(SEED)
     for number in range(TOPICS):
         copies = chance.randint(1, 4)
         assignment = [chance.sample(BROKERS, copies) for _ in range(2)]
-        settings = {"min.insync.replicas": str(chance.randint(1, 3))}
-        if number < BEHIND:
-            settings["follower.replication.throttled.replicas"] = "*"
-        real.client.create(f"random-{number}", settings=settings, assignment=assignment)
+        held_back = frozenset(
+            (index, broker)
+            for index, replicas in enumerate(assignment)
+            if number < BEHIND and not LATE.issuperset(replicas)
+            for broker in LATE.intersection(replicas)
+        )
+        yield Drawn(f"random-{number}", assignment, chance.randint(1, 3), held_back)
 
 
-def leave_behind(real: Real, broker: int) -> None:
-    """While it is away others take ten records of a megabyte in each partition, and it may copy a byte a second."""
-    real.done("config", "set", "--broker", str(broker), "follower.replication.throttled.rate=1")
-    real.cluster.fault(Fault.STOP, f"broker-{broker}")
-    wait_until(lambda: broker not in real.client.brokers(), PATIENCE_S, f"{broker} is missed")
-    producer = Producer({"bootstrap.servers": real.cluster.bootstrap_servers, "acks": 1})
-    for (topic, index), seen in real.client.look().partitions.items():
-        if topic in SLOW and broker in seen.replicas and seen.leader > 0:
-            for _ in range(10):
-                producer.produce(topic, b"x" * 900_000, partition=index)
-                producer.poll(0)
-    assert producer.flush(PATIENCE_S) == 0
-    real.cluster.fault(Fault.RESTART, f"broker-{broker}")
+def make(real: Real, topics: Collection[Drawn]) -> None:
+    """The minimum is set last, so that every copy that is throttled is really out of sync.
+
+    Below its minimum a partition commits nothing, and a copy that has all that was committed is taken for in sync. Such
+    a copy follows freely until its leader changes. Then the throttle holds it, and it drops out after the kill.
+    """
+    for topic in topics:
+        held = ",".join(f"{index}:{broker}" for index, broker in sorted(topic.held_back))
+        settings = {"min.insync.replicas": "1", "follower.replication.throttled.replicas": held}
+        real.client.create(topic.name, settings=settings, assignment=topic.assignment)
+    leave_behind(real, topics)
+    for minimum in (2, 3):
+        names = [word for topic in topics if topic.minimum == minimum for word in ("--topic", topic.name)]
+        real.done("config", "set", *names, f"min.insync.replicas={minimum}")
 
 
-@pytest.mark.xfail(reason="a late copy: one refusal was not told, not explained yet", strict=False)
-def test_each_broker_is_killed_once(five: Real, report: Report) -> None:
-    make_topics(five)
+def leave_behind(real: Real, topics: Collection[Drawn]) -> None:
+    """While the late brokers are away others take records, and they may copy a byte a second."""
     for broker in LATE:
-        leave_behind(five, broker)
+        real.done("config", "set", "--broker", str(broker), "follower.replication.throttled.rate=1")
+        real.cluster.fault(Fault.STOP, f"broker-{broker}")
+    wait_until(lambda: LATE.isdisjoint(real.client.brokers()), PATIENCE_S, "the late brokers are missed")
+    producer = Producer(
+        {"bootstrap.servers": real.cluster.bootstrap_servers, "batch.num.messages": 1, "log_level": 0}
+    )
+    for topic in topics:
+        for index in {index for index, _ in topic.held_back}:
+            for _ in range(LACKING):
+                producer.produce(topic.name, b"x" * BATCH_BYTES, partition=index)
+    assert producer.flush(PATIENCE_S) == 0
+    real.cluster.up()
+
+
+def is_settled(real: Real, topics: Collection[Drawn]) -> bool:
+    """Each copy is in sync, but for those that are held back."""
+    seen = real.client.look().partitions
+    return all(
+        seen[topic.name, index].isr == {one for one in replicas if (index, one) not in topic.held_back}
+        for topic in topics
+        for index, replicas in enumerate(topic.assignment)
+    )
+
+
+def test_each_broker_is_killed_once(five: Real, report: Report) -> None:
+    topics, servers = list(drawn()), five.cluster.bootstrap_servers
+    make(five, topics)
+    blocks: set[str] = set()
+    warnings: set[str] = set()
+    wait_until(lambda: is_settled(five, topics), 2 * PATIENCE_S, "all but the late copies are in sync")
+    before = suffering(servers)
+    assert not before.offline
     for broker in BROKERS:
-        wait_until(lambda: is_settled(five), 2 * PATIENCE_S, "all brokers are back")
-        # What is written here is what a copy that is held back lacks: it falls out of sync before anybody asks.
-        suffering(five.cluster.bootstrap_servers)
-        wait_until(lambda: are_behind(five), 2 * PATIENCE_S, "copies that are held back are out of sync")
-        before = suffering(five.cluster.bootstrap_servers)
+        wait_until(lambda: is_settled(five, topics), 2 * PATIENCE_S, "all but the late copies are in sync")
         node = told(five, str(broker))[broker]
         five.cluster.fault(Fault.KILL, f"broker-{broker}")
         wait_until(lambda: broker not in five.client.brokers(), PATIENCE_S, f"{broker} is missed")  # noqa: B023
-        after = suffering(five.cluster.bootstrap_servers)
-        offline, refusing = named(node, "offline"), named(node, "refuses-writes")
-        refusing |= before.refusing - offline
-        assert after == Suffering(offline | before.offline, refusing, refusing), broker
-        figures = f"{len(offline)} offline, {len(refusing)} refuse writes, {len(before.refusing)} did before"
+        after = suffering(servers)
+        its_own = {
+            f"{topic.name}-{index}"
+            for topic in topics
+            for index, replicas in enumerate(topic.assignment)
+            if broker in replicas
+        }
+        offline, refusing = named(node, "offline"), named(node, "refuses-writes", "may-be-the-cure")
+        assert after.offline == offline, broker
+        assert after.refusing == refusing | (before.refusing - its_own), broker
+        assert after.stalled == after.refusing, broker
+        blocks |= {reason["kind"] for reason in node["blocks"]}
+        warnings |= {reason["kind"] for reason in node["warnings"]}
+        figures = f"{len(offline)} offline and {len(refusing)} refusing writes of its {len(its_own)}, as told"
         report(f"may-stop: broker {broker} of 5 killed", figures)
         five.cluster.fault(Fault.RESTART, f"broker-{broker}")
-
-
-def is_settled(real: Real) -> bool:
-    """All brokers are there, and each copy that is not held back is in sync."""
-    seen = real.client.look()
-    return set(seen.brokers) == set(BROKERS) and all(
-        part.leader > 0 and (topic in SLOW or len(part.isr) == len(part.replicas))
-        for (topic, _), part in seen.partitions.items()
-    )
-
-
-def are_behind(real: Real) -> bool:
-    return not any(
-        topic in SLOW and any(copy in LATE and copy != part.leader for copy in part.isr)
-        for (topic, _), part in real.client.look().partitions.items()
-    )
+    assert blocks >= {"offline", "refuses-writes", "may-be-the-cure"}
+    assert warnings == {"offline", "refuses-writes"}
 
 
 @pytest.mark.parametrize("controllers", [3, 5])
 def test_controllers_are_killed_until_the_next_one_may_not(tmp_path: Path, controllers: int) -> None:
-    spec = SandboxSpec(Mode.KRAFT, tmp_path / "few", 1, controllers)
-    sandbox = Sandbox(spec, is_guarded=True)
+    """The active one each time, and the next question follows at once: amid the election."""
+    sandbox = Sandbox(SandboxSpec(Mode.KRAFT, tmp_path / "few", 1, controllers, PATIENT), is_guarded=True)
     try:
         sandbox.up()
         real = Real.of(sandbox, tmp_path)
-        killed = 0
-        while True:
-            ran = real.ktui("broker", "may-stop", "--json", "--wait", "60")
-            nodes = [each for each in json.loads(ran.stdout)["nodes"] if each["role"] == "controller"]
-            free = [each["id"] for each in nodes if each["may_stop"] and not each["is_away"]]
-            if not free:
-                break
-            sandbox.fault(Fault.KILL, f"controller-{free[0]}")
-            killed += 1
-            real.client.create(f"decided-{killed}")
-        assert killed == (controllers - 1) // 2
-        living = next(each for each in nodes if each["blocks"])
-        assert [reason["kind"] for reason in living["blocks"]] == ["no-majority"]
-        sandbox.fault(Fault.KILL, f"controller-{living['id']}")
-        with pytest.raises(KafkaException):
-            real.client.create("undecided")
+        killed: list[int] = []
+        for _ in range((controllers - 1) // 2):
+            active = active_one(real, killed)
+            assert told(real, str(active), "--wait", "2m")[active]["may_stop"]
+            sandbox.fault(Fault.KILL, f"controller-{active}")
+            killed.append(active)
+            living = next(node for node in range(101, 101 + controllers) if node not in killed)
+            if len(killed) == (controllers - 1) // 2:
+                assert real.ktui("broker", "may-stop", str(living)).returncode == 1
+            real.client.create(f"decided-{active}")
+        active_one(real, killed)
+        (block,) = told(real, str(living))[living]["blocks"]
+        assert (block["kind"], block["waits_for"]) == ("no-majority", sorted(killed))
+        sandbox.fault(Fault.KILL, f"controller-{living}")
+        admin = AdminClient({"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0})
+        asked = admin.create_topics([NewTopic("undecided", 1, 1)], request_timeout=UNDECIDED_S)
+        with pytest.raises(KafkaException) as refused:
+            asked["undecided"].result()
+        assert refused.value.args[0].code() in (KafkaError.REQUEST_TIMED_OUT, KafkaError._TIMED_OUT)
+        assert "undecided" not in real.client.look().topics
     finally:
         sandbox.down(deletes_data=True, at_once=True)
+
+
+def active_one(real: Real, killed: Collection[int]) -> int:
+    """The controller that leads, as soon as a living one does."""
+    found: list[int] = []
+
+    def is_elected() -> bool:
+        found[:] = [
+            id for id, node in told(real).items() if node["is_active_controller"] and id not in killed
+        ]
+        return bool(found)
+
+    wait_until(is_elected, PATIENCE_S, "a controller is elected")
+    return found[0]

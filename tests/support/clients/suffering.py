@@ -39,9 +39,8 @@ def suffering(servers: str) -> Suffering:
     refusing = {place for place, answer in answers.items() if answer in REFUSED}
     silent = {place for place, answer in answers.items() if answer is None}
     assert silent == leaderless, (silent, leaderless)
-    return Suffering(
-        _names(leaderless), _names(refusing), _names(_stalled(servers, answers.keys() - leaderless))
-    )
+    stalled = _stalled(servers, answers.keys() - leaderless, refusing)
+    return Suffering(_names(leaderless), _names(refusing), _names(stalled))
 
 
 def _names(places: Collection[tuple[str, int]]) -> Partitions:
@@ -80,18 +79,25 @@ def _write(
     return {place: answers.get(place) for place in places}
 
 
-def _stalled(servers: str, places: Collection[tuple[str, int]]) -> set[tuple[str, int]]:
-    """Those that still do not show a record when all others have done so for a while."""
+def _stalled(
+    servers: str, places: Collection[tuple[str, int]], doubted: set[tuple[str, int]]
+) -> set[tuple[str, int]]:
+    """Those whose new record a reader does not get. It waits long for it, but for the doubted only a while longer."""
     written = _write(servers, places, (), acks=1)
-    consumer = Consumer({"bootstrap.servers": servers, "group.id": "witness", "log_level": 0})
+    starts = [TopicPartition(*place, offset) for place, offset in written.items() if offset is not None]
+    assert len(starts) == len(places), written
+    consumer = Consumer({
+        "bootstrap.servers": servers, "group.id": "witness", "enable.auto.commit": False,
+        "auto.offset.reset": "error", "log_level": 0,
+    })  # fmt: skip
     try:
-        left, changed_at = set(places), time.monotonic()
-        while left and time.monotonic() - changed_at < _TRY_S:
-            for topic, index in sorted(left):
-                _, end = consumer.get_watermark_offsets(TopicPartition(topic, index), PATIENCE_S)
-                if end > (written[topic, index] or 0):
-                    left.discard((topic, index))
-                    changed_at = time.monotonic()
+        consumer.assign(starts)
+        left, read_at = set(places), time.monotonic()
+        while left and time.monotonic() - read_at < (_TRY_S if left <= doubted else PATIENCE_S):
+            message = consumer.poll(0.1)
+            if message is not None and message.error() is None:
+                left.discard((str(message.topic()), int(message.partition() or 0)))
+                read_at = time.monotonic()
         return left
     finally:
         consumer.close()
