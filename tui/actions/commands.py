@@ -79,7 +79,7 @@ COMMANDS: Final = (
     *(command for kind in KINDS for command in kind.commands),
     Command("lock", "L", "lock", "locks changes, or unlocks them for a while", HelpGroup.PROGRAM,
             words=("lock",), in_replay=False),
-    Command("clusters", "", "clusters", "chooses another cluster, or connects to one", HelpGroup.PROGRAM,
+    Command("clusters", "", "clusters", "all clusters, the worst first; or a new one", HelpGroup.PROGRAM,
             words=("clusters", "cluster"), in_replay=False),
     Command("theme", "", "theme", "the colours; without a name: the next ones", HelpGroup.PROGRAM,
             words=("theme",), argument=Argument("[theme]")),

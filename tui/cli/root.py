@@ -72,7 +72,7 @@ _COMMANDS: Final = {
         "doctor",
         "What is installed, what is reached, which step fails.",
     ),
-    "tail": ("ktui.tui.cli.records.tail", "tail", "The records of a topic, by key or another filter."),
+    "tail": ("ktui.tui.cli.records.tail", "tail", "The records of topics, by key or another filter."),
     "produce": (
         "ktui.tui.cli.records.produce",
         "produce",
