@@ -18,6 +18,9 @@ import pytest
 from confluent_kafka import Consumer
 from confluent_kafka.admin import AdminClient, NewTopic
 
+from ktui.adapters.connections.link import Lane
+from ktui.adapters.live.connect import Cluster
+from ktui.adapters.requests.describe_cluster import describe_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Mode, SandboxSpec
 from ktui.tui.clusters.known import KnownClusters
@@ -140,17 +143,23 @@ def test_what_they_cost(twenty: list[str], in_trouble: list[str], tmp_path: Path
     assert resident < MOST_MB
 
 
+async def describe(cluster: Cluster) -> None:
+    await describe_cluster(cluster.pool.bootstrap_link(Lane.READ, timeout_s=30))
+
+
 def answers_ms(known: KnownClusters, names: list[str]) -> dict[str, float]:
-    """From the moment when all are asked until each has answered."""
-    began, took = time.monotonic(), dict[str, float]()
-    for cluster in known.by_name.values():
-        cluster.ask_again(with_login=False)
-    while len(took) < len(names) and time.monotonic() - began < 30:
-        for name in names:
-            feed = known.by_name[name].feed
-            if feed is not None and (heard_at := feed.heard_at() or 0.0) > began:
-                took.setdefault(name, 1000 * (heard_at - began))
-        time.sleep(0.005)
+    """A question to each, by its own thread and connections, while those in trouble are asked for everything.
+
+    One after the other: all at once they wait for each other, as they share their servers.
+    """
+    for name in known.by_name.keys() - set(names):
+        known.by_name[name].ask_again(with_login=False)
+    took: dict[str, float] = {}
+    for name in names:
+        feed, began = known.by_name[name].feed, time.monotonic()
+        assert feed is not None
+        feed.submit(describe).result()
+        took[name] = 1000 * (time.monotonic() - began)
     return took
 
 
@@ -172,10 +181,7 @@ def test_one_hung_and_one_dead_delay_no_other(
         for _ in range(ROUNDS):
             for config, taken in zip((alone, beside), rounds, strict=True):
                 known.follow(config)
-                known.by_name = {
-                    name: known.by_name[name] for name in config.profiles
-                }  # They are asked first.
-                time.sleep(1.5)
+                time.sleep(0.5)
                 taken.append(answers_ms(known, names))
     finally:
         known.stop()
@@ -183,6 +189,6 @@ def test_one_hung_and_one_dead_delay_no_other(
         {name: statistics.median(one[name] for one in taken) for name in names} for taken in rounds
     )
     delay = max(with_them[name] - without[name] for name in names)
-    report("twenty clusters asked at once: the last answer", f"{max(without.values()):.0f} ms")
+    report("twenty clusters: the slowest answer", f"{max(without.values()):.0f} ms")
     report("most that a hung and a dead one delay another", f"{delay:.0f} ms", f"< {DELAY_MS:.0f} ms")
     assert delay < DELAY_MS
