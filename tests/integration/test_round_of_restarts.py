@@ -16,27 +16,22 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Mode, SandboxSpec
 from tests.integration.real import ROOT, Real
 from tests.integration.test_may_stop_is_true import PATIENT, named, told
+from tests.support.clients.independent import wait_until
 from tests.support.clients.round_of_restarts import AtWork
 from tests.support.figures import Report
+from tests.support.patience import PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
 LOOP: Final = re.compile(r"^    (for b in 1 2 3; do ktui broker may-stop .*done)$", re.MULTILINE)
-SLOWLY: Final = 200_000
-"""Bytes a second that a broker copies: after a restart it takes seconds to catch up."""
-IN_SMALL_PIECES: Final = {
-    **PATIENT,
-    "replication.quota.window.num": "2",
-    "replica.fetch.max.bytes": "50000",
-    "replica.fetch.response.max.bytes": "50000",
-}
-"""Else a copy gets all that it lacks at once, before the limit counts."""
+NAIVE: Final = "for b in 1 2 3; do restart $b; done"
+PARTITIONS: Final = 10
 RECORD_BYTES: Final = 2_000
 
 
 @pytest.fixture
 def five(tmp_path: Path) -> Iterator[Real]:
-    sandbox = Sandbox(SandboxSpec(Mode.KRAFT, tmp_path / "five", 5, 3, IN_SMALL_PIECES), is_guarded=True)
+    sandbox = Sandbox(SandboxSpec(Mode.KRAFT, tmp_path / "five", 5, 3, PATIENT), is_guarded=True)
     try:
         sandbox.up()
         yield Real.of(sandbox, tmp_path)
@@ -45,16 +40,24 @@ def five(tmp_path: Path) -> Iterator[Real]:
 
 
 def run(real: Real, loop: str, nodes: Sequence[int]) -> subprocess.CompletedProcess[str]:
-    """In a shell where `ktui` is this one, and `restart` restarts a node and returns when it serves."""
-    data_dir = real.cluster.status().data_dir
+    """In a shell where `ktui` is this one, and `restart` does as a service manager does.
+
+    It returns when the node has gone and its start is under way, not when it serves.
+    """
+    status = real.cluster.status()
+    cases = " ".join(
+        f"{node.id}) set -- {node.name} {node.pid} {node.host}/{node.port};;" for node in status.nodes
+    )
     script = f"""
         ktui() {{ {sys.executable} -m ktui "$@"; }}
         restart() {{
-            echo "restart $1"
-            case $1 in 10*) node=controller-$1;; *) node=broker-$1;; esac
-            ktui sandbox fault restart $node --data-dir {data_dir} >&2
+            case $1 in {cases} esac
+            kill $2 || exit 9
+            while (: </dev/tcp/$3) 2>/dev/null; do sleep 0.2; done
+            ktui sandbox fault restart $1 --data-dir {status.data_dir} >&2 &
         }}
         {loop.replace("1 2 3", " ".join(map(str, nodes)))}
+        wait
     """
     env = {**real.env, "KTUI_BOOTSTRAP_SERVER": real.cluster.bootstrap_servers, "HOME": os.environ["HOME"]}
     return subprocess.run(
@@ -62,22 +65,41 @@ def run(real: Real, loop: str, nodes: Sequence[int]) -> subprocess.CompletedProc
     )
 
 
-def test_the_loop_of_the_documentation_refuses_no_write(five: Real, report: Report) -> None:
-    (loop,) = LOOP.findall((ROOT / "docs" / "scripting.md").read_text())
-    five.client.create("orders", 10, 3, settings={"min.insync.replicas": "2"})
+def test_the_loop_of_the_guide_refuses_no_write_and_the_naive_one_does(five: Real, report: Report) -> None:
+    (loop,) = LOOP.findall((ROOT / "docs" / "guide.md").read_text())
+    in_a_ring = [[(index + step) % 5 + 1 for step in range(3)] for index in range(PARTITIONS)]
+    five.client.create("orders", assignment=in_a_ring, settings={"min.insync.replicas": "2"})
     five.client.create("alone", assignment=[[2]])
-    five.done("config", "set", "--topic", "orders", "follower.replication.throttled.replicas=*")
-    for broker in range(1, 6):
-        five.done("config", "set", "--broker", str(broker), f"follower.replication.throttled.rate={SLOWLY}")
-    nodes = told(five)
+    nodes = told(five, "--wait", "2m")
     offline = frozenset[str]().union(*(named(node, "offline") for node in nodes.values()))
-    assert offline == {"alone-0"}
+    assert (len(nodes), offline) == (8, {"alone-0"})
     order = sorted(nodes, key=lambda node: (nodes[node]["is_active_controller"], node))
-    servers = five.cluster.bootstrap_servers
-    with AtWork(servers, "orders", 10, record_bytes=RECORD_BYTES) as clients:
+    servers, processes = five.cluster.bootstrap_servers, pids(five)
+
+    with AtWork(servers, "orders", PARTITIONS, record_bytes=RECORD_BYTES) as clients:
         ran = run(five, loop, order)
-    assert ran.stdout.count("restart") == len(order), ran.stdout + ran.stderr
+    assert pids(five).isdisjoint(processes), ran.stdout + ran.stderr
     assert clients.refused == 0
-    assert clients.leaderless <= offline
+    assert clients.leaderless == offline
+    assert {partition for partition, _ in clients.written} == set(range(PARTITIONS))
     assert clients.written <= clients.read
-    report("a round of 5 brokers and 3 controllers", f"{len(clients.written)} writes, none refused")
+    figures = f"{len(clients.written)} writes taken, none refused, not tried again: {dict(clients.failed)}"
+    report("a round of 5 brokers and 3 controllers", figures)
+
+    wait_until(lambda: all_in_sync(five), PATIENCE_S, "all copies are in sync")
+    with AtWork(servers, "orders", PARTITIONS, record_bytes=RECORD_BYTES) as clients:
+        assert run(five, NAIVE, (1, 2, 3)).returncode == 0
+    report("3 of these brokers without asking", f"{clients.refused} writes refused")
+    assert clients.refused > 0
+    assert "until broker" in ran.stderr, "the loop of the guide never had to wait"
+
+
+def pids(real: Real) -> set[int]:
+    """All nodes run."""
+    found = {node.pid for node in real.cluster.status().nodes if node.pid is not None}
+    assert len(found) == 8
+    return found
+
+
+def all_in_sync(real: Real) -> bool:
+    return all(len(seen.isr) == len(seen.replicas) for seen in real.client.look().partitions.values())

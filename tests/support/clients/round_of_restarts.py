@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import threading
 import time
+from collections import Counter
 from collections.abc import Collection
 from types import TracebackType
 from typing import Final, Self
@@ -39,6 +40,8 @@ class AtWork:
         self.read: set[tuple[int, int]] = set()
         self.refused = 0
         """Writes for which there were too few copies in sync."""
+        self.failed: Counter[str] = Counter()
+        """Other writes that were not taken, by error: they met a leader that moved, and clients try those again."""
         self.leaderless: set[str] = set()
 
     def __enter__(self) -> Self:
@@ -70,6 +73,8 @@ class AtWork:
             self.written.add((int(message.partition() or 0), int(message.offset() or 0)))
         elif error.code() in REFUSED:
             self.refused += 1
+        else:
+            self.failed[error.name()] += 1
 
     def _read(self) -> None:
         """Until all that was written is read."""
