@@ -101,6 +101,24 @@ def test_causes_counts_and_targets_by_the_headers_of_spring_quarkus_and_streams(
     assert (intent["parameters"]["records"], result["outcome"]) == (counts, "done")
 
 
+def test_describe_says_that_a_topic_holds_dead_letters(real: Real) -> None:
+    named, vague, ordinary = (f"{uuid4().hex[:8]}{end}" for end in ("-dlq", "_error", "_errors"))
+    for name in (named, vague, ordinary):
+        real.client.create(name, 1, 1)
+    letter = Written(vague, 0, b"k", b"v", spring_headers("orders", 0, 0, "X", "no"))
+    write(
+        real.cluster.bootstrap_servers,
+        [letter, Written(ordinary, 0, b"k", b"v"), Written(named, 0, b"k", b"v")],
+    )
+    told = real.done("topic", "describe", named, vague, ordinary)
+    assert [line.strip() for line in told.splitlines() if "dead letters" in line] == [
+        f"holds dead letters, by its name (ktui dlq causes {named})",
+        f"holds dead letters, written by Spring Kafka (ktui dlq causes {vague})",
+    ]
+    for name in (named, vague, ordinary):
+        real.client.delete(name)
+
+
 def test_killed_at_each_step_of_a_batch_every_letter_is_seen_once(real: Real, new_topic: NewTopic) -> None:
     servers, dlq, target = real.cluster.bootstrap_servers, new_topic(2), new_topic(3)
     due = fill(real, dlq, target, 1_500)

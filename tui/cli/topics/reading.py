@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot, Fault
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.connections.target import Target
-from ktui.adapters.live.one_round import open_cluster, with_topics
+from ktui.adapters.dead_letters.names import is_worth_a_look
+from ktui.adapters.live.one_round import OpenCluster, open_cluster, with_topics
 from ktui.adapters.polling.topic_details import TopicDetails, fetch_topic_details
 from ktui.adapters.rates.sampling.measure import measure_rates
 from ktui.frozen import frozen
@@ -106,19 +107,36 @@ async def describe_topics(target: Target, names: Sequence[str], *, as_json: bool
             (topic, await fetch_topic_details(cluster.pool, topic, timeout_s=target.timeout_s))
             for topic in topics
         ]
+        likely = () if as_json else (topic.name for topic in topics if is_worth_a_look(topic.name))
+        dead_letters = {name: await _dead_letter_words(cluster, name) for name in likely}
     if as_json:
         print_json(describe_document(snapshot, described))
     else:
-        _print_described(snapshot, described)
+        _print_described(snapshot, described, dead_letters)
     missing = [name for name in asked if name not in {topic.name for topic in topics}]
     for name in missing:
         complain(f"There is no topic {safe(name)}, or this principal may not see it.")
     return Exit.REFUSED if missing else Exit.DONE
 
 
-def _print_described(snapshot: ClusterSnapshot, described: Iterable[tuple[Topic, TopicDetails]]) -> None:
+async def _dead_letter_words(cluster: OpenCluster, topic: str) -> str | None:
+    """By its newest records, or by its name. Few topics need the modules that read records."""
+    from ktui.adapters.changes.extras import best_effort, or_none
+    from ktui.adapters.dead_letters.causes import writer_of
+    from ktui.tui.text.dead_letters import topic_words
+
+    return topic_words(topic, or_none(await best_effort(writer_of(cluster.operator.admin, topic))))
+
+
+def _print_described(
+    snapshot: ClusterSnapshot,
+    described: Iterable[tuple[Topic, TopicDetails]],
+    dead_letters: Mapping[str, str | None],
+) -> None:
     faults = list(snapshot.faults)
     for topic, details in described:
         print_lines(describe_lines(snapshot, topic, details, is_coloured=takes_colour()))
+        if words := dead_letters.get(topic.name):
+            print_lines((f"  holds {words} (ktui dlq causes {safe(topic.name)})",))
         faults += details.faults
     tell_faults(faults)

@@ -8,9 +8,10 @@ from typing import TYPE_CHECKING, Final
 from textual.widget import Widget
 
 from ktui.adapters.connectors.model import Connector, ConnectorsView
-from ktui.adapters.dead_letters.names import is_named_so, is_worth_a_look
+from ktui.adapters.dead_letters.names import is_worth_a_look
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.kinds.dead_letters import SCREEN
+from ktui.tui.text.dead_letters import topic_words
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.fresh_reader import FreshReader
 from ktui.widgets.text.cells import Line, Run, Tone
@@ -62,6 +63,4 @@ class DeadLetterNote:
         if is_worth_a_look(topic) and self._state.player is None:
             self._writer.keep_fresh()
         looked_at, writer = self._writer.value or ("", None)
-        if looked_at == topic and writer is not None:
-            return f"dead letters, written by {writer}"
-        return "dead letters, by its name" if is_named_so(topic) else None
+        return topic_words(topic, writer if looked_at == topic else None)
