@@ -14,7 +14,15 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.dead_letters.journal import Ending, ending_of, journal_path, read_journal
-from ktui.adapters.dead_letters.letter import Cause, Letter, LetterId, Origin, letter_of, times_sent_back
+from ktui.adapters.dead_letters.letter import (
+    Cause,
+    Letter,
+    LetterId,
+    Origin,
+    known_time,
+    letter_of,
+    times_sent_back,
+)
 from ktui.adapters.dead_letters.logs import Brokers, TopicLog
 from ktui.frozen import frozen
 
@@ -88,7 +96,7 @@ class _Counted:
         self.came_back += bool(returns)
         key = record.key if len(record.key or b"") <= _LONGEST_KEY else None
         self.newest.append(Listed(letter_id, letter.origin, key, returns))
-        if (at := record.timestamp) >= 0:
+        if (at := known_time(record.timestamp)) is not None:
             self.first_ms = at if self.first_ms is None else min(at, self.first_ms)
             self.last_ms = max(at, self.last_ms or 0)
 

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Final
 
+from ktui.adapters.records.record import Record
 from ktui.frozen import frozen
 
 
@@ -30,6 +32,10 @@ class Convention:
     """Partition and offset are big-endian integers and not text."""
     keeps_headers: bool = True
     """Whether a dead letter can be trusted to have the headers of its original."""
+    is_newest_first: bool = False
+    """Whether the headers of a second failure stand before those of the first."""
+    is_partial: Callable[[Record], bool] | None = None
+    """Whether a dead letter lacks the key or the value of its original."""
 
     def owns(self, header: str) -> bool:
         """Whether this header tells of the failure."""
@@ -66,15 +72,24 @@ def _spring(writer: str, prefix: str, *prefixes: str) -> Convention:
     )
 
 
-SHARE_GROUP: Final = Convention(
-    "a share group",
-    "__dlq.errors.topic",
-    _origin("__dlq.errors."),
-    message=("__dlq.errors.message",),
-    group="__dlq.errors.group",
-    prefixes=("__dlq.errors.",),
-    keeps_headers=False,
-)
+def _is_empty(letter: Record) -> bool:
+    """Share groups copy nothing unless they are told to; Streams has no bytes left of what went through a cache."""
+    return letter.key is None and letter.value is None
+
+
+def _was_not_deserialised(letter: Record) -> bool:
+    """Quarkus may write null for the part that it could not read."""
+    names = {name for name, _ in letter.headers}
+    return "deserialization-failure-topic" in names and (
+        letter.value is None or (letter.key is None and "deserialization-failure-key" in names)
+    )
+
+
+def _has_partition_as_key(letter: Record) -> bool:
+    """Older versions of Karafka write it there, to keep the order."""
+    return ("original_partition", letter.key) in letter.headers
+
+
 CONVENTIONS: Final = (
     Convention(
         "Kafka Connect",
@@ -96,7 +111,9 @@ CONVENTIONS: Final = (
         _origin("dead-letter-"),
         exception=("dead-letter-exception-class-name",),
         message=("dead-letter-reason", "dead-letter-cause"),
-        prefixes=("dead-letter-", "delayed-retry-"),
+        prefixes=("dead-letter-", "delayed-retry-", "deserialization-failure-"),
+        is_newest_first=True,
+        is_partial=_was_not_deserialised,
     ),
     Convention(
         "Kafka Streams",
@@ -107,11 +124,33 @@ CONVENTIONS: Final = (
         trace=("__streams.errors.stacktrace",),
         prefixes=("__streams.errors.",),
         keeps_headers=False,
+        is_partial=_is_empty,
     ),
-    SHARE_GROUP,
+    Convention(
+        "a share group",
+        "__dlq.errors.topic",
+        _origin("__dlq.errors."),
+        message=("__dlq.errors.message",),
+        group="__dlq.errors.group",
+        prefixes=("__dlq.errors.",),
+        keeps_headers=False,
+        is_partial=_is_empty,
+    ),
     # Programs that copy records write `source_topic` too.
-    Convention("Karafka", "source_attempts", _origin("source_"), group="source_consumer_group"),
-    Convention("Karafka", "original_attempts", _origin("original_"), group="original_consumer_group"),
+    Convention(
+        "Karafka",
+        "source_attempts",
+        _origin("source_"),
+        group="source_consumer_group",
+        others=("source_trace_id",),
+    ),
+    Convention(
+        "Karafka",
+        "original_attempts",
+        _origin("original_"),
+        group="original_consumer_group",
+        is_partial=_has_partition_as_key,
+    ),
     Convention(
         "Watermill",
         "reason_poisoned",

@@ -91,7 +91,7 @@ def read_journal(path: Path) -> Sent:
         except (ValueError, TypeError, KeyError):
             raise BadSettings(
                 f"{path} says what was sent back, and its line {number} is damaged. "
-                "Mend it, or remove the file: then every dead letter is sent again."
+                "Repair it, or remove the file: then every dead letter is sent again."
             ) from None
     return sent
 

@@ -8,7 +8,7 @@ from functools import lru_cache
 from hashlib import sha256
 from typing import Final, NamedTuple
 
-from ktui.adapters.dead_letters.conventions import BY_SIGN, SHARE_GROUP, Convention
+from ktui.adapters.dead_letters.conventions import BY_SIGN, Convention
 from ktui.adapters.records.record import Headers, Record
 
 SENT_BACK: Final = "ktui-sent-back"
@@ -21,6 +21,8 @@ _LONGEST: Final = 300
 _WORD: Final = re.compile(r"[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}|[^\W_]+")
 _NUMBERS: Final = re.compile(r"(?:(?<![\w#])-)?#(?:[-.,:_]#)*")
 _MOST_DIGITS: Final = 18
+_LATEST_MS: Final = 250_000_000_000_000
+"""Shortly before the year 9999, with which calendars end."""
 
 LetterId = tuple[int, int, int]
 """Partition, offset and timestamp: a log that was cut back or made anew has other records at the same offsets."""
@@ -59,18 +61,28 @@ class Letter(NamedTuple):
         return self.record.partition, self.record.offset, self.record.timestamp
 
     @property
-    def is_pointer(self) -> bool:
-        """Whether it only names its original: share groups copy nothing unless they are told to."""
-        return self.convention is SHARE_GROUP and self.record.key is None and self.record.value is None
+    def is_partial(self) -> bool:
+        """Whether it lacks the key or the value of its original, so that only the original can be sent."""
+        is_partial = None if self.convention is None else self.convention.is_partial
+        return is_partial is not None and is_partial(self.record)
+
+    @property
+    def keeps_headers(self) -> bool:
+        """Whether it can be trusted to have the headers of its original."""
+        return self.convention is None or self.convention.keeps_headers
 
     @property
     def message(self) -> str | None:
         """Whole, and with its numbers."""
-        return None if self.convention is None else _text(dict(self.record.headers), self.convention.message)
+        if self.convention is None:
+            return None
+        return _text(_newest(self.convention, self.record), self.convention.message)
 
     @property
     def trace(self) -> str | None:
-        return None if self.convention is None else _text(dict(self.record.headers), self.convention.trace)
+        if self.convention is None:
+            return None
+        return _text(_newest(self.convention, self.record), self.convention.trace)
 
     @property
     def writer(self) -> str | None:
@@ -81,7 +93,7 @@ class Letter(NamedTuple):
         """The one that failed on it."""
         if self.convention is None:
             return None
-        name = _text(dict(self.record.headers), (self.convention.group,))
+        name = _text(_newest(self.convention, self.record), (self.convention.group,))
         return name and self.convention.group_prefix + name
 
 
@@ -90,8 +102,9 @@ def letter_of(record: Record) -> Letter:
     conventions = _conventions_of(record.headers)
     if not conventions:
         return Letter(record, _cause(None, None, None))
-    newest, latest = dict(record.headers), conventions[-1]
-    origin = _origin(conventions[0], dict(reversed(record.headers)))
+    first, latest = conventions[0], conventions[-1]
+    newest = _newest(latest, record)
+    origin = _origin(first, dict(record.headers if first.is_newest_first else reversed(record.headers)))
     message = _text(newest, latest.message)
     cause = _cause(origin and origin.topic, _text(newest, latest.exception), message and blanked(message))
     return Letter(record, cause, latest, origin)
@@ -102,6 +115,11 @@ def blanked(message: str) -> str:
     line = message.strip()[: 4 * _LONGEST].partition("\n")[0].strip()
     without = _WORD.sub(lambda word: word[0] if word[0].isalpha() else "#", line)
     return _NUMBERS.sub("#", without)[:_LONGEST]
+
+
+def known_time(timestamp: int) -> int | None:
+    """None for a record without a time, and for one whose producer wrote microseconds or nanoseconds."""
+    return timestamp if 0 <= timestamp <= _LATEST_MS else None
 
 
 def times_sent_back(headers: Headers) -> int:
@@ -122,6 +140,11 @@ def own_headers(headers: Headers) -> Headers:
 def _conventions_of(headers: Headers) -> list[Convention]:
     """In the order of the failures."""
     return [BY_SIGN[name] for name, _ in headers if name in BY_SIGN]
+
+
+def _newest(convention: Convention, record: Record) -> Mapping[str, bytes | None]:
+    """Of each header the value that the latest failure wrote."""
+    return dict(reversed(record.headers) if convention.is_newest_first else record.headers)
 
 
 def _origin(convention: Convention, oldest: Mapping[str, bytes | None]) -> Origin | None:

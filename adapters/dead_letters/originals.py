@@ -6,11 +6,11 @@ from collections.abc import Mapping
 from typing import Final
 
 from ktui.adapters.common.errors import NotPermitted
-from ktui.adapters.dead_letters.letter import Letter
+from ktui.adapters.dead_letters.letter import Letter, known_time
 from ktui.adapters.dead_letters.logs import SMALL_BLOCK, Brokers, TopicLog
 from ktui.adapters.records.record import Record
 
-NOT_NAMED: Final = "no header says where the original stands"
+NOT_NAMED: Final = "no header says where the original is"
 GONE: Final = "the original is not in its topic any more"
 _CLOCKS_DIFFER_MS: Final = 3_600_000
 _FAR: Final = 1 << 62
@@ -36,8 +36,8 @@ class Originals:
             found = await self._at(topic, partition, offset)
         except NotPermitted as error:
             found = self._logs[topic] = f"the original may not be read ({error})"
-        if isinstance(found, Record) and 0 <= letter.record.timestamp < found.timestamp - _CLOCKS_DIFFER_MS:
-            return GONE  # Younger than its own dead letter: the topic was made anew.
+        if isinstance(found, Record) and _is_younger(found, letter.record):
+            return GONE  # The topic was made anew.
         return found
 
     async def _at(self, topic: str, partition: int, offset: int) -> Record | str:
@@ -60,6 +60,10 @@ class Originals:
                 self._blocks.clear()
             self._blocks[topic, partition] = range(offset, block.next), records
         return records.get(offset, GONE)
+
+
+def _is_younger(original: Record, letter: Record) -> bool:
+    return 0 <= letter.timestamp < (known_time(original.timestamp) or 0) - _CLOCKS_DIFFER_MS
 
 
 def has_same_bytes(letter: Letter, original: Record) -> bool:

@@ -180,7 +180,7 @@ def test_without_the_right_to_transactional_ids_it_is_said_beforehand(secured: S
     plan = as_guest()
     assert (plan["state"], plan["transactions"]) == ("planned", False)
     assert (
-        "You may not write by the transactional id ktui-send-back-orders-dlt: after a break the last batch "
+        "You may not use the transactional id ktui-send-back-orders-dlt: after a break the last batch "
         "(up to 25 records) may come twice."
     ) in plan["warnings"]
     assert as_guest("--first", "30", "--execute")["sent"] == 30

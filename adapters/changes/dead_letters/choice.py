@@ -12,6 +12,8 @@ from typing import Final, NamedTuple
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.dead_letters.targets import TargetTopic, target_of
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import Masks
 from ktui.adapters.dead_letters.causes import MOST_LETTERS
 from ktui.adapters.dead_letters.journal import Ending
 from ktui.adapters.dead_letters.letter import (
@@ -27,7 +29,7 @@ from ktui.adapters.dead_letters.letter import (
 from ktui.adapters.dead_letters.originals import Originals, has_same_bytes
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.writing.new_records import NewRecord
-from ktui.adapters.records.writing.record_sizes import batch_size
+from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT, batch_size
 from ktui.frozen import frozen
 
 RATE: Final = 100
@@ -44,6 +46,7 @@ class Choice:
     journal: Path
     firsts: Mapping[int, int]
     """The first offsets of the topic."""
+    masks: Masks
     letters: set[LetterId] = field(default_factory=set)
     causes: Counter[Cause] = field(default_factory=Counter)
     by_target: Counter[str] = field(default_factory=Counter)
@@ -54,6 +57,10 @@ class Choice:
     """By target: letters that go to another partition than they came from."""
     left: Counter[str] = field(default_factory=Counter)
     """By reason: letters that cannot be sent."""
+    without_headers: int = 0
+    """Letters that lack the headers of the application, and whose originals cannot give them."""
+    unread: tuple[str, ...] = ()
+    """Why the topic may hold more letters of the kind that was asked for."""
     sent_before: int = 0
     met: set[str] = field(default_factory=set)
     """Ids of the causes that were asked for and are there."""
@@ -114,6 +121,7 @@ class Outgoing(NamedTuple):
     partition: int
     record: NewRecord
     size: int
+    lacks_headers: bool
 
 
 async def choose(
@@ -146,6 +154,7 @@ def _note(choice: Choice, made: Outgoing | str) -> None:
     choice.letters.add(letter.id)
     choice.causes[letter.cause] += 1
     choice.by_target[made.topic] += 1
+    choice.without_headers += made.lacks_headers
     if (group := letter.group) is not None:
         choice.failed_groups.add(group)
     if origin is not None and origin.topic == made.topic and origin.partition not in (None, made.partition):
@@ -162,9 +171,11 @@ async def outgoing(change: SendBack, choice: Choice, letter: Letter, originals: 
     target = choice.targets.get(name)
     if target is None:
         return f"there is no topic {name}"
+    if masked := _loses_mask(choice.masks, letter, name):
+        return f"{masked} has a mask that {name} lacks; give {name} the same masks first"
     source = await _source(letter, originals)
     if isinstance(source, str):
-        return f"the share group made no copy, and {source}"
+        return f"the dead letter holds no full copy, and {source}"
     returns = max(times_sent_back(source.headers), times_sent_back(letter.record.headers))
     if returns >= MOST_RETURNS:
         return CAME_BACK_TWICE
@@ -174,19 +185,33 @@ async def outgoing(change: SendBack, choice: Choice, letter: Letter, originals: 
     at = source.timestamp if change.keeps_timestamp and source.timestamp >= 0 else None
     record = NewRecord(source.value, source.key, headers, timestamp_ms=at)
     size = batch_size(record)
-    if size > target.largest_batch:
+    if target.largest_batch is None and size > JAVA_LIMIT:
+        return f"larger than {JAVA_LIMIT:,} bytes, and max.message.bytes of {name} could not be read"
+    if target.largest_batch is not None and size > target.largest_batch:
         return f"larger than the {target.largest_batch:,} bytes that {name} takes (max.message.bytes)"
     came_from = letter.origin.partition if letter.origin is not None and letter.origin.topic == name else None
-    return Outgoing(
-        letter, name, target.partition_for(source.key, came_from, letter.record.offset), record, size
-    )
+    partition = target.partition_for(source.key, came_from, letter.record.offset)
+    lacks_headers = source is letter.record and not letter.keeps_headers and len(headers) == 1
+    return Outgoing(letter, name, partition, record, size, lacks_headers)
+
+
+def _loses_mask(masks: Masks, letter: Letter, target: str) -> str | None:
+    """The topic whose masked parts could be read in the target. Where it came from, a record shows nothing new."""
+    if target == letter.cause.topic:
+        return None
+    for part in RecordPart:
+        kept = {rule.field for rule in masks.rules_of(target, part)}
+        for topic in filter(None, (letter.cause.topic, letter.record.topic)):
+            if None not in kept and any(rule.field not in kept for rule in masks.rules_of(topic, part)):
+                return topic
+    return None
 
 
 async def _source(letter: Letter, originals: Originals) -> Record | str:
     """The letter itself, or its original where the letter lacks something of it."""
-    if letter.convention is None or letter.convention.keeps_headers:
+    if letter.keeps_headers and not letter.is_partial:
         return letter.record
     original = await originals.of(letter)
-    if letter.is_pointer or (isinstance(original, Record) and has_same_bytes(letter, original)):
+    if letter.is_partial or (isinstance(original, Record) and has_same_bytes(letter, original)):
         return original
     return letter.record

@@ -41,13 +41,15 @@ class Sending:
         targets = choice.written_to
         logs = {target.topic.name: TopicLog(context.admin, target.topic) for target in targets}
         self._writer = BatchWriter(context, logs, change.transactional_id if choice.in_transactions else None)
-        self._most_bytes = min(JAVA_LIMIT, *(target.largest_batch for target in targets))
+        self._most_bytes = min(JAVA_LIMIT, *(target.largest_batch or JAVA_LIMIT for target in targets))
         self._waiting: list[Outgoing] = []
         self._waiting_bytes = 0
         self._tried: set[Cause] = set()
         self._next_at = 0.0
         self.due = len(choice.letters)
         """Letters of the plan that no other run has sent."""
+        self.left: Counter[str] = Counter()
+        """By reason: letters of the plan that could not be sent after all."""
         self.notes: list[str] = []
 
     async def run(self) -> None:
@@ -59,7 +61,7 @@ class Sending:
         letters = self._choice.letters - self._journal.sent.letters
         self.due = len(letters)
         log = TopicLog(admin, await topic_there(admin, self._change.topic, self._choice.topic_id))
-        originals, left = Originals(admin), Counter[str]()
+        originals = Originals(admin)
         async for record in log.records(_spans_of(letters)):
             if self._tally.stop.is_set():
                 return
@@ -67,11 +69,11 @@ class Sending:
             if letter.id in letters and letter.cause not in self._tally.came_back:
                 made = await outgoing(self._change, self._choice, letter, originals)
                 if isinstance(made, str):
-                    left[made] += 1
+                    self.left[made] += 1
                 else:
                     await self._take(made, log)
         await self._flush()
-        self.notes += [f"{counted(count, 'dead letter')} stayed: {why}." for why, count in left.items()]
+        self.notes += [f"{counted(count, 'dead letter')} stayed: {why}." for why, count in self.left.items()]
         if self._tally.sent < self.due and (faults := log.fault_sentences()):
             raise NoAnswer(" ".join(faults))
 
@@ -84,7 +86,7 @@ class Sending:
         was_told = self._choice.broken_off == (len(last.letters), Ending.UNTOLD)
         if ending is Ending.OPEN or (ending is Ending.UNTOLD and not was_told):
             batch = f"the last batch of the run before ({counted(len(last.letters), 'record')})"
-            raise NoAnswer(f"Whether {batch} was committed cannot be seen: {ending.value}. Try it again.")
+            raise NoAnswer(f"Whether {batch} was committed is not known: {ending.value}. Try again.")
         await self._note(partial(self._journal.end, is_stored=ending is Ending.COMMITTED))
 
     async def _ending_of(self, batch: Batch) -> Ending:

@@ -18,7 +18,6 @@ from ktui.adapters.dead_letters.logs import TopicLog
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.records.partitioning.partitioners import PARTITIONERS, partition_of
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
 from ktui.adapters.requests.topic_configs import describe_topic_configs_all
 from ktui.frozen import frozen
 
@@ -34,7 +33,8 @@ class TargetTopic:
     """As it was when the change was planned."""
 
     topic: TopicSeen
-    largest_batch: int = JAVA_LIMIT
+    largest_batch: int | None = None
+    """None: its settings could not be read."""
     is_compacted: bool | None = None
     """None: its settings could not be read."""
     partitioner: str | None = None
@@ -72,7 +72,7 @@ async def target_of(admin: AdminClient, topic: TopicSeen) -> TargetTopic:
     largest, policy = values.get("max.message.bytes", ""), values.get("cleanup.policy")
     return TargetTopic(
         topic,
-        int(largest) if largest.isdecimal() else JAVA_LIMIT,
+        int(largest) if largest.isdecimal() else None,
         None if policy is None else "compact" in policy,
         None if newest is UNKNOWN else partitioner_of(newest, len(topic.partitions)),
         is_sampled=newest is not UNKNOWN,
@@ -85,7 +85,10 @@ async def _newest(admin: AdminClient, topic: TopicSeen) -> Sequence[Record]:
 
 
 def partitioner_of(newest: Sequence[Record], count: int) -> str | None:
-    """The one that explains where the newest keys stand, with the partitions of today or with fewer."""
+    """The one that explains where the newest keys stand, with the partitions of today or with fewer.
+
+    None also where producers use different ones: a key that seems out of place is then no sign of growth.
+    """
     places: dict[bytes, int] = {}
     for record in newest:
         if record.key and len(places) < _SAMPLED and not times_sent_back(record.headers):
@@ -93,6 +96,9 @@ def partitioner_of(newest: Sequence[Record], count: int) -> str | None:
     for name in _USUAL:
         hashed, choose = PARTITIONERS[name]
         samples = [(hashed(key), partition) for key, partition in places.items()]
+        others = [(number, partition) for number, partition in samples if choose(number, count) != partition]
+        if not any(all(choose(number, n) == at for number, at in others) for n in range(count, 0, -1)):
+            continue
         for n in range(count, 1, -1):
             explained = sum(
                 takewhile(bool, (choose(number, n) == partition for number, partition in samples))

@@ -49,7 +49,7 @@ def retry_topics(choice: Choice, topics: TopicMap) -> Iterator[str]:
     for name in choice.by_target:
         retry = next((name + end for end in _RETRY_ENDS if topics.get(name + end) is not None), None)
         if retry is not None:
-            yield f"There is a topic {retry}. Sent there (--to), they spare the other readers of {name}."
+            yield f"There is a topic {retry}. Send them there (--to), and other groups do not see them twice."
 
 
 def warnings(change: SendBack, choice: Choice, readers: Readers) -> Iterator[str]:
@@ -60,9 +60,14 @@ def warnings(change: SendBack, choice: Choice, readers: Readers) -> Iterator[str
         yield from _of_target(change, target, choice)
     if not choice.in_transactions:
         most = min(len(choice.letters), batch_length(change.rate))
-        why = f"You may not write by the transactional id {change.transactional_id}"
+        why = f"You may not use the transactional id {change.transactional_id}"
         why = "No transactions are used" if change.without_transactions else why
         yield f"{why}: after a break the last batch (up to {counted(most, 'record')}) may come twice."
+    if choice.without_headers:
+        yield (
+            f"{letters(choice.without_headers)} will go without the application's headers: only the originals have "
+            "them, and those are gone, differ or cannot be read."
+        )
     if choice.broken_off is not None:
         count, ending = choice.broken_off
         batch = f"An earlier run broke off in a batch of {counted(count, 'record')}"

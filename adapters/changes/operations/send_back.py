@@ -38,6 +38,7 @@ from ktui.adapters.common.errors import (
     Refused,
     UnknownOutcome,
 )
+from ktui.adapters.common.masking import Masks
 from ktui.adapters.dead_letters.journal import Ending, Journal, ending_of, journal_path, read_journal
 from ktui.adapters.dead_letters.logs import TopicLog
 from ktui.adapters.protocol.acl_operation import AclOperation
@@ -82,11 +83,11 @@ class SendBackOperation(Operation[SendBack]):
               first=str(RATE), hint="records a second"),
         Field("to", "To", "Send them to this topic, and not to the one that their headers name.", option="--to",
               metavar="TOPIC", hint="empty: where each one came from"),
-        Field("wait_s", "Wait", f"How long to wait whether the first of a cause fails again; default: {WAIT_S}.",
+        Field("wait_s", "Wait", f"How long to watch whether the first of a cause fails again; default: {WAIT_S}.",
               option="--wait", metavar="SECONDS", read=whole_number, first=str(WAIT_S),
               hint="seconds in which the first one may fail again"),
         Field("keeps_timestamp", "Keep times", "Keep the time of each record; default: now.",
-              option="--keep-timestamp", is_flag=True, hint="no: each record gets the time of now"),
+              option="--keep-timestamp", is_flag=True, hint="no: each record gets the current time"),
         Field("without_transactions", "No transactions", "For clusters that have no transactions.",
               option="--no-transactions", is_flag=True, is_for_shell=True),
     )  # fmt: skip
@@ -219,7 +220,8 @@ class SendBackOperation(Operation[SendBack]):
 async def _chosen(context: PlanContext, change: SendBack, log: TopicLog) -> Choice:
     spans = await log.spans()
     path = journal_path(context.state_folder, context.identity.cluster_id, log.name, log.id)
-    choice = Choice(log.id, path, {partition: span.start for partition, span in spans.items()})
+    firsts = {partition: span.start for partition, span in spans.items()}
+    choice = Choice(log.id, path, firsts, Masks(context.target.mask_rules))
     sent = await asyncio.to_thread(read_journal, path)
     if sent.last is not None:
         ending = await ending_of(context.admin, sent.last)
@@ -230,6 +232,8 @@ async def _chosen(context: PlanContext, change: SendBack, log: TopicLog) -> Choi
         partition, offset = change.only
         spans = {partition: range(offset, offset + 1)} if offset in spans.get(partition, ()) else {}
     await choose(context.admin, change, choice, log.records(spans), sent.letters)
+    if change.only is None and len(choice.letters) != change.first:
+        choice.unread = log.fault_sentences()
     return choice
 
 
@@ -272,10 +276,19 @@ def _ended_early(change: SendBack, error: AdapterError, due: int) -> Outcome:
     if isinstance(error, UnknownOutcome):
         raise with_sentence(error, f"{_sent(change, due)}, then: {error}")
     if change.tally.sent == due:
-        return Outcome(OutcomeState.DONE, f"{_sent(change)}.", notes=(str(error),))
+        return _all_sent(change, (str(error),))
     return Outcome(
         OutcomeState.INCOMPLETE, f"{_sent(change, due)}, then: {str(error).rstrip('.')}. {GOES_ON}"
     )
+
+
+def _all_sent(change: SendBack, notes: tuple[str, ...]) -> Outcome:
+    """All of the plan, which is not all that was asked for where the topic could not be read."""
+    assert change.choice is not None
+    if change.choice.unread:
+        sentence = f"{_sent(change)}, but there may be more. {' '.join(change.choice.unread)}"
+        return Outcome(OutcomeState.INCOMPLETE, sentence, notes=notes)
+    return Outcome(OutcomeState.DONE, f"{_sent(change)}.", notes=notes)
 
 
 def _outcome(change: SendBack, sending: Sending) -> Outcome:
@@ -284,9 +297,10 @@ def _outcome(change: SendBack, sending: Sending) -> Outcome:
     if tally.came_back:
         causes = ", ".join(cause.id for cause in tally.came_back)
         stay = ", so the others stay" if tally.sent < sending.due else ""
-        sentence = f"{sent} The first of cause {causes} failed again{stay}: mend that first."
+        sentence = f"{sent} The first of cause {causes} failed again{stay}: fix the cause first."
         return Outcome(OutcomeState.INCOMPLETE, sentence, notes=notes)
     if tally.sent == sending.due:
-        return Outcome(OutcomeState.DONE, sent, notes=notes)
-    why = "It was stopped; the others wait." if tally.stop.is_set() else "The others are not there any more."
+        return _all_sent(change, notes)
+    why = "The others could not be sent." if sending.left else "The others are not there any more."
+    why = "It was stopped; the others wait." if tally.stop.is_set() else why
     return Outcome(OutcomeState.INCOMPLETE, f"{sent} {why}", notes=notes)

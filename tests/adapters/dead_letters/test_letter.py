@@ -115,3 +115,12 @@ def test_names() -> None:
     )
     assert not any(map(is_named_so, ("errors", "orders_error", "midlteam", "orders")))
     assert all(map(is_worth_a_look, ("error.orders.billing", "a-parking-lot", "a-poison")))
+
+
+def test_quarkus_puts_the_second_failure_before_the_first() -> None:
+    second, first = (
+        quarkus_headers("orders-dlq", 0, 9, "B", "second"),
+        quarkus_headers("orders", 1, 2, "A", "first"),
+    )
+    read = letter((*second, *first))
+    assert (read.origin, read.cause.exception, read.message) == (("orders", 1, 2), "B", "second")

@@ -14,9 +14,10 @@ from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.connections.target import Target
+from tests.adapters.changes import little_letters
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_letters import DLQ, LittleLetters, with_letters
-from tests.support.clients.dead_letters import spring_headers
+from tests.support.clients.dead_letters import quarkus_headers, spring_headers
 from tests.tui.builders import small, topic
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
@@ -63,7 +64,7 @@ async def test_from_the_topics_to_one_letter_sent_back(little: LittleLetters, tm
         await ui.until(lambda: "Sent 1 dead letter" in ui.text)
         await ui.pass_time(5)
         await ui.until(lambda: "sent back" in ui.line_with("orders-1 at 0"))
-        assert "waits" in ui.line_with("orders-1 at 1")
+        assert "waiting" in ui.line_with("orders-1 at 1")
 
 
 @pytest.mark.parametrize("masked", ["orders", DLQ])
@@ -82,5 +83,30 @@ async def test_an_ordinary_topic_is_not_called_one_of_dead_letters(
         await ui.press("colon")
         await ui.type("dlq orders")
         await ui.press("enter")
-        await ui.until(lambda: "are no dead letters" in ui.text)
+        await ui.until(lambda: "are not dead letters" in ui.text)
         assert "send back" not in ui.keys
+
+
+async def test_the_value_that_quarkus_copies_into_a_header_is_not_shown(
+    little: LittleLetters, tmp_path: Path
+) -> None:
+    little.logs[DLQ, 0].clear()
+    headers = (*quarkus_headers("orders", 1, 0, "X", "no"), ("deserialization-failure-data", b"4111"))
+    little.put((DLQ, 0), b"c42", ORDER, headers)
+    async with on(little, tmp_path, mask_rules=(MaskRule("orders", ".card"),)) as ui:
+        await ui.press("Q", "enter")
+        await ui.until(lambda: "Original" in ui.text)
+        assert "4111" not in ui.text
+
+
+async def test_a_time_in_nanoseconds_is_not_known(
+    little: LittleLetters, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(little_letters, "NOW_MS", little_letters.NOW_MS * 1_000_000)
+    little.logs[DLQ, 0].clear()
+    little.put((DLQ, 0), b"c42", ORDER, spring_headers("orders", 1, 0, "X", "no"))
+    async with on(little, tmp_path) as ui:
+        await ui.press("Q", "enter")
+        await ui.until(lambda: "time no time" in ui.text)
+        await ui.press("enter")
+        await ui.until(lambda: "1 letter of cause" in ui.text and "waiting" in ui.text)

@@ -38,7 +38,7 @@ dlq.add_command(
         """Send dead letters back to the topics that they came from; a dry run unless --execute.
 
         The headers of the failure are taken off, all others are kept. What was sent is remembered on this machine:
-        after a break the same command goes on, and sends nothing twice.""",
+        after a break the same command goes on. The plan says when a batch may come twice.""",
         runs="dlq.send_back.send_back",
         besides=(
             click.Option(

@@ -9,7 +9,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.masking import Masks
-from ktui.adapters.dead_letters.letter import Letter, LetterId, letter_of, own_headers
+from ktui.adapters.dead_letters.letter import Letter, LetterId, known_time, letter_of, own_headers
 from ktui.adapters.dead_letters.logs import Brokers, TopicLog
 from ktui.adapters.dead_letters.originals import Originals, has_same_bytes
 from ktui.adapters.records.decoding.decoder import Decoder
@@ -79,14 +79,14 @@ def pair_lines(pair: Pair, texts: LetterTexts, times: Times, width: int, height:
     room, origin = height - len(why) - 1, letter.cause.topic
     left = [heading((Run("Dead letter", Tone.TITLE), _muted(f"  {letter.id[0]}:{letter.id[1]}")), half)]
     right = [heading((Run("Original", Tone.TITLE), _muted(f"  {place_text(letter.origin)}")), half)]
-    if letter.is_pointer:
-        left += wrap_line((_muted("The share group made no copy: the original is sent back."),), half)
+    if letter.is_partial:
+        left += wrap_line((_muted("It holds no full copy, so only the original can be sent back."),), half)
     else:
         left += _record(letter.record, origin, texts, times, half, room)
     if isinstance(original, str):
         right += wrap_line((Run(f"{safe(original[:1].upper() + original[1:])}.", Tone.WARN),), half)
     else:
-        if not letter.is_pointer and not has_same_bytes(letter, original):
+        if not letter.is_partial and not has_same_bytes(letter, original):
             right.append((Run("▲ Its key or value has other bytes.", Tone.WARN),))
         right += _record(original, origin, texts, times, half, room + 1 - len(right))
     both = zip_longest(left, right, fillvalue=())
@@ -130,7 +130,7 @@ def _record(
     record: Record, origin: str | None, texts: LetterTexts, times: Times, width: int, height: int
 ) -> list[Line]:
     key = texts.of(record.key, origin, RecordPart.KEY, record.headers)
-    at = "no time" if record.timestamp < 0 else times.full(record.timestamp / 1000)
+    at = "no time" if known_time(record.timestamp) is None else times.full(record.timestamp / 1000)
     facts: list[Line] = [(_muted("key  "), Run(safe(key))), (_muted("time "), Run(at))]
     for name, content in own_headers(record.headers)[:_HEADERS]:
         shown = "null" if content is None else content[:width].decode("utf-8", "backslashreplace")

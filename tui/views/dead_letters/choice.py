@@ -47,7 +47,7 @@ class DeadLetterTopics(TopicsView):
 
     def empty_text(self, model: RowModel) -> str:
         if self.state.snapshot.knows_topics and self.name_filter.is_empty:
-            return "No topic is named like one of dead letters. :dlq TOPIC looks into any."
+            return "No topic has a name that suggests dead letters. :dlq TOPIC opens any topic."
         return super().empty_text(model)
 
     def offers(self) -> frozenset[str]:

@@ -6,7 +6,7 @@ from collections.abc import Set
 from typing import Final
 
 from ktui.adapters.dead_letters.causes import CauseCount, Causes, Listed
-from ktui.adapters.dead_letters.letter import MOST_RETURNS, LetterId, Origin
+from ktui.adapters.dead_letters.letter import MOST_RETURNS, LetterId, Origin, known_time
 from ktui.tui.text.dead_letters import NOT_TOLD, exception_name
 from ktui.tui.text.formats import UNKNOWN, counted, number
 from ktui.tui.text.sanitise import safe
@@ -68,7 +68,7 @@ def letter_row(letter: Listed, key: str, sent: Set[LetterId], times: Times, now:
     """Its key is the id of the letter; `key`: the text of the record's."""
     partition, offset, at = letter.id
     cells = (
-        Run(UNKNOWN if at < 0 else times.exact(at / 1000, now)),
+        Run(UNKNOWN if known_time(at) is None else times.exact(at / 1000, now)),
         Run(str(partition)),
         Run(number(offset)),
         Run(safe(key)),
@@ -83,7 +83,7 @@ def _state(letter: Listed, sent: Set[LetterId]) -> Run:
         return Run("sent back", Tone.GOOD)
     if letter.returns >= MOST_RETURNS:
         return Run("came back twice", Tone.BAD)
-    return Run("came back once", Tone.WARN) if letter.returns else Run("waits")
+    return Run("came back once", Tone.WARN) if letter.returns else Run("waiting")
 
 
 def place_text(origin: Origin | None) -> str:

@@ -217,7 +217,9 @@ class DeadLettersView(DetailedTableView):
         if self._causes.value is None or self._causes.value[0] != self._topic:
             return "Reading the dead letters…"
         if self._known is None:
-            return f"The newest records of {safe(self._topic)} are no dead letters: no header tells of a failure."
+            return (
+                f"The newest records of {safe(self._topic)} are not dead letters: no header names a failure."
+            )
         if not self.name_filter.is_empty:
             return self.name_filter.nothing_text
         return "No dead letters." if self._known.is_complete else "No dead letters were read."

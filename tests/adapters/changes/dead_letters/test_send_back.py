@@ -20,6 +20,7 @@ from ktui.adapters.changes.registry import operation_of
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import BadSettings, ConnectionBroke, NothingToDo, Refused, UnknownOutcome
+from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.connections.target import Target
 from ktui.adapters.dead_letters.journal import Journal
@@ -28,7 +29,7 @@ from ktui.adapters.protocol.error_codes import Code
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster
 from tests.adapters.changes.little_letters import DLQ, LittleLetters, with_letters
-from tests.support.clients.dead_letters import connect_headers
+from tests.support.clients.dead_letters import Headers, connect_headers, quarkus_headers, streams_headers
 from tests.support.virtual_time import run_virtual
 from tests.tui.builders import topic
 
@@ -125,6 +126,90 @@ def test_the_plan_warns_of_a_compacted_target_and_names_a_retry_topic(stage: Sta
         in plan.warnings
     )
     assert plan.facts[-1].startswith("There is a topic orders-retry-0.")
+
+
+def test_a_letter_that_the_target_would_not_take_stays(stage: Stage) -> None:
+    LittleCluster(stage.little.admin, topics={"orders": {"max.message.bytes": "200"}})
+    stage.little.admin.link.answer(Api.LIST_OFFSETS, stage.little.list_offsets)
+    stage.little.fail(6, besides=[("long", b"x" * 200)])
+    assert "stays: larger than the 200 bytes that orders takes" in " ".join(stage.plan().warnings)
+
+
+@pytest.mark.parametrize("masked", ["orders", DLQ])
+def test_what_is_masked_goes_to_no_topic_where_it_could_be_read(stage: Stage, masked: str) -> None:
+    for name in ("open", "alike", "whole"):
+        stage.little.make(name)
+    rules = (
+        MaskRule(masked, ".card"),
+        MaskRule("open", ".name"),
+        MaskRule("alike", ".card"),
+        MaskRule("whole"),
+    )
+    stage.target = Target(mask_rules=rules)
+    with pytest.raises(Refused, match=f"6 dead letters stay: {masked} has a mask that open lacks"):
+        stage.plan(to="open")
+    for to in (None, "alike", "whole"):
+        assert stage.plan(to=to).request.startswith("Produce 6 ")
+
+
+NOT_READ = (*quarkus_headers("orders", 1, 0, "X", "no"), ("deserialization-failure-topic", b"orders"))
+OF_KARAFKA = (
+    ("original_topic", b"orders"),
+    ("original_partition", b"1"),
+    ("original_offset", b"0"),
+    ("original_attempts", b"2"),
+)
+
+
+@pytest.mark.parametrize(
+    ("key", "value", "headers"),
+    [
+        (None, None, streams_headers("orders", 1, 0, "X", "no")),
+        (b"key", None, NOT_READ),
+        (None, b"value", (*NOT_READ, ("deserialization-failure-key", b"true"))),
+        (b"1", b"value", OF_KARAFKA),
+    ],
+    ids=["Streams", "Quarkus, value", "Quarkus, key", "Karafka"],
+)
+def test_of_a_letter_that_lacks_key_or_value_only_the_original_is_sent(
+    stage: Stage, key: bytes | None, value: bytes | None, headers: Headers
+) -> None:
+    stage.little.put((DLQ, 0), key, value, headers)
+    with pytest.raises(Refused, match="holds no full copy, and the original is not in its topic"):
+        stage.plan(only=(0, 6))
+    stage.little.put(("orders", 1), b"key", b"value", [("own", b"1")])
+    stage.send(only=(0, 6))
+    _, again = stage.little.read("orders")
+    assert (again.key, again.value, again.headers) == (
+        b"key",
+        b"value",
+        [("own", b"1"), ("ktui-sent-back", b"1")],
+    )
+
+
+def test_the_plan_warns_when_the_headers_of_the_application_are_lost(stage: Stage) -> None:
+    stage.little.put((DLQ, 0), b"key", b"value", streams_headers("orders", 1, 0, "X", "no"))
+    assert "1 dead letter will go without the application's headers" in " ".join(stage.plan().warnings)
+    stage.little.put(("orders", 1), b"key", b"value")
+    assert "headers" not in " ".join(stage.plan().warnings)
+
+
+def test_an_original_that_goes_after_the_plan_is_not_taken_for_a_missing_letter(stage: Stage) -> None:
+    stage.little.put((DLQ, 0), None, None, streams_headers("orders", 1, 0, "X", "no"))
+    stage.little.put(("orders", 1), b"key", b"value")
+    plan = stage.plan(only=(0, 6))
+    stage.little.logs["orders", 1].clear()
+    assert stage.apply(plan).sentence.endswith("The others could not be sent.")
+
+
+def test_it_is_not_done_while_a_partition_could_not_be_read(stage: Stage) -> None:
+    admin = stage.little.admin
+    admin.put(DLQ, ((1,), (2,)), topic_id=admin.topics[DLQ].id, leaderless=(1,))
+    assert stage.send(first=1).is_done
+    outcome = stage.send()
+    assert outcome.state is OutcomeState.INCOMPLETE
+    assert f"but there may be more. Partition 1 of {DLQ} could not be read" in outcome.sentence
+    assert stage.seen == ALL
 
 
 def test_the_rate_is_kept(stage: Stage) -> None:
@@ -229,9 +314,9 @@ def test_what_cannot_be_sent_stays_and_the_plan_says_why(stage: Stage) -> None:
     assert [told.removeprefix("1 dead letter stays: ") for told in plan.warnings if " stays: " in told] == [
         "sent back twice before, and failed each time.",
         "no header names a topic to go back to; say where to (--to).",
-        "larger than the 1,048,576 bytes that orders takes (max.message.bytes).",
+        "larger than 1,048,576 bytes, and max.message.bytes of orders could not be read.",
         "there is no topic gone.",
-        "the share group made no copy, and the original is not in its topic any more.",
+        "the dead letter holds no full copy, and the original is not in its topic any more.",
     ]
     stage.apply(plan)
     assert stage.seen == [*ALL, b"v6"]

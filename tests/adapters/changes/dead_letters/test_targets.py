@@ -46,3 +46,8 @@ def test_without_a_partition_to_go_back_to() -> None:
     small = target(2, lambda key: 0)
     assert [small.partition_for(key, 5, 0) for key in KEYS] == [java(key) % 2 for key in KEYS]
     assert [small.partition_for(None, None, turn) for turn in range(3)] == [0, 1, 0]
+
+
+def test_producers_with_different_partitioners_are_not_taken_for_growth() -> None:
+    mixed = target(12, lambda key: (java if key in KEYS[:10] else crc32)(key) % 12)
+    assert [mixed.partition_for(key, crc32(key) % 12, 0) for key in KEYS] == [crc32(key) % 12 for key in KEYS]
