@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.common.errors import BadSettings
-from ktui.adapters.recordings.folders.files import Named, files_in, name_for
+from ktui.adapters.recordings.folders.files import Named, files_in, is_own, name_for
 from ktui.adapters.recordings.folders.places import leave_note
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.recordings.writer import RecordingFile
@@ -18,12 +18,12 @@ from ktui.frozen import frozen
 
 FILE_S: Final = 3_600
 LEAST_FILES: Final = 10
-"""No file takes more than such a part of the limit: so much goes at a time."""
+"""A file takes at most a tenth of the limit, so that deleting one loses little."""
 _LEAST_STATES: Final = 3
-"""A file is at least as large as so many states, however small the limit is: each begins with one."""
+"""A file may grow to this many times its first state, however small the limit is."""
 _FILE_MODE: Final = 0o640
 _FOLDER_MODE: Final = 0o750
-"""A watcher is a user of its own: those in its group may look."""
+"""A watcher runs as its own user, and the members of its group may read."""
 
 
 @frozen
@@ -90,7 +90,7 @@ class RecordingFolder:
         """Delete what is too old, and what leaves no room for one more file; returns how many bytes went."""
         if not self.needs_chapter(at) or not self.path.exists():
             return 0
-        files = files_in(self.path)
+        files = [each for each in files_in(self.path) if is_own(each.path)]
         sizes = [_size(each.path) for each in files]
         room, total = self.limit_bytes * (1 - 1 / LEAST_FILES), sum(sizes)
         for each, size in zip(files[:-1], sizes, strict=False):
@@ -164,7 +164,7 @@ class RecordingFolder:
 
 
 def _locked(folder: Path) -> int:
-    """BlockingIOError while another one has it."""
+    """BlockingIOError while another recorder holds the lock."""
     folder.parent.mkdir(mode=_FOLDER_MODE, parents=True, exist_ok=True)
     folder.mkdir(mode=_FOLDER_MODE, exist_ok=True)
     if not os.access(folder, os.W_OK | os.X_OK):
@@ -186,7 +186,7 @@ def _size(path: Path) -> int:
 
 
 def _end_of(files: list[Named]) -> float | None:
-    """Of the newest that can be read."""
+    """When the newest readable file ends."""
     for each in reversed(files):
         with suppress(BadSettings):
             return Recording(each.path).ends_at

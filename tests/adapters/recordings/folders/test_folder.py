@@ -211,3 +211,17 @@ def test_a_console_finds_it_by_the_note_or_by_the_setting(tmp_path: Path) -> Non
     scene.studio.file.announce(name)
     scene.close()
     assert (recorded_folder(name), recorded_folder("another", tmp_path)) == (folder, None)
+
+
+def test_what_only_has_the_name_of_a_recording_is_neither_deleted_nor_counted(tmp_path: Path) -> None:
+    text, folder, link, cut = (tmp_path / f"2020010{day}T000000Z.ktui" for day in (1, 2, 3, 4))
+    text.write_text("mine" * 50_000)
+    folder.mkdir()
+    link.symlink_to(text)
+    cut.write_bytes(b"\x89KT")
+    scene = scene_in(tmp_path, keeping=Keeping(bytes=100_000))
+    go_on(scene, 4, each_s=FILE_S)
+    assert scene.studio.recorder.progress.failed is None
+    scene.close()
+    assert [each.exists() for each in (text, folder, link, cut)] == [True, True, True, False]
+    assert len([name for name in names(tmp_path) if name.startswith("2023")]) == 4
