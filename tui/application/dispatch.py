@@ -25,7 +25,6 @@ from ktui.tui.application.why_not import (
     why_never,
     why_not,
 )
-from ktui.tui.console.leaving import Leaving
 from ktui.tui.console.state import PACE_STEP, ConsoleState
 from ktui.tui.look.themes import OWN_THEMES
 from ktui.widgets.bars.command_bar import CommandBar
@@ -67,7 +66,6 @@ class Dispatch:
     def __init__(self, host: Host) -> None:
         self._host = host
         self._last_tail: Place | None = None
-        self._leaving = Leaving()
         self._handlers: dict[str, Callable[[], Awaitable[None] | None]] = {
             "back": self._back,
             "quit": self._quit,
@@ -215,8 +213,6 @@ class Dispatch:
             await self._host.show_place(self._host.page_stack.back())
         elif self._host.state.settings.leads_back:
             self._host.leave_for_another()
-        elif (warning := self._leaving.warning(self._host.state)) is not None:
-            self._host.remark(warning)
         else:
             self._host.leave(0)
 
