@@ -40,11 +40,11 @@ HOLE_S: Final = 30.0
 
 
 class _Seen(NamedTuple):
-    """What changes are looked for in."""
+    """What is compared to find a change."""
 
     snapshot: ClusterSnapshot
     wrong: frozenset[str]
-    """The keys of what is, where that was recorded."""
+    """The keys of the recorded problems."""
 
     def differs(self, before: _Seen) -> bool:
         return self.wrong != before.wrong or is_change(before.snapshot, self.snapshot)

@@ -89,7 +89,7 @@ class Recording:
     def going_on(
         self, chapter_at: float, in_full_at: float, *, needs_opening: bool
     ) -> Generator[Step, None, bool]:
-        """The same, also for who has played what came before; returns whether something is lost at the end."""
+        """Like `steps`, also when the file before was just played; returns whether something is lost at the end."""
         first = max(0, bisect_right(self._moments, chapter_at) - 1)
         chapters = self.index.chapters
         for number in range(first, len(chapters)):

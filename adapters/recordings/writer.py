@@ -42,7 +42,7 @@ class Store(Protocol):
     def state_bytes(self) -> int: ...
 
     def announce(self, name: str) -> None:
-        """Of which cluster it is."""
+        """Let consoles find the recording by the name of its cluster."""
 
     def needs_chapter(self, at: float) -> bool:
         """Whether one has to begin now, however short the last one is."""
@@ -124,7 +124,7 @@ class RecordingFile:
         return None if self.earlier is None else self.earlier.ends_at
 
     def announce(self, name: str) -> None:
-        """Who plays a file names it."""
+        """A single file is played by its path, so no note is needed."""
 
     def needs_chapter(self, at: float) -> bool:
         return False

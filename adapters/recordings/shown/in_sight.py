@@ -10,11 +10,11 @@ from ktui.adapters.problems.book import ProblemsView
 
 MOST_GROUPS: Final = 50
 MOST_PARTITIONS: Final = 500
-"""Of these together: what a screen full of groups costs the brokers. All others have their turn as in the console."""
+"""Of these groups together: about what a full screen of groups costs the brokers. The others are read in turn."""
 
 
 def chosen(groups: GroupsView, problems: ProblemsView) -> Wanted:
-    """Those with which something is wrong first, then those that have members."""
+    """Groups in trouble first, then groups that have members."""
     unwell = {problem.about.group for problem in problems.problems if problem.colours}
 
     def place(group: GroupListed) -> tuple[bool, bool]:

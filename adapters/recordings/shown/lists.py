@@ -53,7 +53,7 @@ class ListWriter(Generic[T]):
         return None if is_same else pieces
 
     def whole(self, blobs: Blobs) -> Pieces:
-        """The last list, for who knows none before it."""
+        """The last list, in full, for a reader that begins here."""
         put = blob_putter(blobs)
         return [put(written.blob) for written in self._held]
 

@@ -10,13 +10,13 @@ from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.groups.rounds import PARTITIONS_PER_S
 
 SAVED_S: Final = 20.0
-"""What was not spent in so long may be spent at once."""
+"""Unused credit is kept for this many seconds."""
 
 
 class GroupPacer:
     """Lets through as many partitions a second as a console reads of groups out of sight, the longest unwritten first.
 
-    A group that is new, or of which more has changed than numbers, never waits.
+    A group that is new, or whose state or members have changed, never waits.
     """
 
     def __init__(self) -> None:

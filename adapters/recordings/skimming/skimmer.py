@@ -23,13 +23,13 @@ from ktui.adapters.recordings.payload import split
 from ktui.adapters.recordings.shown.views import CONNECTORS
 
 SKIPPED: Final = (QuorumObserved, LogDirsObserved)
-"""Of these the timeline is not told, and the newest says all."""
+"""The timeline does not use these, and the newest one replaces all before it."""
 _SKIPPED: Final = frozenset(kind.__name__ for kind in SKIPPED)
 _REPEATED: Final = frozenset(
     kind.__name__
     for kind in (ClusterIdentified, BrokersChanged, ControllerChanged, MovingChanged, VersionsInferred)
 )
-"""Said twice they say no more than once."""
+"""An exact repeat of one of these tells the timeline nothing new."""
 _ROUTINE_READ: Final = 2
 """Frames before something happens: each source has said in them that all was as before."""
 _Subject = tuple[object, ...]
@@ -80,7 +80,7 @@ class Skimmer:
             raise BadAnswer(f"the steps of a recording cannot be read: {error}") from error
 
     def is_routine(self, steps: Sequence[Any]) -> bool:
-        """For who writes a frame: whether skimming would find nothing in it."""
+        """For the recorder: whether skimming would find nothing in it."""
         repeats = [self._repeats_all(written, ()) for _, kind, written in steps if kind == "events"]
         return all(repeats) and not any(
             kind == "shown" and CONNECTORS in written for _, kind, written in steps
