@@ -105,6 +105,11 @@ class Command:
         return bool(self.operation)
 
     @property
+    def needs_cluster(self) -> bool:
+        """Whether a replay refuses it."""
+        return self.in_replay is False or self.changes_cluster
+
+    @property
     def key_text(self) -> str:
         return self.shown or self.keys.split(",")[0]
 

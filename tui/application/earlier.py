@@ -8,10 +8,11 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from ktui.tui.application.app import KtuiApp
     from ktui.tui.console.past import Past
+    from ktui.tui.console.settings import ConsoleSettings
 
 
 def run_with_its_past(app: KtuiApp) -> KtuiApp:
-    """Until it is left for anything else; gives the one that was shown last."""
+    """Run the console and each replay that it opens; returns the application that was shown last."""
     app.run()
     while app.failure is None and app.state.wanted_past is not None:
         replay = _replay_of(app, app.state.wanted_past)
@@ -37,18 +38,23 @@ def _replay_of(live: KtuiApp, past: Past) -> KtuiApp:
         past.player, is_running=False, greeting=f"{past.remark or 'This is a recording.'} {keys}"
     )
     settings = replace(
-        state.settings,
+        _settings_now(live),
         is_read_only=True,
         first_screen=screen if SCREENS[screen].in_replay is None else "events",
-        first_topic=None,
-        uses_utc=state.times.is_utc,
         leads_back=True,
     )
     return KtuiApp(feed, settings, player=feed)
 
 
+def _settings_now(app: KtuiApp) -> ConsoleSettings:
+    """With the theme and the time zone that the user has chosen since the start."""
+    settings = app.state.settings
+    look = replace(settings.look, theme=app.theme)
+    return replace(settings, look=look, uses_utc=app.state.times.is_utc, first_topic=None)
+
+
 def _first_screen(app: KtuiApp) -> str:
-    """The one from which the way to what is shown began; a console may have been opened on a topic."""
+    """The screen at the bottom of the page stack; the list of topics if a single topic is there."""
     place = app.page_stack.places[0]
     return place.screen if place.subject is None else "topics"
 
@@ -58,7 +64,7 @@ def _again(left: KtuiApp) -> KtuiApp:
     from ktui.tui.application.app import KtuiApp
 
     state = left.state
-    app = KtuiApp(state.feed, replace(state.settings, first_screen=_first_screen(left), first_topic=None))
+    app = KtuiApp(state.feed, replace(_settings_now(left), first_screen=_first_screen(left)))
     app.state.times, app.state.pace = state.times, state.pace
     app.state.take(state.picture)
     return app

@@ -68,7 +68,7 @@ def why_never(shown: Shown, command: Command) -> str | None:
 def _why_elsewhere(shown: Shown, command: Command) -> str | None:
     """What it needs is not in this console."""
     settings, is_replay = shown.state.settings, shown.state.player is not None
-    if is_replay and (command.in_replay is False or command.changes_cluster):
+    if is_replay and command.needs_cluster:
         return "This is a replay: there is no cluster to ask or to change."
     if is_replay and command.name in SCREENS and not SCREENS[command.name].is_recorded(shown.state.picture):
         return "That is not in this recording."

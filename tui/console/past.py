@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shlex
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -21,7 +22,7 @@ class Past:
 
     player: Player
     remark: str = ""
-    """Where it does not have that moment."""
+    """What to say if the recording lacks that moment."""
 
 
 def folder_of(name: str) -> Path | None:
@@ -45,11 +46,14 @@ def past_at(folder: Path, cluster_id: str | None, moment: str | float, now: floa
     from ktui.adapters.recordings.player import Player
 
     tape = FolderTape(folder)
-    recorded = tape.cluster_id()
-    if None not in (recorded, cluster_id) and recorded != cluster_id:
-        raise BadSettings(f"{folder} is a recording of cluster {recorded}, and this is {cluster_id}")
     playing = Playing(now, tape.begins_at, tape.ends_at)
     at = moment_of(moment, playing, times) if isinstance(moment, str) else moment
     player = Player(tape)
     player.seek(at, with_past=False)
+    recorded = player.snapshot.cluster_id  # one folder may hold several clusters, one after the other
+    if None not in (recorded, cluster_id) and recorded != cluster_id:
+        raise BadSettings(
+            f"At that moment cluster {recorded} was recorded, and this is {cluster_id}. "
+            f"To see it anyway: ktui replay {shlex.quote(str(folder))}"
+        )
     return Past(player, beyond(at, playing, times))

@@ -145,6 +145,10 @@ class ConsoleState:
         """The one that works for it: the user's own where there is one."""
         return key_text(BY_NAME[command], self.settings.keymap)
 
+    def hint(self, command: str) -> str | None:
+        """Its key, to advise it; None in a replay, if the command needs a cluster."""
+        return None if self.player is not None and BY_NAME[command].needs_cluster else self.key(command)
+
     def clock_ms(self) -> int:
         """Milliseconds since the epoch, also while the screen is paused: from here typed times are counted."""
         return round(self._clock() * 1000)

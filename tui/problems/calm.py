@@ -11,9 +11,9 @@ from ktui.tui.text.verdict import NO_BROKER_ANSWERS, NO_TOPIC_SEEN
 
 
 def calm_sentence(
-    snapshot: ClusterSnapshot, problems: ProblemsView = NOT_LOOKED, *, elect_key: str = "E"
+    snapshot: ClusterSnapshot, problems: ProblemsView = NOT_LOOKED, *, elect_key: str | None = "E"
 ) -> str:
-    """`elect_key`: as the user has it."""
+    """`elect_key`: as the user has it; None in a replay."""
     if not snapshot.is_loaded:
         return "Nothing is known of the topics yet."
     if snapshot.is_unanswered:
@@ -35,5 +35,6 @@ def calm_sentence(
         return f"Nothing is seen to be wrong, as far as known. Not known: {missing}. {known[0].upper()}{known[1:]}"
     if strayed := health.not_preferred_leader:
         places = "leader is not where it" if strayed == 1 else "leaders are not where they"
-        return f"All in sync, but {strayed:,} {places} should be: press {elect_key}."
+        advice = "" if elect_key is None else f": press {elect_key}"
+        return f"All in sync, but {strayed:,} {places} should be{advice}."
     return f"Nothing is wrong: {known}"

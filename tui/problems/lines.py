@@ -17,6 +17,8 @@ from ktui.widgets.text.fitting import cell_width, fit
 
 KeyOf = Callable[[str], str]
 """From the name of a command to the key that the user has for it."""
+HintOf = Callable[[str], str | None]
+"""The same, or None if the command does not work here."""
 _LEAST_WHAT: Final = 32
 _STOPS_ALL: Final = (Kind.CLUSTER_UNREACHABLE, Kind.NO_CONTROLLER, Kind.ZOOKEEPER_UNREACHABLE)
 
@@ -42,26 +44,29 @@ def short_effect(effect: Effect) -> str:
     return ", ".join(parts)
 
 
-def next_runs(problem: Problem, key: KeyOf) -> Line:
+def next_runs(problem: Problem, key: HintOf) -> Line:
     """`start broker 3`, or `W why`; `start it, or :unregister 3` where no key does it."""
     step = next_step(problem)
     if step.command is None:
         return (Run(step.words),)
-    if pressed := key(step.command):
+    pressed = key(step.command)
+    if pressed is None:
+        return (Run(key("open") or "", Tone.KEY), Run(" look"))
+    if pressed:
         return (Run(pressed, Tone.KEY), Run(f" {step.words}"))
     before, command, about = step.words.partition(step.command)
     return (Run(before), Run(f":{command}{about}", Tone.KEY))
 
 
-def next_line(problem: Problem, snapshot: ClusterSnapshot, key: KeyOf, width: int) -> Line:
+def next_line(problem: Problem, snapshot: ClusterSnapshot, key: HintOf, width: int) -> Line:
     """`Next: start broker 3. All of this then heals by itself; E gives back 12 leaders.`, as far as it fits."""
     told = (Run("Next: ", Tone.TITLE), *next_runs(problem, key))
     if problem.next is not Act.START or problem.about.controller is not None:
         return told
-    strayed = snapshot.topics.health.not_preferred_leader
-    back: Line = (Run("; "), Run(key("elect"), Tone.KEY), Run(f" gives back {counted(strayed, 'leader')}"))
+    strayed, elect = snapshot.topics.health.not_preferred_leader, key("elect")
+    back: Line = (Run("; "), Run(elect or "", Tone.KEY), Run(f" gives back {counted(strayed, 'leader')}"))
     heals = (*told, Run(". All of this then heals by itself"))
-    longer = ((*heals, *back), (*told, *back)) if strayed else (heals,)
+    longer = ((*heals, *back), (*told, *back)) if strayed and elect else (heals,)
     return next((line for line in longer if cell_width(line) <= width), told)
 
 
@@ -81,7 +86,7 @@ def consequences(problem: Problem, snapshot: ClusterSnapshot, times: Times, widt
         yield (Run(safe(problem.reason), Tone.MUTED),)
 
 
-def short_lines(problems: Sequence[Problem], width: int, key: KeyOf) -> Sequence[Line]:
+def short_lines(problems: Sequence[Problem], width: int, key: HintOf) -> Sequence[Line]:
     """A line each: `✕ group reports is stuck    2,593 records wait    W why`."""
     steps = [next_runs(problem, key) for problem in problems]
     last = max(map(cell_width, steps), default=0)

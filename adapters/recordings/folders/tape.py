@@ -1,4 +1,4 @@
-"""The recordings of a folder, played as one. Only those are opened in which something is looked at."""
+"""The recordings of a folder, played as one. A file is opened only when it is played."""
 
 from __future__ import annotations
 
@@ -47,10 +47,6 @@ class FolderTape:
     def name(self) -> str:
         return self._last.name
 
-    def cluster_id(self) -> str | None:
-        """Of the cluster that was recorded last."""
-        return self._last.cluster_id()
-
     @property
     def begins_at(self) -> float:
         return self._moments[0]
@@ -61,7 +57,7 @@ class FolderTape:
 
     @property
     def damage(self) -> str | None:
-        """An end that is cut short is none: so a file ends that is being written."""
+        """An end that is cut short is not damage: a file that is being written ends that way."""
         for path, recording in self._open.items():
             self._note(path, recording)
         told = [self._lost[path] for path in sorted(self._lost)]

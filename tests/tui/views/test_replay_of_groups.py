@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.recordings.folders.places import folder_in
 from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
 from tests.adapters.cluster.histories import BEGAN
-from tests.adapters.recordings.shown.scenes import incident
+from tests.adapters.recordings.shown.scenes import Scene, group, groups, incident
 from tests.tui.harness import Console, console
 from tests.tui.views.test_replay import reach, replay
 
@@ -55,7 +55,7 @@ async def test_a_live_console_opens_what_was_recorded_of_its_cluster(
         scene = incident(folder, store=RecordingFolder(folder, Keeping()))
         await running.give(replace(scene.picture.snapshot, cluster_id="another"))
         await command(running, "earlier")
-        await shows(running, "this is another")
+        await shows(running, "made-up", "another", "anyway")
         await running.give(scene.picture.snapshot)
         await command(running, "earlier never")
         await shows(running, "is not a moment")
@@ -73,3 +73,26 @@ async def test_leaving_such_a_replay_goes_back(tmp_path: Path) -> None:
     async with replay(tmp_path / "r", leads_back=True) as running:
         await running.press("q")
     assert running.app.wants_another_cluster
+
+
+async def test_a_replay_advises_no_key_that_needs_a_cluster(tmp_path: Path) -> None:
+    incident(tmp_path / "r")
+    async with replay(tmp_path / "r") as running:
+        running.app.state.player.seek(BEGAN + 45)  # type: ignore[union-attr]
+        await reach(running, "REPLAY 22:14:05Z")
+        for key, part in (("1", "enter look"), ("5", "enter look"), ("6", "commits nothing")):
+            await running.press(key)
+            await shows(running, "reports", part)
+            assert not [hint for hint in ("A restart", "W why", "W says why") if hint in running.text]
+
+
+async def test_a_replay_claims_no_more_than_it_knows(tmp_path: Path) -> None:
+    scene = Scene(tmp_path / "r")
+    for _ in range(3):
+        scene.second(groups=groups(replace(group("shipping", scene.now), seen=None)))
+    scene.close()
+    async with replay(tmp_path / "r", first_screen="groups") as running:
+        await shows(running, "shipping  2 partitions")
+        assert "0 members" not in running.text
+        await running.press("7")
+        await shows(running, "Nothing has happened since 22:13:2")

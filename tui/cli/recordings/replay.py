@@ -150,7 +150,7 @@ def _picture(player: Player, given: dict[str, Any]) -> int:
     lines += ["", *wrong_lines(wrong, player.at, limit=PROBLEMS_PRINTED)]
     lines += status_lines(player.snapshot, limit=PROBLEMS_PRINTED, is_replay=True)
     print_lines(lines)
-    code = verdict(player.snapshot)
+    code = Exit.UNHEALTHY if player.shown.connectors().failed else verdict(player.snapshot)
     return max(code, Exit.UNHEALTHY) if _tell_damage(player) or silent_s >= OLD_S else code
 
 

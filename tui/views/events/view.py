@@ -94,15 +94,15 @@ class EventsView(DetailedTableView):
         return ()
 
     def empty_text(self, model: RowModel) -> str:
-        if self.state.timeline.since is None:
+        since = self.state.timeline.since
+        if since is None:
             return "Nothing has been read yet."
         if not self.name_filter.is_empty:
             return super().empty_text(model)
-        if self.state.player is not None:
-            return "Nothing had happened in the time before this moment."
-        if self._broker is not None:
-            return f"Nothing has happened to broker {self._broker} since this console began to watch."
-        return "Nothing has happened since this console began to watch."
+        whom = "" if self._broker is None else f" to broker {self._broker}"
+        # After a jump, the timeline of a replay begins about half an hour before the moment.
+        when = "this console began to watch" if self.state.player is None else self.state.times.clock(since)
+        return f"Nothing has happened{whom} since {when}."
 
     def offers(self) -> frozenset[str]:
         offered = super().offers() | {"export"}

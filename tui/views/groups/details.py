@@ -35,7 +35,8 @@ class GroupLook(NamedTuple):
 
     times: Times
     kept_for: KeptFor = lambda topic: None
-    keymap: Mapping[str, str] = {}
+    keymap: Mapping[str, str] | None = {}
+    """None in a replay, where no next step can be taken."""
     glyphs: Glyphs = Glyphs.BLOCKS
 
 
@@ -43,8 +44,8 @@ def group_lines(detail: GroupDetail, look: GroupLook, width: int, height: int) -
     """Nothing while its offsets are not known."""
     if not detail.parts:
         return ()
-    members = 0 if detail.seen is None else len(detail.seen.members)
-    counts = f"  {counted(len(detail.parts), 'partition')}, {counted(members, 'member')}"
+    members = "" if detail.seen is None else f", {counted(len(detail.seen.members), 'member')}"
+    counts = f"  {counted(len(detail.parts), 'partition')}{members}"
     title = heading((Run(safe(detail.name), Tone.TITLE), Run(counts, Tone.MUTED)), width)
     sentences = (*next_step(detail, look.keymap), *notes(detail.parts, look.kept_for))
     said = [(_INDENT, *line) for each in sentences for line in wrap_line(each, width - _INDENT_WIDTH)]

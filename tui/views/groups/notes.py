@@ -57,9 +57,9 @@ def notes(parts: Sequence[GroupPart], kept_for: KeptFor = lambda topic: None) ->
         )
 
 
-def next_step(detail: GroupDetail, keymap: Mapping[str, str]) -> Iterator[Line]:
-    """What is wrong with a group that does not keep up, and what to do about it."""
-    why, offsets = (key_text(BY_NAME[name], keymap) for name in ("why-here", "reset-offsets"))
+def next_step(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterator[Line]:
+    """What is wrong with a group that does not keep up, and what to do about it. A replay has no `keymap`."""
+    why, offsets = (key_text(BY_NAME[name], keymap or {}) for name in ("why-here", "reset-offsets"))
     match detail.status:
         case LagStatus.STALLED:
             what = "It has members, and commits nothing."
@@ -72,7 +72,8 @@ def next_step(detail: GroupDetail, keymap: Mapping[str, str]) -> Iterator[Line]:
             then = f"{why} says what would help."
         case _:
             return
-    yield (Run(f"{what}  ", STATUS_TONE[detail.status]), Run(f"Next: {then}", Tone.NORMAL))
+    advice = () if keymap is None else (Run(f"Next: {then}", Tone.NORMAL),)
+    yield (Run(f"{what}  ", STATUS_TONE[detail.status]), *advice)
 
 
 def _note(sentence: str, tone: Tone) -> Line:

@@ -103,7 +103,8 @@ class GroupListView(DetailedTableView):
             return ()
         settings = self.state.settings
         glyphs = Glyphs.BLOCKS if settings.look.charset is Charset.UNICODE else Glyphs.ASCII
-        look = GroupLook(self.state.times, kept_in(self.state.snapshot.topics), settings.keymap, glyphs)
+        keymap = settings.keymap if self.state.player is None else None
+        look = GroupLook(self.state.times, kept_in(self.state.snapshot.topics), keymap, glyphs)
         return group_lines(detail, look, self.size.width, self.detail_height)
 
     def title(self) -> Line:

@@ -53,6 +53,10 @@ class OverviewFacts:
     def key(self, command: str) -> str:
         return key_text(BY_NAME[command], self.keymap)
 
+    def hint(self, command: str) -> str | None:
+        """Its key, to advise it; None in a replay, if the command needs a cluster."""
+        return None if self.is_replay and BY_NAME[command].needs_cluster else self.key(command)
+
 
 def is_internal(topics: TopicMap, name: str) -> bool:
     """Whether Kafka writes it itself."""

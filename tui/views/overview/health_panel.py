@@ -46,7 +46,7 @@ def health_panel(facts: OverviewFacts, width: int) -> Panel:
         title = (*title, Run(f"  {whereabouts(broker)}".rstrip(), Tone.MUTED))
     rows = (
         *_costs(facts, worst, width),
-        PanelRow(next_line(worst, facts.snapshot, facts.key, width)),
+        PanelRow(next_line(worst, facts.snapshot, facts.hint, width)),
         *_others(facts, width),
     )
     return Panel(title, _since(facts, worst), rows, Opens(place_of(worst), "all"), tone)
@@ -85,7 +85,7 @@ def _costs(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[PanelRo
 def _others(facts: OverviewFacts, width: int) -> Iterator[PanelRow]:
     others = facts.problems.wrong[1:]
     shown = others if len(others) <= OTHERS else others[: OTHERS - 1]
-    for problem, line in zip(shown, short_lines(shown, width, facts.key), strict=True):
+    for problem, line in zip(shown, short_lines(shown, width, facts.hint), strict=True):
         yield PanelRow(line, Opens(place_of(problem), problem.key))
     if left := len(others) - len(shown):
         more = Run(f" shows {number(left)} more that are wrong", Tone.MUTED)
@@ -96,5 +96,5 @@ def _calm(facts: OverviewFacts) -> Panel:
     snapshot = facts.snapshot
     if not snapshot.is_loaded or not snapshot.brokers_loaded:
         return Panel((Run("Reading…", Tone.MUTED),))
-    calm = Run(calm_sentence(snapshot, facts.problems, elect_key=facts.key("elect")), Tone.TITLE)
+    calm = Run(calm_sentence(snapshot, facts.problems, elect_key=facts.hint("elect")), Tone.TITLE)
     return Panel((Run(f"{OK_SIGN} ", Tone.GOOD), calm) if facts.problems.is_well else (calm,))

@@ -10,7 +10,7 @@ from ktui.adapters.problems.book import ProblemsView
 from ktui.adapters.problems.model import Kind, Problem
 from ktui.tui.cells.loss_lines import loss_line
 from ktui.tui.lists.damage import Damage, Loss
-from ktui.tui.problems.lines import KeyOf, consequences, next_line, short_lines
+from ktui.tui.problems.lines import HintOf, consequences, next_line, short_lines
 from ktui.tui.problems.words import SEVERITY_TONE, what
 from ktui.tui.text.formats import age, number
 from ktui.tui.text.times import Times
@@ -40,7 +40,7 @@ def detail_lines(
     snapshot: ClusterSnapshot,
     damage: Damage,
     users: Users,
-    key: KeyOf,
+    key: HintOf,
     width: int,
     times: Times,
 ) -> Iterator[Line]:

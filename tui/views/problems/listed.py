@@ -8,7 +8,7 @@ from typing import Final
 from ktui.adapters.problems.book import ProblemsView
 from ktui.adapters.problems.model import Act, Kind, Problem
 from ktui.tui.lists.name_filter import NameFilter
-from ktui.tui.problems.lines import KeyOf, next_runs, short_effect
+from ktui.tui.problems.lines import HintOf, next_runs, short_effect
 from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, what, what_within
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
@@ -60,7 +60,7 @@ def axis_title(times: Times, now: float, span_s: float) -> str:
 class ListedRows:
     """The key of a row is that of its problem."""
 
-    def __init__(self, problems: Sequence[Problem], room: int, times: Times, now: float, key: KeyOf) -> None:
+    def __init__(self, problems: Sequence[Problem], room: int, times: Times, now: float, key: HintOf) -> None:
         self.problems = problems
         self._room, self._columns = room, columns(room)
         self._times, self._now, self._key = times, now, key

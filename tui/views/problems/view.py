@@ -107,7 +107,7 @@ class ProblemsView(DetailedTableView):
         state, snapshot = self.state, self.state.snapshot
         if self._shown is Shown.ALL:
             found = listed.rows_of(state.problems, self.name_filter)
-            return listed.ListedRows(found, self.room, state.times, state.now(), state.key)
+            return listed.ListedRows(found, self.room, state.times, state.now(), state.hint)
         topics = snapshot.topics
         if not self.name_filter.is_empty:
             if self._names is None:
@@ -147,7 +147,7 @@ class ProblemsView(DetailedTableView):
             readers = yield from self._readers.look(state.groups, state.problems, state.connectors)
             users = Users(readers, state.groups, state.connectors)
             told = detail_lines(
-                problem, state.problems, state.snapshot, damage, users, state.key, width, state.times
+                problem, state.problems, state.snapshot, damage, users, state.hint, width, state.times
             )
             course = course_lines(problem, state.timeline, state.times, state.now(), width)
             return (
@@ -199,7 +199,7 @@ class ProblemsView(DetailedTableView):
             return super().empty_text(model)
         if self._shown is not Shown.ALL and self.state.problems.wrong:
             return "No partition is in trouble."
-        return calm_sentence(self.state.snapshot, self.state.problems, elect_key=self.state.key("elect"))
+        return calm_sentence(self.state.snapshot, self.state.problems, elect_key=self.state.hint("elect"))
 
     def offers(self) -> frozenset[str]:
         offered = super().offers() | {"next-tab"}

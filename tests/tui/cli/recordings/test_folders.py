@@ -6,14 +6,18 @@ from pathlib import Path
 
 import pytest
 
+from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
+from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.tui.application.app import KtuiApp
 from ktui.tui.application.earlier import run_with_its_past
-from ktui.tui.console.past import Past
+from ktui.tui.console.past import Past, past_at
 from ktui.tui.console.settings import ConsoleSettings
-from tests.adapters.recordings.shown.scenes import incident
+from ktui.tui.text.times import Times
+from tests.adapters.cluster.histories import BEGAN
+from tests.adapters.recordings.shown.scenes import Scene, incident
 from tests.tui.cli.test_root import ktui
 from tests.tui.scripted_feed import ScriptedFeed
 
@@ -23,7 +27,7 @@ def test_a_moment_of_a_folder_is_printed_with_what_was_wrong_with_groups_and_con
 ) -> None:
     incident(tmp_path, store=RecordingFolder(tmp_path / "prod", Keeping()))
     done = ktui("replay", str(tmp_path), "--from", "+45s")
-    assert done.stderr == ""
+    assert (done.returncode, done.stderr) == (1, ""), "as ktui status does for a task that has failed"
     assert "reports" in done.stdout
     assert "warehouse" in done.stdout
 
@@ -43,6 +47,7 @@ def test_the_console_comes_back_from_its_past_with_the_same_feed(
     def run(app: KtuiApp) -> None:
         shown.append((app.state.player is None, app.page_stack.here.screen, app.state.settings.may_change))
         if len(shown) == 1:
+            app.put_on("nord")
             app.state.wanted_past = Past(Player(Recording(tmp_path / "r")))
         app.wants_another_cluster = len(shown) < 3
 
@@ -51,3 +56,16 @@ def test_the_console_comes_back_from_its_past_with_the_same_feed(
     last = run_with_its_past(KtuiApp(feed, ConsoleSettings("prod", first_screen="groups")))
     assert shown == [(True, "groups", True), (False, "groups", False), (True, "groups", True)]
     assert (last.state.feed, feed.stopped, last.wants_another_cluster) == (feed, False, False)
+    assert last.theme == "nord"
+
+
+def test_the_past_of_another_cluster_at_the_same_address_is_not_shown_as_ours(tmp_path: Path) -> None:
+    for cluster_id, now in (("theirs", BEGAN), ("ours", BEGAN + 600)):
+        scene = Scene(tmp_path, store=RecordingFolder(tmp_path, Keeping()), now=now)
+        scene.studio.reducer.apply([ClusterIdentified(Stamp(SourceName.POLL, now), cluster_id, None)])
+        scene.second()
+        scene.second()
+        scene.close()
+    assert past_at(tmp_path, "ours", BEGAN + 601, BEGAN + 700, Times()).player.at == BEGAN + 601
+    with pytest.raises(BadSettings, match="cluster theirs was recorded, and this is ours"):
+        past_at(tmp_path, "ours", BEGAN + 1, BEGAN + 700, Times())
