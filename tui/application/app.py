@@ -203,7 +203,8 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
             hints = self.pages.view.FILTER_HINTS if self.filter_bar.is_open else keys.WHILE_COMMANDING
             self.key_bar.show(hints)
             return
-        way_back, first = self.page_stack.has_way_back, self.pages.view.KEYS
+        way_back = self.page_stack.has_way_back or self.state.settings.leads_back
+        first = self.pages.view.KEYS
         keymap, offered = self.state.settings.keymap, self.dispatch.offered()
         self.key_bar.show(keys.bar(offered, keymap, self.size.width, has_way_back=way_back, first=first))
 

@@ -71,6 +71,7 @@ async def test_a_live_console_opens_what_was_recorded_of_its_cluster(
 async def test_leaving_such_a_replay_goes_back(tmp_path: Path) -> None:
     incident(tmp_path / "r")
     async with replay(tmp_path / "r", leads_back=True) as running:
+        await shows(running, "q back")
         await running.press("q")
     assert running.app.wants_another_cluster
 
