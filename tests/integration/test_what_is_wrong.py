@@ -6,7 +6,7 @@ Told by a console that watches, and by `ktui status`.
 from __future__ import annotations
 
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
@@ -15,6 +15,9 @@ from ktui.adapters.polling import throttles
 from ktui.adapters.problems.model import Act
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault
+from ktui.tui.problems.standstill import standstill
+from ktui.tui.text.times import Times
+from ktui.widgets.text.cells import plain
 from tests.integration.watching import SLACK_S, Watcher, watching, watching_brokers
 from tests.support.clients.readers import KINDS
 from tests.support.clients.sick_groups import SickGroups
@@ -37,6 +40,16 @@ def alone(watcher: Watcher) -> Iterator[str]:
     yield "alone"
     watcher.real.cluster.up()
     watcher.real.client.delete("alone")
+
+
+def writing_goes_on(watcher: Watcher, topic: str) -> None:
+    """The console says so, and it is true."""
+    stopped = standstill(watcher.live.snapshot, Times(is_utc=True))
+    assert stopped is not None
+    assert "Goes on    reading and writing" in plain(stopped.lines(200)[0])
+    _, end = watcher.real.bounds(topic)
+    watcher.real.produce(topic, 1)
+    assert watcher.real.bounds(topic)[1] == end + 1
 
 
 @pytest.mark.both_kinds
@@ -81,7 +94,7 @@ def test_all_brokers_go_one_after_the_other(watcher: Watcher, alone: str) -> Non
 
 @pytest.mark.matrix
 @pytest.mark.kraft
-def test_the_controllers_go_one_after_the_other(watcher: Watcher) -> None:
+def test_the_controllers_go_one_after_the_other(watcher: Watcher, alone: str) -> None:
     cluster, first = watcher.real.cluster, watcher.live.snapshot.controller
     assert first is not None
     others = [number for number in (101, 102, 103) if number != first.id]
@@ -94,20 +107,29 @@ def test_the_controllers_go_one_after_the_other(watcher: Watcher) -> None:
     watcher.wait("two of three controllers are killed", "red no-controller")
     assert [*watcher.status()] == ["red no-controller"]
     watcher.comes_late("red no-controller")
+    writing_goes_on(watcher, alone)
+    cluster.fault(Fault.KILL, f"controller-{others[1]}")
+    watcher.wait_for("all are killed", lambda view: view.worst and len(view.worst.about.controllers) == 3)
+    assert [*watcher.status()] == ["red no-controller"]
+    watcher.comes_late("red no-controller")
+    writing_goes_on(watcher, alone)
     cluster.up()
     watcher.wait("the controllers are back")
 
 
 @pytest.mark.matrix
 @pytest.mark.zookeeper
-def test_zookeeper_goes(healed: Sandbox, tmp_path: Path, report: Report) -> None:
+def test_zookeeper_goes(
+    healed: Sandbox, new_topic: Callable[..., str], tmp_path: Path, report: Report
+) -> None:
     assert healed.zookeeper is not None
-    of = target(healed.bootstrap_servers, zookeeper=healed.zookeeper)
+    of, topic = target(healed.bootstrap_servers, zookeeper=healed.zookeeper), new_topic()
     for watcher in watching(healed, of, tmp_path, report, "-z", healed.zookeeper):
         healed.fault(Fault.KILL, "zookeeper-1")
         watcher.wait("ZooKeeper is killed", "red zookeeper-unreachable")
         assert [*watcher.status()] == ["red zookeeper-unreachable"]
         watcher.comes_late("red zookeeper-unreachable")
+        writing_goes_on(watcher, topic)
         healed.up()
         watcher.wait("ZooKeeper is back")
 
