@@ -7,6 +7,7 @@ from enum import StrEnum
 from typing import Final
 
 from ktui.adapters.common.decoded_text import Reading, RecordPart, TextForm
+from ktui.adapters.dead_letters.conventions import CONVENTIONS
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.json_text import is_json, laid_out
 from ktui.adapters.records.decoding.plain import hex_lines, possible_forms, read_as
@@ -38,6 +39,13 @@ _FRESH_S: Final = 60.0
 """Younger records are not said to be old: that would be another text every second."""
 _SHORT: Final = 16
 """Bytes that may be a number or an identity."""
+_NUMBER_BYTES: Final = {
+    convention.origin[0].removesuffix("topic") + name: size
+    for convention in CONVENTIONS
+    if convention.has_binary_numbers
+    for name, size in (("partition", 4), ("offset", 8), ("timestamp", 8))
+}
+"""The headers of dead letters that Spring writes as big-endian integers."""
 
 
 class ValueMode(StrEnum):
@@ -87,7 +95,7 @@ def lines_beside(record: Record, look: RecordLook, now: float) -> tuple[Line, ..
     wholes = [
         (_label("time"), *_when(record, look, now)),
         (_label("partition"), Run(str(record.partition)), *_place(record)),
-        *((_label(name), Run(_header_text(content or b""))) for name, content in record.headers[:_FEW]),
+        *((_label(name), Run(_header_text(name, content or b""))) for name, content in record.headers[:_FEW]),
         (),
         *_value_lines(record, look.beginning_of(record), look),
     ]
@@ -236,14 +244,16 @@ def _headers(record: Record) -> Iterator[Line]:
     names = [safe(name) for name, _ in record.headers[:_HEADERS]]
     wide = min(24, max(map(text_width, names)))
     for name, (_, value) in zip(names, record.headers, strict=False):
-        shown = Run("null", Tone.MUTED) if value is None else Run(_header_text(value))
+        shown = Run("null", Tone.MUTED) if value is None else Run(_header_text(name, value))
         yield (Run(f"  {name}{' ' * max(0, wide - text_width(name))}  ", Tone.ACCENT), shown)
     if len(record.headers) > _HEADERS:
         yield (Run(f"  … {len(record.headers) - _HEADERS:,} more", Tone.WARN),)
     yield ()
 
 
-def _header_text(value: bytes) -> str:
+def _header_text(name: str, value: bytes) -> str:
+    if _NUMBER_BYTES.get(name) == len(value) and not value.isdigit():
+        return f"{int.from_bytes(value, signed=True)} (int{8 * len(value)})"
     text = safe(value[:_HEADER_BYTES].decode("utf-8", "backslashreplace"))
     left = len(value) - _HEADER_BYTES
     return f"{text}… {left:,} bytes more" if left > 0 else text

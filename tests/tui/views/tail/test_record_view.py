@@ -210,3 +210,13 @@ async def test_nothing_of_a_record_steers_the_terminal(tails: Tails) -> None:
             assert all(line.isprintable() for line in ui.lines)
             assert "\\x1b]0;owned" in ui.text
             await ui.press("enter" if ui.lines[2].startswith("local") else "tab")
+
+
+async def test_the_binary_numbers_of_a_spring_dead_letter_are_shown_as_numbers(tails: Tails) -> None:
+    numbers = (("partition", 2, 4), ("offset", 0x4142, 8), ("timestamp", AT_MS, 8))
+    headers = tuple((f"kafka_dlt-original-{name}", number.to_bytes(size)) for name, number, size in numbers)
+    async with tail_of(tails) as ui:
+        await open_record(ui, tails.last, record(17, headers=(*headers, ("x-original-partition", b"1234"))))
+        assert [line.split(None, 1)[1].strip() for line in ui.lines if "original-" in line] == [
+            "2 (int32)", "16706 (int64)", f"{AT_MS} (int64)", "1234",
+        ]  # fmt: skip
