@@ -8,6 +8,7 @@ from typing import Final
 from ktui.adapters.common.exact_json import exact_text
 
 _LONGEST: Final = 28
+_BEFORE: Final = 8
 
 
 def changed_fields(old: object, new: object, path: str = "") -> Iterator[str]:
@@ -20,7 +21,7 @@ def changed_fields(old: object, new: object, path: str = "") -> Iterator[str]:
             old, new = dict(enumerate(old)), dict(enumerate(new))
         case _:
             if exact_text(old) != exact_text(new):
-                yield f"{path or 'value'}: {short(exact_text(old))} → {short(exact_text(new))}"
+                yield f"{path or 'value'}: {old_and_new(exact_text(old), exact_text(new))}"
             return
     for name, where in inner.items():
         if name not in new:
@@ -29,6 +30,14 @@ def changed_fields(old: object, new: object, path: str = "") -> Iterator[str]:
             yield f"{where} added: {short(exact_text(new[name]))}"
         else:
             yield from changed_fields(old[name], new[name], where)
+
+
+def old_and_new(old: str, new: str) -> str:
+    """`194 → 294`; of long texts the place where they begin to differ."""
+    same = next((at for at, character in enumerate(old) if new[at : at + 1] != character), len(old))
+    if max(len(old), len(new)) > _LONGEST and same > _LONGEST // 2:
+        old, new = (f"…{text[same - _BEFORE :]}" for text in (old, new))
+    return f"{short(old)} → {short(new)}"
 
 
 def short(text: str) -> str:

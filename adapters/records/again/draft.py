@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.common.exact_json import last_of_each
-from ktui.adapters.records.again.differences import changed_fields, short
+from ktui.adapters.records.again.differences import changed_fields, old_and_new, short
 from ktui.adapters.records.again.parts import Form, Part
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.writing.lines import parse_header
@@ -17,7 +18,7 @@ from ktui.frozen import frozen
 Texts = Mapping[str, str]
 _LONGEST_HEADER: Final = 1_000
 """Bytes that are shown; a stack trace has more."""
-_LEFT_OUT: Final = " bytes, as they were>"
+_LEFT_OUT: Final = " bytes, unchanged>"
 
 
 class Edited(NamedTuple):
@@ -39,7 +40,7 @@ class Draft:
     @property
     def texts(self) -> dict[str, str]:
         """As it was. Without a partition it goes where it was, or where another key or topic has it go."""
-        headers = "\n".join(map(_line, self.original.headers))
+        headers = "\n".join(self._header_lines())
         record = self.original
         return {
             "topic": record.topic,
@@ -73,11 +74,19 @@ class Draft:
         record = NewRecord(made["value"], made["key"], headers, partition, number=0)
         return Edited(topic, record, {}, tuple(self._differences(topic, record, texts)))
 
+    def _header_lines(self) -> Iterator[str]:
+        """Long headers of one name and length are numbered: else deleting one line could drop the other header."""
+        counts: Counter[str] = Counter()
+        for header in self.original.headers:
+            line = _line(header)
+            counts[line] += len(header[1] or b"") > _LONGEST_HEADER
+            yield line if counts[line] < 2 else f"{line} ({counts[line]})"
+
     def _headers(self, text: str) -> Iterator[Header]:
         """A line that was not edited keeps its bytes, which its text may not tell."""
         as_they_were: dict[str, list[Header]] = {}
-        for header in self.original.headers:
-            as_they_were.setdefault(_line(header), []).append(header)
+        for line, header in zip(self._header_lines(), self.original.headers, strict=True):
+            as_they_were.setdefault(line, []).append(header)
         for line in text.split("\n"):
             if same := as_they_were.get(line):
                 yield same.pop(0)
@@ -85,12 +94,16 @@ class Draft:
                 yield self._typed_header(line)
 
     def _typed_header(self, line: str) -> Header:
-        """One that was shown in hexadecimal is typed so."""
+        """One that was shown in hexadecimal stays bytes, also under a new name."""
         name, value = parse_header(line)
-        if line.endswith(_LEFT_OUT):
-            raise BadSettings(f"Header {name}: a long one stays as it is, or its line is deleted.")
-        was_bytes = any(other == name and old and not _is_text(old) for other, old in self.original.headers)
-        if not was_bytes or value is None or not value.startswith(b"0x"):
+        if _LEFT_OUT in line:
+            raise BadSettings(
+                f"Header {name}: it is too long to edit. Leave its line as it is, or delete it."
+            )
+        if value is None or not value.startswith(b"0x"):
+            return name, value
+        binary = ((other, old) for other, old in self.original.headers if old and not _is_text(old))
+        if not any(other == name or value == f"0x{old.hex()}".encode() for other, old in binary):
             return name, value
         try:
             return name, bytes.fromhex(value[2:].decode())
@@ -102,7 +115,7 @@ class Draft:
         if topic != old.topic:
             yield f"topic: {old.topic} → {topic}"
         if new.key != old.key:
-            yield f"key: {short(self.key.text) or 'none'} → {short(texts['key']) or 'none'}"
+            yield f"key: {old_and_new(self.key.text or 'none', texts['key'] or 'none')}"
         if new.partition != old.partition:
             chosen = "by the key" if new.key is not None else "any"
             yield f"partition: {old.partition} → {chosen if new.partition is None else new.partition}"
@@ -118,7 +131,9 @@ class Draft:
             except (ValueError, RecursionError):
                 fields = []
             return fields or ["the value is written differently"]
-        return ["the value is another" if self.value.data is not None else "it is no tombstone any more"]
+        if self.value.data is None:
+            return ["the record is no longer a tombstone"]
+        return ["the value is changed" if typed.strip() else "the value is blank, which is not a tombstone"]
 
 
 def _line(header: Header) -> str:
@@ -146,4 +161,4 @@ def _of_headers(old: tuple[Header, ...], new: tuple[Header, ...]) -> list[str]:
                 if after
                 else f"header {name} removed"
             )
-    return told or ["the headers are in another order"]
+    return told or ["the order of the headers is changed"]

@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections import deque
 from contextlib import suppress
+from operator import attrgetter
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.errors import NoAnswer
@@ -28,7 +29,7 @@ class Newer(NamedTuple):
     found: int
     last: tuple[Record, ...]
     is_all: bool
-    """False: the end of the partition was not reached in time."""
+    """False: the end was not reached in time, an open transaction hides it, or some records could not be read."""
 
 
 async def whole(cluster: TailedCluster, record: Record) -> Record:
@@ -36,13 +37,15 @@ async def whole(cluster: TailedCluster, record: Record) -> Record:
     run = TailContext(TailSpec(record.topic, isolation=Isolation.READ_UNCOMMITTED), Handover())
     looking = look_around(asyncio.get_running_loop(), cluster, run, record.place, (0, 0))
     found = await asyncio.wrap_future(looking)
-    if (
-        not found
-        or not (found[0].value or b"").startswith(record.value or b"")
-        or found[0].size != record.size
-    ):
+    if not found or not _is_whole_of(record, found[0]):
         raise NoAnswer("The record is not there any more, and only the beginning of its value was kept.")
     return found[0]
+
+
+def _is_whole_of(cut: Record, found: Record) -> bool:
+    """After compaction, or in a topic that was created again, another record may be found at its place."""
+    marks = attrgetter("offset", "timestamp", "key", "headers", "size")
+    return marks(found) == marks(cut) and (found.value or b"").startswith(cut.value or b"")
 
 
 async def newer_of(cluster: TailedCluster, record: Record) -> Newer:
@@ -55,4 +58,6 @@ async def newer_of(cluster: TailedCluster, record: Record) -> Newer:
             async with asyncio.timeout(LOOK_S):
                 async for some in records:
                     last.extend(some[-_KEPT:])
-    return Newer(engine.state.matched, tuple(last), engine.state.stopped is StopReason.END)
+    counts = engine.state.counts()
+    has_missed = bool(counts.lost or counts.damaged or counts.held_back)
+    return Newer(counts.matched, tuple(last), engine.state.stopped is StopReason.END and not has_missed)

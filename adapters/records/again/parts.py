@@ -52,7 +52,8 @@ class Part:
             except ValueError:
                 raise ValueError("write two hexadecimal digits for each byte") from None
         content = _content(typed, is_strict=self.form is Form.SCHEMA)
-        if repr(content) == repr(_content(self.text)):
+        # By its text: parsing would hide an edit to the first of two fields of one name.
+        if on_one_line(typed, has_blanks=False) == on_one_line(self.text, has_blanks=False):
             return self.data
         return self._json(typed) if self.encoder is None else _encoded(self.encoder, content)
 
@@ -76,9 +77,7 @@ def plain(data: bytes | None, *, has_lines: bool) -> Part:
     if _is_unicode(text) and is_json(text) and _is_parsed(text):
         return Part(data, Form.JSON, _shown(text, has_lines=has_lines))
     if (text.replace("\n", "").replace("\t", "") if has_lines else text).isprintable():
-        return Part(
-            data, Form.TEXT, text, "" if data is not None else "none: it stays so unless one is typed"
-        )
+        return Part(data, Form.TEXT, text, "" if data is not None else "null, unless you type one")
     assert data is not None
     step = _HEX_A_LINE if has_lines else len(data)
     lines = (data[at : at + step].hex(" ") for at in range(0, len(data), step))

@@ -165,8 +165,11 @@ class SendAgainForm(FormScreen):
             *words.differences(self._draft, edited),
             *words.readers(self._draft, edited.topic, groups, is_complete=readers.is_complete),
         ]
-        has_its_key = edited.record is None or edited.record.key == old.key
-        if old.key is not None and has_its_key and edited.topic == old.topic:
+        stays = edited.record is None or (edited.record.key, edited.record.partition) == (
+            old.key,
+            old.partition,
+        )
+        if old.key is not None and stays and edited.topic == old.topic:
             topic = state.newest.topics.get(old.topic)
             policy = None if topic is None else topic.settings.cleanup_policy
             lines.append(words.newer(self._newer, is_compacted="compact" in (policy or "")))

@@ -25,7 +25,7 @@ def differences(draft: Draft, edited: Edited) -> Iterator[Line]:
         return
     told, old, new = edited.differences, draft.original, edited.record
     if not told:
-        yield (Run("The same key, value and headers, with the time of now.", Tone.MUTED),)
+        yield (Run("The same key, value and headers, with a new timestamp.", Tone.MUTED),)
     for words in told[:_TOLD]:
         yield (Run(f"~ {safe(words)}", Tone.ACCENT),)
     if len(told) > _TOLD:
@@ -33,7 +33,7 @@ def differences(draft: Draft, edited: Edited) -> Iterator[Line]:
     if (new.value != old.value and not draft.value.is_exact) or (
         new.key != old.key and not draft.key.is_exact
     ):
-        yield (Run("▲ Its schema does not give the same bytes again: more than this may differ.", Tone.WARN),)
+        yield (Run("▲ The schema does not reproduce the original: more than this may differ.", Tone.WARN),)
 
 
 def readers(draft: Draft, topic: str, groups: Sequence[str], *, is_complete: bool) -> Iterator[Line]:

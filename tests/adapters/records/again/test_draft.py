@@ -102,12 +102,42 @@ async def test_differences_are_told_by_field() -> None:
 async def test_headers_that_are_no_short_texts() -> None:
     trace = ("trace", b"at a.b(C.java)\n" * 100)
     draft = await opened(headers=(("n", b"\0\3"), trace))
-    assert draft.texts["headers"] == "n=0x0003\ntrace=<1,500 bytes, as they were>"
+    assert draft.texts["headers"] == "n=0x0003\ntrace=<1,500 bytes, unchanged>"
     edited = changed(draft, "headers", "0003", "0004")
     assert edited.record is not None
     assert edited.record.headers == (("n", b"\0\4"), trace)
     assert "hexadecimal" in changed(draft, "headers", "0003", "003").faults["headers"]
-    assert "stays as it is" in changed(draft, "headers", "trace", "other").faults["headers"]
+    assert "too long to edit" in changed(draft, "headers", "trace", "other").faults["headers"]
+
+
+async def test_a_renamed_header_stays_bytes() -> None:
+    new = changed(await opened(headers=(("n", b"\0\3"),)), "headers", "n=", "m=").record
+    assert new is not None
+    assert new.headers == (("m", b"\0\3"),)
+
+
+async def test_of_two_long_headers_that_look_alike_the_one_that_is_left_is_sent() -> None:
+    headers = (("trace", b"a" * 2_000), ("trace", b"b" * 2_000))
+    draft = await opened(headers=headers)
+    for line, header in zip(draft.texts["headers"].split("\n"), headers, strict=True):
+        new = draft.edited({"headers": line}).record
+        assert new is not None
+        assert new.headers == (header,)
+
+
+@pytest.mark.parametrize(("old", "new"), [("194", "294"), ("-0", "0")])
+async def test_an_edit_that_a_parser_would_not_notice_is_sent(old: str, new: str) -> None:
+    value = '{"a":194,"a":7,"b":-0}'
+    edited = changed(await opened(value=value.encode()), "value", old, new)
+    assert edited.record is not None
+    assert (edited.record.value, bool(edited.differences)) == (value.replace(old, new).encode(), True)
+
+
+async def test_of_long_texts_the_place_is_shown_where_they_differ() -> None:
+    id = b"8a1c2f0e-0001-4d6b-9c55-0f3a7be2d910"
+    draft = await opened(key=id, value=b'{"id":"%b"}' % id)
+    assert changed(draft, "key", "910", "911").differences[0] == "key: …a7be2d910 → …a7be2d911"
+    assert changed(draft, "value", "910", "911").differences == ('id: …a7be2d910" → …a7be2d911"',)
 
 
 async def test_each_fault_stands_at_its_text() -> None:

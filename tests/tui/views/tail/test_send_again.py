@@ -69,6 +69,18 @@ async def test_on_its_page_it_is_the_neighbour_that_is_shown(
         assert not sent
 
 
+async def test_newer_records_count_only_on_its_own_partition(
+    tails: Tails, sent: list[NewRecord | None]
+) -> None:
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, [PAID])
+        await ui.press("P")
+        await ui.until(lambda: "newer records" in ui.text)
+        await ui.press("shift+tab", "shift+tab", "shift+tab", "0")
+        await ui.until(lambda: "partition: 1 → 0" in ui.text)
+        assert "newer records" not in ui.text
+
+
 async def test_a_read_only_console_opens_no_form(tails: Tails) -> None:
     async with tail_of(tails, is_read_only=True) as ui:
         await give(ui, tails.last, [PAID])
