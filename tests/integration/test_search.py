@@ -47,7 +47,7 @@ def test_a_key_a_trace_and_all_records(cluster: Sandbox, steps: list[str]) -> No
     by_key = run(cluster, f"{first}*", gap, last, "--key", "c42", "--from", "-1h")
     assert [line.split()[1:3] for line in by_key.stdout.splitlines()][1:] == [["+1.5s", first]]
     assert by_key.stdout.split()[1] == last
-    assert f"Found in 2 of 3 topics; not in {gap}." in by_key.stderr
+    assert f"Found in 2 of 3 topics; not in {gap} since 2" in by_key.stderr
     assert "3 of 12 partitions in 3 topics" in by_key.stderr
 
     by_trace = run(cluster, *steps, "--trace", TRACE, "--where", "order = 43", "--json")
@@ -106,7 +106,7 @@ def test_a_long_search_is_announced_and_keeps_what_it_has(
         finally:
             process.kill()
     assert printed.endswith("wanted\n")
-    assert f"Found in 1 of 2 topics; {large} not read through." in said
+    assert f"Found in 1 of 2 topics; {large} not fully searched." in said
 
 
 def test_from_the_search_to_the_record_that_is_sent_again(

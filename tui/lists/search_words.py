@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
+from ktui.adapters.records.tail_start import Back, Earliest, Latest, Since, Start
 from ktui.adapters.records.tail_view import StopReason, TailSnapshot, TailState
 from ktui.tui.text.formats import age, counted, size_in_words
 
@@ -51,7 +52,7 @@ def how_far(view: TailSnapshot) -> str | None:
 
 
 def where_found(view: TailSnapshot) -> str | None:
-    """The gap in a record's way through several topics. One that was not read through is never taken for a gap."""
+    """The gap in a record's way through several topics. One that was not fully searched is never called a gap."""
     if not view.topics or view.spec.filter.takes_all or view.stopped is StopReason.MAX:
         return None
     without = view.topics_without
@@ -60,12 +61,27 @@ def where_found(view: TailSnapshot) -> str | None:
     found = len(view.topics) - len(unmatched)
     if not unmatched:
         return f"Found in all {found} topics." if found > 1 else None
+    gap = f"in {_listed(without)}{_part_searched(view.spec.start)}"
     if not found and not unknown:
-        return f"Not found in {_listed(without)}."
+        return f"Not found {gap}."
     words = [f"Found in {found} of {counted(len(view.topics), 'topic')}"]
-    words += [f"not in {_listed(without)}"] if without else []
-    words += [f"{_listed(unknown)} not read through"] if unknown else []
+    words += [f"not {gap}"] if without else []
+    words += [f"{_listed(unknown)} not fully searched"] if unknown else []
     return f"{'; '.join(words)}."
+
+
+def _part_searched(start: Start) -> str:
+    """Older records were not looked at, so "not in payments" alone would claim too much."""
+    match start:
+        case Earliest():
+            return ""
+        case Since():
+            return f" since {start}"
+        case Latest():
+            return " since the search began"
+        case Back(count):
+            return f" among the last {count:,} of each partition"
+    return f" from offset {start}"
 
 
 def _listed(names: Sequence[str]) -> str:

@@ -52,7 +52,7 @@ _ELSEWHERE: Final = {
     "partitions": "write partition=0,4-6; .partitions is a field of values",
     "header": "name the header, as in header.trace=abc; .header is a field of values",
     "headers": "name the header, as in header.trace=abc; .headers is a field of values",
-    "topic": "name the topics behind tail, as order*,payments; .topic is a field of values",
+    "topic": "name the topics after tail, as order*,payments; .topic is a field of values",
     "tombstone": "write tombstone alone, or !tombstone; .tombstone is a field of values",
 }
 

@@ -11,7 +11,7 @@ key:int64=5  key:hex=00ff  key:int32=5  key:uuid=…                  a key in a
 key=null  value=null  tombstone                                     no key, no value
 value=…  value*=…  value~…
 header.trace  header.trace=…  header.trace*=…  header.trace~…
-trace:id=4bf92f35…                                                  a trace or correlation id, in any header for such
+trace:id=4bf92f35…                                                  a trace or correlation id, in the usual headers
 partition=0,4-6
 time>=2026-11-23 13:00  time<-5m                                    moments as in --from
 .customer == "c42"  amount > 100  .items[].sku = B2                 fields of JSON values, see `expression_text`

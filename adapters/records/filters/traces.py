@@ -43,14 +43,19 @@ def traces_of(headers: Iterable[tuple[str, bytes | None]]) -> Iterator[Trace]:
             if found is not None and found[1].strip("0"):
                 yield Trace(name, found[1])
         elif folded.replace("-", "").replace("_", "") in _CORRELATIONS:
-            yield Trace(name, _as_text(value))
+            yield Trace(name, _id_in(_as_text(value)))
 
 
 def typed_id(text: str) -> str:
     """Of an id, or of a whole header that was pasted. ValueError."""
-    bare = text.strip()
-    if not bare.strip("0"):
+    if not text.strip().strip("0"):
         raise ValueError(f"{text!r} is not the id of a trace")
+    return _id_in(text)
+
+
+def _id_in(text: str) -> str:
+    """Some applications put a whole `traceparent` into their header for correlation ids."""
+    bare = text.strip()
     whole = (form.fullmatch(bare) for form in _TRACES.values() if form is not _TRACES["uber-trace-id"])
     return next((found[1] for found in whole if found is not None), bare)
 

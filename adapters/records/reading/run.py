@@ -62,6 +62,8 @@ class TailContext:
         self.is_dirty = True
         """Whether a new view would differ."""
         self.seen = self.matched = self.lost = self.bytes = self.damaged = 0
+        self.has_undecoded = False
+        """Whether the filter met a key or value that it could not decode."""
         self._seen_ever = 0
         self._weighed_bytes = self._weighed_offsets = 0
         self._byte_meter, self._record_meter = PaceMeter(), PaceMeter()
@@ -273,9 +275,10 @@ class TailContext:
 
     def _is_read_through(self) -> bool:
         is_first_under_way = len(self.order) > 0 and not self.matched
-        if not self.cursors or self.lost or self.damaged or is_first_under_way:
+        read = [cursor for cursor in self.cursors.values() if cursor.is_read]
+        if not read or self.lost or self.damaged or self.has_undecoded or is_first_under_way:
             return False
-        return all(cursor.is_read_through for cursor in self.cursors.values() if cursor.is_read)
+        return all(cursor.is_read_through for cursor in read)
 
     def _progress(self, records_per_s: float) -> TailProgress:
         done = total = 0

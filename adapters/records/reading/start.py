@@ -22,7 +22,7 @@ from ktui.adapters.records.reading.engine import Engine, OnView
 from ktui.adapters.records.reading.lookup import Lookup
 from ktui.adapters.records.reading.record_buffer import Handover, Keeper
 from ktui.adapters.records.reading.run import TailContext
-from ktui.adapters.records.reading.unread import Fields, Keys, Values, keys_as_bytes
+from ktui.adapters.records.reading.unread import NO_JSON, Fields, Keys, Values, keys_as_bytes
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Start
@@ -256,13 +256,16 @@ def registry_for(target: Target) -> SchemaRegistry | None:
 def fitting(registry: SchemaRegistry | None, run: TailContext) -> Callable[[Filter], Filter]:
     """What makes filters look at keys and values by their schemas, and tell of those that cannot be read."""
     topic = run.spec.topic
+
+    def told(sentence: str) -> None:
+        """A value that is plain text has been looked at, and has no fields; any other may have been a match."""
+        run.has_undecoded |= sentence != NO_JSON
+        run.note_once(sentence)
+
     if registry is None or not registry.may_know(topic):
-        return lambda wanted: wanted.reading_by(
-            Fields(None, run.note_once), Texts(keys_as_bytes(run.note_once))
-        )
+        return lambda wanted: wanted.reading_by(Fields(None, told), Texts(keys_as_bytes(told)))
     from ktui.adapters.records.decoding.json_values import JsonValues, KeyTexts, ValueTexts
 
-    told = run.note_once
     has_keys, has_values = (registry.file_of(topic, part) is not None for part in RecordPart)
     fields = Fields(JsonValues(registry, told, topic), told)
     texts = Texts(

@@ -79,10 +79,10 @@ class Search:
     def _prepare(self, names: list[str]) -> None:
         run = self.state
         if run.spec.follows and len(names) > MOST_FOLLOWED:
-            many = f"These are {len(names)} topics, and {MOST_FOLLOWED} are followed at most"
+            many = f"This names {len(names)} topics, and ktui follows at most {MOST_FOLLOWED}"
             if self._on_view is None:
                 raise BadSettings(f"{many}: name fewer, or leave out -f.")
-            run.note(f"{many}: it ends with what is there now.")
+            run.note(f"{many}: it reads what is there now and stops.")
             run.spec = replace(run.spec, follows=False)
         # A fetch that follows waits for records, and no other can pass it on its connection.
         count = len(names) if run.spec.follows else min(len(names), _POOLS)

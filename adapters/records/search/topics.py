@@ -43,7 +43,7 @@ def topics_of(text: str, known: Iterable[str]) -> list[str]:
         raise BadSettings("no topic is named")
     if len(found) > MOST_TOPICS:
         raise BadSettings(
-            f"{text} are {len(found):,} topics, and {MOST_TOPICS} are searched at most: name fewer, as order*"
+            f"{text} names {len(found):,} topics, and ktui searches at most {MOST_TOPICS}: name fewer, such as order*"
         )
     return list(found)
 

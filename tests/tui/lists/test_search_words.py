@@ -6,11 +6,14 @@ import pytest
 
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import EARLIEST, parse_start
 from ktui.adapters.records.tail_view import Counts, PartitionPlace, TailProgress, TailSnapshot, TailState
 from ktui.tui.cli.records.tail_progress import Progress
 from ktui.tui.lists.search_words import estimate, time_since, where_found
+from ktui.tui.views.tail.search_lines import outlook
+from tests.tui.scripted_tail import AT_MS
 
-SPEC = TailSpec("*", filter=parse_filter("key=c42", 0))
+SPEC = TailSpec("*", EARLIEST, filter=parse_filter("key=c42", 0))
 
 
 def topic(name: str, matched: int, *, is_read_through: bool = True) -> TailSnapshot:
@@ -48,10 +51,32 @@ def test_the_time_since_the_record_before(before: int, at: int, told: str) -> No
 
 def test_only_what_was_read_through_is_a_gap() -> None:
     found, gap, unread = topic("a", 1), topic("b", 0), topic("c", 0, is_read_through=False)
-    assert where_found(search(found, gap, unread)) == "Found in 1 of 3 topics; not in b; c not read through."
+    assert (
+        where_found(search(found, gap, unread)) == "Found in 1 of 3 topics; not in b; c not fully searched."
+    )
     assert where_found(search(found, found)) == "Found in all 2 topics."
     assert where_found(search(gap)) == "Not found in b."
     assert where_found(replace(search(found, gap), spec=TailSpec("*"))) is None
+
+
+@pytest.mark.parametrize(
+    ("start", "part"),
+    [
+        ("latest", "since the search began"),
+        ("-20", "among the last 20 of each partition"),
+        ("+500", "from offset +500"),
+        ("2026-11-23 13:00", "since 2026-11-23 13:00"),
+    ],
+)
+def test_a_gap_names_the_part_that_was_searched(start: str, part: str) -> None:
+    view = replace(search(topic("a", 0)), spec=replace(SPEC, start=parse_start(start, AT_MS)))
+    assert (where_found(view) or "").startswith(f"Not found in a {part}")
+
+
+def test_the_console_names_a_topic_that_it_follows_and_could_not_fully_search() -> None:
+    damaged = replace(topic("b", 0, is_read_through=False), state=TailState.WAITING)
+    ((said,),) = outlook(search(topic("a", 1), damaged), "^x")
+    assert said.text == "Found in 1 of 2 topics; b not fully searched."
 
 
 def test_a_long_search_is_announced_once(

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Iterator, Mapping
 from typing import Final
@@ -12,6 +11,7 @@ from textual.widget import Widget
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.json_values import key_text
 from ktui.adapters.records.filters.traces import traces_of
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.search.topics import topics_of, words_of
@@ -53,8 +53,10 @@ def ways_to_follow(record: Record, decoder: Decoder) -> Iterator[tuple[str, str]
     if record.key is not None and not decoder.is_masked(record.topic, RecordPart.KEY):
         reading = decoder.part_of(record, RecordPart.KEY)
         text = record.key.decode("utf-8", "surrogateescape")
-        if reading.is_by_schema:  # Its bytes begin with the id of a schema, which is another in each topic.
-            text = json.loads(reading.text) if reading.text.startswith('"') else reading.text
+        if (
+            reading.is_by_schema
+        ):  # Its bytes begin with the id of a schema, which differs from topic to topic.
+            text = key_text(reading)
         wanted = f"key={_operand(text)}" if text.isprintable() else f"key:hex={record.key.hex()}"
         yield f"the key {safe(reading.text[:200])}", wanted
     for trace in traces_of(record.headers):

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.tail_view import TailSnapshot
+from ktui.adapters.records.tail_view import TailSnapshot, TailState
 from ktui.tui.lists.search_words import SINCE_WIDTH, estimate, partitions_searched, time_since, where_found
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.tail.lines import TIME_WIDTH, TailLook
@@ -63,7 +63,7 @@ def extent(view: TailSnapshot | None) -> Line:
 
 
 def outlook(view: TailSnapshot | None, stop_key: str) -> tuple[Line, ...]:
-    """How much a long search has before it; of one in several topics that is through, where it found nothing."""
+    """How much a long search has before it; after a search in several topics, where it found nothing."""
     if view is None:
         return ()
     troubles = [
@@ -74,7 +74,10 @@ def outlook(view: TailSnapshot | None, stop_key: str) -> tuple[Line, ...]:
     ][:1]
     if not view.spec.filter.takes_all and (long := estimate(view)) is not None:
         return ((Run(f"{long[0].upper()}{long[1:]}; {stop_key} stops.", Tone.ACCENT),), *troubles)
-    is_through = all(one.is_read_through or one.stopped is not None for one in view.topics)
+    is_through = all(
+        one.is_read_through or one.stopped is not None or one.state is TailState.WAITING
+        for one in view.topics
+    )
     found = where_found(view) if is_through else None
     if found is None:
         return tuple(troubles)

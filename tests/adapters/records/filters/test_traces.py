@@ -34,6 +34,8 @@ def is_found(typed: str, name: str, value: bytes | None) -> bool:
         ("uber-trace-id", f"{TRACE[1:]}:{SPAN}:0:1"),
         ("uber-trace-id", f"{TRACE}%3A{SPAN}%3A0%3A1"),
         ("correlationId", TRACE),
+        ("correlationId", f"{TRACE} "),
+        ("X-Request-ID", f"00-{TRACE}-{SPAN}-01"),
     ],
 )
 def test_a_trace(typed: str, name: str, value: str) -> None:

@@ -6,17 +6,22 @@ import asyncio
 from types import SimpleNamespace
 from typing import Any
 
+import pytest
+
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.batches.lazy_records import LazyRecords
+from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.reading.handing_on import hand_on
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.record_buffer import Keeper
 from ktui.adapters.records.reading.run import TailContext
+from ktui.adapters.records.reading.start import fitting
 from ktui.adapters.records.record import TimestampType
 from ktui.adapters.records.search.context import SearchContext
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_view import StopReason, TailProgress
 from tests.support.patience import PATIENCE_S
+from tests.support.records import record
 
 
 def search(**more: Any) -> SearchContext:
@@ -41,7 +46,7 @@ def read(topic: TailContext, times: list[int], *, to: int) -> None:
 async def shown(run: SearchContext) -> list[str]:
     for _ in range(5):
         await asyncio.sleep(0)
-    return [f"{record.topic}{record.timestamp}" for record in run.view().window]
+    return [f"{one.topic}{one.timestamp}" for one in run.view().window]
 
 
 async def stop(run: SearchContext, handing_on: asyncio.Task[None]) -> None:
@@ -81,6 +86,22 @@ async def test_a_topic_that_fails_holds_up_no_other_and_is_no_gap() -> None:
     c.damaged, c.is_dirty = 1, True
     assert run.view().topics_without == ()
     await stop(run, handing_on)
+
+
+async def test_a_topic_of_which_no_partition_was_read_is_no_gap() -> None:
+    run = search()
+    run.topics["a"].cursors[0] = PartitionCursor(0, is_read=False)
+    assert run.view().topics_without == ()
+
+
+@pytest.mark.parametrize("text", ["amount > 100", "key=c42"])
+async def test_a_topic_whose_records_could_not_be_decoded_is_no_gap(text: str) -> None:
+    run = search()
+    a, b, _ = run.topics.values()
+    for topic, data in ((a, b"\0\0\0\0\7\6c42"), (b, b"plain text")):
+        read(topic, [], to=100)
+        assert not fitting(None, topic)(parse_filter(text, 0)).holds(record(key=data, value=data))
+    assert run.view().topics_without == ("b",)
 
 
 async def test_the_maximum_counts_for_all_topics_together() -> None:

@@ -32,5 +32,5 @@ def test_a_slip_is_not_taken_for_a_gap(text: str, said: str) -> None:
 
 
 def test_too_many_are_refused() -> None:
-    with pytest.raises(BadSettings, match="501 topics, and 500 are searched at most"):
+    with pytest.raises(BadSettings, match="501 topics, and ktui searches at most 500"):
         topics_of("*", map(str, range(MOST_TOPICS + 1)))
