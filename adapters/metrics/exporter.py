@@ -16,29 +16,30 @@ from ktui.adapters.live.connect import Cluster
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.metrics.groups import write_groups
 from ktui.adapters.metrics.ranges import KEPT_S, RangeSweep
-from ktui.adapters.metrics.text import Family, Page, PageWriter
+from ktui.adapters.metrics.text import Family, PackedPage, Page, PageWriter, pack_page
 from ktui.adapters.metrics.topics import write_brokers, write_topics
 
 MOST_PARTITIONS: Final = 10_000
 """Of the topics, or of all groups together; above it a page has sums."""
 SUMS_ONLY: Final = Family("ktui_sums_only", "1 if samples are of topics, and not of each partition.")
 GROUP_PARTITIONS_PER_S: Final = 2_000
-"""With more than 10,000 groups are asked for less often."""
+"""Where all groups together have more than 10,000 partitions, they are read less often."""
 LEAST_PAUSE_S: Final = 1.0
 RESTS: Final = 20
-"""So many times as long as a page took to write."""
+"""The pause after a page is so many times as long as the page took to write."""
 _LOOK_S: Final = 0.5
 
 
 class Exporter:
-    def __init__(self, cluster: Cluster, *, each_partition: bool = False) -> None:
+    def __init__(self, cluster: Cluster, name: str, *, each_partition: bool = False) -> None:
         self._cluster = cluster
+        self._name = name
         self._each_partition = each_partition
         self._was_large = False
         """It stays so: a cluster near the limit would change all its series back and forth."""
         state = cluster.poll.state
         self._sweep = RangeSweep(cluster.pool, lambda: cluster.pictures.snapshot().topics, state.must_wait_s)
-        self.page: Page = {}
+        self.page: PackedPage = {}
 
     @property
     def not_known(self) -> Sequence[str]:
@@ -68,11 +69,19 @@ class Exporter:
             self._was_large |= count > MOST_PARTITIONS
             read_after = time.time() - 2 * GROUPS_S * self._cluster.groups.pace - KEPT_S
             each = self._each_partition or not self._was_large
-            work = partial(_timed_page, picture, self._sweep.answers, read_after, each_partition=each)
+            work = partial(self._timed_page, picture, self._sweep.answers, read_after, each_partition=each)
             if isinstance(made := await daemon_thread.start(work, "ktui-metrics"), Exception):
+                self.page = {}  # the last one would be served as the newest for as long as the error lasts
                 raise made
             self.page, took_s = made
             await asyncio.sleep(max(LEAST_PAUSE_S, RESTS * took_s))
+
+    def _timed_page(
+        self, picture: ClusterPicture, answers: Sequence[LeaderRanges], read_after: float, *, each_partition: bool
+    ) -> tuple[PackedPage, float]:
+        began = time.thread_time()
+        page = page_of(picture, joined(answers), read_after, each_partition=each_partition)
+        return pack_page(page, self._name), time.thread_time() - began
 
 
 def page_of(
@@ -85,14 +94,6 @@ def page_of(
     write_topics(writer, snapshot, ranges)
     write_groups(writer, picture.groups, snapshot.topics, ranges.starts, read_after)
     return writer.page()
-
-
-def _timed_page(
-    picture: ClusterPicture, answers: Sequence[LeaderRanges], read_after: float, *, each_partition: bool
-) -> tuple[Page, float]:
-    began = time.thread_time()
-    page = page_of(picture, joined(answers), read_after, each_partition=each_partition)
-    return page, time.thread_time() - began
 
 
 def _partitions_of(view: GroupsView) -> int:

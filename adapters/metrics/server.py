@@ -7,8 +7,7 @@ import socket
 import socketserver
 import sys
 import threading
-import zlib
-from collections.abc import Callable, Iterable, Iterator, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from http import HTTPStatus
 from http.server import BaseHTTPRequestHandler
 from typing import Any, Final
@@ -16,18 +15,18 @@ from urllib.parse import quote, unquote
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import BadSettings
-from ktui.adapters.metrics.text import CONTENT_TYPE, Page, answer
+from ktui.adapters.metrics.packed import Packed, as_gzip, pack
+from ktui.adapters.metrics.text import CONTENT_TYPE, PackedPage, answer
 
 log = logging.getLogger(__name__)
 
 PATH: Final = "/metrics"
 SILENT_S: Final = 20.0
-"""Who neither asks nor reads for so long is left."""
+"""A client has so long to ask, and to read each piece of the answer."""
 MOST_CONNECTIONS: Final = 64
-_GZIP: Final = 16 + zlib.MAX_WBITS
 _POLL_S: Final = 0.1
 
-Pages = Mapping[str, Callable[[], Page]]
+Pages = Mapping[str, Callable[[], PackedPage]]
 """What gives the newest page of each cluster, on any thread."""
 
 
@@ -68,7 +67,7 @@ class MetricsServer(socketserver.ThreadingTCPServer):
 
 
 class _Handler(BaseHTTPRequestHandler):
-    """One answer a connection, in chunks: one that is cut off is not taken for whole."""
+    """One answer a connection, with its length: one that is cut off is not taken for whole."""
 
     server: MetricsServer
     protocol_version = "HTTP/1.1"
@@ -79,43 +78,34 @@ class _Handler(BaseHTTPRequestHandler):
         path, pages = self.path.partition("?")[0].rstrip("/"), self.server.pages
         name = unquote(path.removeprefix(f"{PATH}/"))
         if path == PATH:
-            self._send(HTTPStatus.OK, answer({name: page() for name, page in pages.items()}))
+            self._send(HTTPStatus.OK, answer([page() for page in pages.values()]))
         elif path.startswith(f"{PATH}/") and name in pages:
-            self._send(HTTPStatus.OK, answer({name: pages[name]()}))
+            self._send(HTTPStatus.OK, answer([pages[name]()]))
         else:
             paths = [PATH, *(f"{PATH}/{quote(name, safe=':', errors='replace')}" for name in pages)]
             listing = "ktui watch has:\n" + "".join(f"{one}\n" for one in paths)
-            self._send(HTTPStatus.NOT_FOUND if path else HTTPStatus.OK, [listing.encode()])
+            self._send(HTTPStatus.NOT_FOUND if path else HTTPStatus.OK, [pack(listing.encode())])
 
     do_HEAD = do_GET
 
-    def _send(self, status: HTTPStatus, pieces: Iterable[bytes]) -> None:
-        in_chunks = self.request_version == "HTTP/1.1"
+    def _send(self, status: HTTPStatus, content: Iterable[Packed]) -> None:
+        pieces = list(content)
         self.send_response(status)
         self.send_header("Content-Type", CONTENT_TYPE)
         self.send_header("Connection", "close")
+        parts: Iterable[bytes] = map(Packed.text, pieces)
+        size = sum(piece.size for piece in pieces)
         if "gzip" in self.headers.get("Accept-Encoding", "").replace(",", " ").split():
             self.send_header("Content-Encoding", "gzip")
-            pieces = _packed(pieces)
-        if in_chunks:
-            self.send_header("Transfer-Encoding", "chunked")
+            whole = as_gzip(pieces)
+            parts, size = [whole], len(whole)
+        self.send_header("Content-Length", str(size))
         self.end_headers()
-        if self.command == "HEAD":
-            return
-        for piece in filter(None, pieces):
-            for part in (b"%x\r\n" % len(piece), piece, b"\r\n") if in_chunks else (piece,):
-                self.wfile.write(part)
-        if in_chunks:
-            self.wfile.write(b"0\r\n\r\n")
+        if self.command != "HEAD":
+            self.wfile.writelines(parts)
 
     def version_string(self) -> str:
         return "ktui"
 
     def log_message(self, format: str, *args: Any) -> None:
         """Prometheus asks every few seconds."""
-
-
-def _packed(pieces: Iterable[bytes]) -> Iterator[bytes]:
-    packer = zlib.compressobj(1, wbits=_GZIP)
-    yield from map(packer.compress, pieces)
-    yield packer.flush()

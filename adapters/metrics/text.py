@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from typing import Final
+from functools import cache
+from typing import Final, NamedTuple
 
+from ktui.adapters.metrics.packed import Packed, pack
 from ktui.frozen import frozen
 
 CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
 _ESCAPED: Final = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n"})
+_LINE_BREAK: Final = pack(b"\n")
 
 
 @frozen(eq=False)
@@ -26,6 +29,17 @@ class Family:
 
 Page = Mapping[Family, bytes]
 """The samples of one cluster, without its name. Each line has its line break in front."""
+
+
+class _Samples(NamedTuple):
+    """Of one family and one cluster."""
+
+    alone: Packed
+    among_others: Packed
+
+
+PackedPage = Mapping[Family, _Samples]
+"""Ready to be sent: compressing a large page takes seconds, so it is done before anybody asks."""
 
 
 def labels(**values: object) -> str:
@@ -65,15 +79,26 @@ class PageWriter:
         return {family: bytes(self._lines.pop(family)) for family in list(self._lines) if self._lines[family]}
 
 
-def answer(pages: Mapping[str, Page]) -> Iterator[bytes]:
-    """Of clusters by name, piece by piece; all samples of a family stand together."""
-    families = dict.fromkeys(family for page in pages.values() for family in page)
-    for family in families:
-        yield f"# HELP {family.name} {family.help}\n# TYPE {family.name} gauge".encode()
-        for cluster, page in pages.items():
-            lines = page.get(family, b"")
-            yield _with_cluster(lines, family, cluster) if family.names_cluster or len(pages) > 1 else lines
-        yield b"\n"
+def pack_page(page: Page, cluster: str) -> PackedPage:
+    found = {}
+    for family, lines in page.items():
+        named = pack(_with_cluster(lines, family, cluster))
+        found[family] = _Samples(named if family.names_cluster else pack(lines), named)
+    return found
+
+
+def answer(pages: Sequence[PackedPage]) -> Iterator[Packed]:
+    """Of one cluster or of several, piece by piece; all samples of a family stand together."""
+    for family in dict.fromkeys(family for page in pages for family in page):
+        yield _heading(family)
+        for samples in (page[family] for page in pages if family in page):
+            yield samples.alone if len(pages) == 1 else samples.among_others
+        yield _LINE_BREAK
+
+
+@cache
+def _heading(family: Family) -> Packed:
+    return pack(f"# HELP {family.name} {family.help}\n# TYPE {family.name} gauge".encode())
 
 
 def _with_cluster(lines: bytes, family: Family, cluster: str) -> bytes:

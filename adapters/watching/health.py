@@ -6,14 +6,15 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.metrics.text import Family, Page, PageWriter, labels
+from ktui.adapters.problems.book import NOT_LOOKED
 from ktui.adapters.problems.model import Problem
 from ktui.frozen import frozen
 
 UP: Final = Family("ktui_up", "1 if the cluster answers the watcher.")
-LAST_LOOK: Final = Family("ktui_last_look_timestamp_seconds", "When it did so last.")
+LAST_LOOK: Final = Family("ktui_last_look_timestamp_seconds", "When the cluster last answered the watcher.")
 PROBLEM: Final = Family("ktui_problem", "1 for each problem that no other one explains.")
 NOT_KNOWN: Final = Family("ktui_not_known", "1 for each part of the cluster that cannot be seen.")
-FIRING: Final = Family("ktui_alerts_firing", "Alerts that last.")
+FIRING: Final = Family("ktui_alerts_firing", "Alerts that are firing.")
 WAITING: Final = Family("ktui_alerts_waiting", "Alerts that a receiver has not taken yet.")
 WRITE_FAILS: Final = Family("ktui_write_fails", "1 while the memory or the recording cannot be written.")
 LAG_UP: Final = Family("kafka_lag_exporter_up", UP.help, names_cluster=True)
@@ -24,11 +25,13 @@ LAG_LAST_LOOK: Final = Family(
 
 @frozen
 class Health:
+    """Without arguments: before the first look."""
+
     is_up: bool = False
     looked_at: float | None = None
     problems: Sequence[Problem] = ()
-    not_known: Sequence[str] = ()
-    firing: int = 0
+    not_known: Sequence[str] = NOT_LOOKED.not_known
+    firing: int | None = None
     waiting: Sequence[tuple[str, int]] = ()
     """By the name of the receiver, which two may share."""
     write_fails: Sequence[tuple[str, bool]] = ()

@@ -22,7 +22,7 @@ from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.live.supervision import supervise_watch
 from ktui.adapters.metrics.exporter import Exporter
 from ktui.adapters.metrics.ranges import KEPT_S
-from ktui.adapters.metrics.text import Page
+from ktui.adapters.metrics.text import PackedPage, pack_page
 from ktui.adapters.problems.book import ProblemsView
 from ktui.adapters.problems.model import Kind, Severity
 from ktui.adapters.watching import day
@@ -72,11 +72,12 @@ class Watcher:
         self._blind_at = time.monotonic()
         self._said: dict[str, str | None] = {"sight": NO_ANSWER_YET}
 
-    def page(self) -> Page:
-        """On any thread. Of a cluster that has been silent for a minute only that is told."""
+    def page(self) -> PackedPage:
+        """On any thread. After a minute without an answer it has only the samples about the watcher."""
         exporter, health = self._exporter, self._health
         is_fresh = exporter is not None and (health.is_up or time.time() - (health.looked_at or 0.0) < KEPT_S)
-        return {**health.page(), **(exporter.page if exporter is not None and is_fresh else {})}
+        own = pack_page(health.page(), self.orders.name)
+        return {**own, **(exporter.page if exporter is not None and is_fresh else {})}
 
     async def run(self) -> None:
         """Until it is cancelled."""
@@ -89,7 +90,7 @@ class Watcher:
                 self.beat(time.time())
 
     async def _beside(self, cluster: Cluster) -> None:
-        self._exporter = Exporter(cluster, each_partition=self.orders.each_partition)
+        self._exporter = Exporter(cluster, self.orders.name, each_partition=self.orders.each_partition)
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(supervise_watch("metrics", self._exporter.run, cluster.pictures))
             if (recording := self.orders.recording) is not None:

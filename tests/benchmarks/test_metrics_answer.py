@@ -19,6 +19,7 @@ from ktui.adapters.groups.ends import LeaderRanges
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.metrics.exporter import page_of
 from ktui.adapters.metrics.server import MetricsServer
+from ktui.adapters.metrics.text import pack_page
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Mode, SandboxSpec
 from tests.benchmarks.process_costs import core_share, resident_mb
@@ -128,15 +129,16 @@ def test_as_many_partitions_of_topics_while_the_next_page_is_written(report: Rep
     picture = ClusterPicture(snapshot, groups=view(*map(listed, details), details=details))
     what, began = f"{len(keys):,} made-up partitions, {'each' if each else 'sums'}", time.process_time()
     page, is_over = page_of(picture, ranges, 0.0, each_partition=each), threading.Event()
+    packed = pack_page(page, "large")
     lines = sum(one.count(b"\n") for one in page.values())
     report(f"{what}: writing {lines:,} samples", f"{time.process_time() - began:.2f} s of a core")
 
     def write_on() -> None:
         while not is_over.is_set():
-            page_of(picture, ranges, 0.0, each_partition=each)
+            pack_page(page_of(picture, ranges, 0.0, each_partition=each), "large")
 
     writing = threading.Thread(target=write_on)
-    with MetricsServer(Address(HOST, 0), {"large": lambda: page}) as server:
+    with MetricsServer(Address(HOST, 0), {"large": lambda: packed}) as server:
         server.start()
         writing.start()
         try:

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import gzip
 import http.client
+import random
+import zlib
 from collections.abc import Iterator, Mapping
 from contextlib import closing
 from dataclasses import replace
@@ -13,12 +15,16 @@ import pytest
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.connections.target import Target
 from ktui.adapters.groups.ends import LeaderRanges
 from ktui.adapters.groups.model import GroupDetail, GroupType
+from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.live.picture import ClusterPicture
-from ktui.adapters.metrics.exporter import page_of
+from ktui.adapters.metrics.exporter import Exporter, page_of
+from ktui.adapters.metrics.packed import as_gzip, pack
 from ktui.adapters.metrics.server import MetricsServer
-from ktui.adapters.metrics.text import Page, answer
+from ktui.adapters.metrics.text import Page, answer, pack_page
+from ktui.adapters.watching.health import Health
 from tests.support.programs.watch_process import HOST, samples
 from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.made_up_groups import READER, detail, listed, part, view
@@ -43,8 +49,13 @@ def page(
     return page_of(ClusterPicture(of, groups=known), RANGES, NOW - 1, each_partition=each)
 
 
+def text_of(**pages: Page) -> str:
+    pieces = answer([pack_page(one, name) for name, one in pages.items()])
+    return b"".join(piece.text() for piece in pieces).decode()
+
+
 def read(one: Page) -> Mapping[str, float]:
-    return samples(b"".join(answer({"c": one})).decode())
+    return samples(text_of(c=one))
 
 
 def test_partitions_by_the_names_of_kafka_exporter() -> None:
@@ -131,7 +142,7 @@ def test_nothing_is_told_of_a_deleted_topic_or_of_a_group_that_was_read_long_ago
 
 def test_several_clusters_are_named_and_no_name_of_a_group_can_make_a_line() -> None:
     one = page(replace(BILLING, name='a"\\\nkafka_consumergroup_members{'))
-    text = b"".join(answer({"c": one, "d": one})).decode()
+    text = text_of(c=one, d=one)
     lines = [line for line in text.splitlines() if not line.startswith("#")]
     assert len(lines) == len(samples(text)) == 2 * len(read(one))
     assert {line.count("cluster_name=") for line in lines} == {1}
@@ -141,7 +152,8 @@ def test_several_clusters_are_named_and_no_name_of_a_group_can_make_a_line() -> 
 
 @pytest.fixture
 def port() -> Iterator[int]:
-    with MetricsServer(Address(HOST, 0), {"prod eu": page, "test": lambda: page(BILLING)}) as server:
+    first, second = pack_page(page(), "prod eu"), pack_page(page(BILLING), "test")
+    with MetricsServer(Address(HOST, 0), {"prod eu": lambda: first, "test": lambda: second}) as server:
         server.start()
         yield server.server_address[1]
         server.shutdown()
@@ -166,6 +178,34 @@ def test_each_cluster_has_its_own_page_while_somebody_connects_and_says_nothing(
             404,
             b"ktui watch has:\n/metrics\n/metrics/prod%20eu\n/metrics/test\n",
         )
+
+
+def test_a_request_compresses_no_samples(port: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    plain = get(port, "/metrics")[1]
+    monkeypatch.delattr(zlib, "compressobj")
+    assert gzip.decompress(get(port, "/metrics", Accept_Encoding="gzip")[1]) == plain
+
+
+@pytest.mark.parametrize("sizes", [(), (0,), (1, 0, 255, 256), (70_001, 3, 1 << 17)])
+def test_packed_pieces_are_one_gzip_stream_with_the_right_checksum(sizes: tuple[int, ...]) -> None:
+    texts = list(map(random.Random(1).randbytes, sizes))
+    reader = zlib.decompressobj(16 + zlib.MAX_WBITS)
+    assert reader.decompress(as_gzip(list(map(pack, texts)))) == b"".join(texts)
+    assert (reader.eof, reader.unused_data) == (True, b"")
+
+
+async def test_an_old_page_is_not_served_while_no_new_one_can_be_written(monkeypatch: pytest.MonkeyPatch) -> None:
+    exporter = Exporter(make_cluster(Target(bootstrap_servers=(Address(HOST, 1),))), "c")
+    exporter.page = pack_page(page(), "c")
+    monkeypatch.setattr("ktui.adapters.metrics.exporter.page_of", lambda *_, **__: 1 / 0)
+    with pytest.raises(ExceptionGroup):
+        await exporter.run()
+    assert not exporter.page
+
+
+def test_before_the_first_look_nothing_is_known_and_no_alerts_are_counted() -> None:
+    found = read(Health().page())
+    assert (found['ktui_not_known{what="everything"}'], found.get("ktui_alerts_firing")) == (1, None)
 
 
 def test_a_port_that_is_taken(port: int) -> None:
