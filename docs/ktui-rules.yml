@@ -11,7 +11,7 @@ groups:
         expr: time() - ktui_last_look_timestamp_seconds > 120 and ktui_up == 1
         for: 1m
         labels: {severity: red}
-        annotations: {summary: "ktui watch answers, and does not look any more"}
+        annotations: {summary: "ktui watch answers, but no longer looks at the cluster"}
       - alert: KtuiAlertsWait
         expr: ktui_alerts_waiting > 0
         for: 5m

@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui.adapters.alerts.model import BLIND, Sighting
 from ktui.adapters.cluster.disks import copies, growth
-from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.health import SEVERITY, Health, PartitionClass
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.groups.judgement import UNKNOWN_PATIENCE_S
 from ktui.adapters.groups.model import LagStatus
@@ -46,13 +46,14 @@ BLIND_HOLD_S: Final = 30.0
 PARTLY_BLIND_HOLD_S: Final = 300.0
 NO_ANSWER_YET: Final = "no answer yet"
 PARTS: Final = ("topics", "groups", "connectors")
-"""Of which it is an alert that they cannot be seen."""
+"""Each has an alert of its own when it cannot be seen."""
 
 _OF_BROKERS: Final = (Kind.BROKER_MISSING, Kind.BROKER_FENCED)
 _OF_DISKS: Final = (Kind.LOG_DIRECTORY_FAILED, Kind.DISK_FULL)
 _OF_GROUPS: Final = (Kind.GROUP_STUCK, Kind.GROUP_LOSING_RECORDS, Kind.GROUP_BEHIND, Kind.OPEN_TRANSACTION)
 _OF_CONNECTORS: Final = (Kind.CONNECTOR_FAILED, Kind.TASK_FAILED)
-_OF_CONTROLLERS: Final = (Kind.NO_CONTROLLER, Kind.CONTROLLER_MISSING)
+_SAME_CAUSE: Final = {Kind.BROKER_FENCED: Kind.BROKER_MISSING, Kind.TASK_FAILED: Kind.CONNECTOR_FAILED}
+"""A broker that keeps dying is missing and fenced by turns; failed tasks are not well when their connector fails."""
 _OF_PARTITIONS: Final[Mapping[str, PartitionClass]] = {
     Kind.PARTITIONS_OFFLINE: PartitionClass.OFFLINE,
     Kind.UNDER_MIN_ISR: PartitionClass.UNDER_MIN_ISR,
@@ -80,8 +81,7 @@ def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]
         if problem.colours and problem.kind in HOLDS_S:
             about, is_away = problem.about, problem.kind in _OF_BROKERS
             yield Sighting(
-                # One that starts and dies again is missing and fenced by turns.
-                key_of(Kind.BROKER_MISSING, about) if is_away else problem.key,
+                key_of(_SAME_CAUSE.get(problem.kind, problem.kind), about),
                 problem.key,
                 str(problem.kind),
                 problem.severity,
@@ -137,8 +137,10 @@ def is_seen_well(kind: str, subject: str | None, picture: ClusterPicture, watche
         return _is_group_seen(subject or "", picture.groups, watched_s)
     if kind in _OF_CONNECTORS:
         return "connectors" not in not_known
-    if kind in _OF_CONTROLLERS:
+    if kind == Kind.NO_CONTROLLER:
         return snapshot.controller is not None
+    if kind == Kind.CONTROLLER_MISSING:
+        return snapshot.controller is not None and snapshot.quorum is not None
     if kind == Kind.CLUSTER_UNREACHABLE:
         return True
     return "topics" not in not_known and _is_well_there(kind, subject, snapshot)
@@ -148,11 +150,21 @@ def _is_well_there(kind: str, subject: str | None, snapshot: ClusterSnapshot) ->
     if kind in _OF_PARTITIONS:
         # What a broker took along when it went is listed with that broker, and not with its topic any more.
         topic = None if subject is None else snapshot.topics.get(subject)
-        return topic is None or not topic.health.of_class(_OF_PARTITIONS[kind])
+        return topic is None or not _may_be_in(_OF_PARTITIONS[kind], topic.health)
     broker = next((one for one in snapshot.brokers if str(one.id) == subject), None)
     if kind in _OF_DISKS and broker is not None and broker.id in snapshot.shares:
-        return broker.state is BrokerState.UP and broker.id in snapshot.sizes.directories
+        directories = snapshot.sizes.directories.get(broker.id)
+        if broker.state is not BrokerState.UP or directories is None:
+            return False
+        # A disk that runs full fails, and tells no size any more.
+        return kind != Kind.DISK_FULL or not any(one.error for one in directories)
     return True
+
+
+def _may_be_in(which: PartitionClass, health: Health) -> bool:
+    """Or in a worse class. Without min.insync.replicas a short ISR may be below it."""
+    is_unknown = which is PartitionClass.UNDER_MIN_ISR and health.unjudged > 0
+    return is_unknown or any(map(health.of_class, SEVERITY[: SEVERITY.index(which) + 1]))
 
 
 def _is_group_seen(name: str, groups: GroupsView, watched_s: float) -> bool:

@@ -1,10 +1,11 @@
-"""Brings one receiver what it has not heard yet, until it has taken it. One that hangs delays no other."""
+"""Sends one receiver its alerts until it has taken them. A receiver that hangs delays no other."""
 
 from __future__ import annotations
 
 import asyncio
 import contextlib
 import time
+from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
@@ -26,7 +27,7 @@ LONGEST_REFUSED_S: Final = 300.0
 MOST_REFUSED: Final = 3
 """In one round: an alert that it does not take holds up no other, and a wrong token is not tried for each."""
 LAST_S: Final = 3.0
-"""What is on its way when the watcher is ended may take so long: it would be told again."""
+"""The watcher waits so long at its end for an alert that is on its way, which it would else send again."""
 
 
 class Courier:
@@ -42,6 +43,8 @@ class Courier:
         self._woken = asyncio.Event()
         self._all_told_at = -inf
         self._failure: str | None = None
+        self._refusals: Counter[str] = Counter()
+        """Of the alerts that wait, by fingerprint."""
 
     @property
     def owed(self) -> list[Entry]:
@@ -83,7 +86,7 @@ class Courier:
     async def _each_change(self) -> None:
         """Of an alert that came and went while the receiver was away it hears both."""
         refused: dict[str, AlertRefused] = {}
-        for entry in self.owed:
+        for entry in self._least_refused_first():
             if len(refused) < MOST_REFUSED and fingerprint(entry.alert) not in refused:
                 try:
                     if self.receiver.id not in entry.knows_start:
@@ -92,8 +95,15 @@ class Courier:
                         await self._send([(entry, entry.alert)])
                 except AlertRefused as error:
                     refused[fingerprint(entry.alert)] = error
+        self._refusals.update(refused.keys())
         if refused:
             raise next(iter(refused.values()))
+
+    def _least_refused_first(self) -> list[Entry]:
+        """Else a few that it never takes would use up every round."""
+        marks = {entry: fingerprint(entry.alert) for entry in self.owed}
+        self._refusals = Counter({mark: self._refusals[mark] for mark in marks.values()})
+        return sorted(marks, key=lambda entry: self._refusals[marks[entry]])
 
     async def _send(self, told: Sequence[tuple[Entry, Alert]]) -> None:
         if not told:

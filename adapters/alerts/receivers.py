@@ -32,6 +32,8 @@ from ktui.adapters.routes.web_server import reason_of
 ANSWER_S: Final = 10.0
 COMMAND_S: Final = 30.0
 ALERTMANAGER_PATH: Final = "/api/v2/alerts"
+_STDERR: Final = 2
+"""What a command prints goes there: standard output has the alerts, and programs read it."""
 
 
 class NotDelivered(AdapterError):
@@ -44,7 +46,7 @@ class AlertRefused(NotDelivered):
 
 class Receiver(ABC):
     wants_all: bool = False
-    """Whether it gets all that last, again and again; the others get each change once."""
+    """Whether it gets all firing alerts again and again; the others get each change once."""
 
     def __init__(self, name: str, whole: str) -> None:
         self.name = name
@@ -91,7 +93,9 @@ class WebReceiver(Receiver):
         except (OSError, http.client.HTTPException, UnicodeError) as error:
             cause = error.reason if isinstance(error, urllib.error.URLError) else error
             if isinstance(cause, ssl.SSLCertVerificationError):
-                told = f"its certificate is not trusted ({cause.verify_message}); SSL_CERT_FILE names authorities"
+                told = (
+                    f"its certificate is not trusted ({cause.verify_message}); name its CA in SSL_CERT_FILE"
+                )
                 raise NotDelivered(told) from None
             raise NotDelivered(reason_of(cause)) from None
 
@@ -116,7 +120,9 @@ class CommandReceiver(Receiver):
 
     def _run(self, line: bytes) -> None:
         try:
-            process = subprocess.Popen(self._words, stdin=subprocess.PIPE, start_new_session=True)
+            process = subprocess.Popen(
+                self._words, stdin=subprocess.PIPE, stdout=_STDERR, start_new_session=True
+            )
         except OSError as error:
             raise NotDelivered(f"it cannot be started: {reason_of(error)}") from None
         with process:

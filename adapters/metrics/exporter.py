@@ -77,7 +77,12 @@ class Exporter:
             await asyncio.sleep(max(LEAST_PAUSE_S, RESTS * took_s))
 
     def _timed_page(
-        self, picture: ClusterPicture, answers: Sequence[LeaderRanges], read_after: float, *, each_partition: bool
+        self,
+        picture: ClusterPicture,
+        answers: Sequence[LeaderRanges],
+        read_after: float,
+        *,
+        each_partition: bool,
     ) -> tuple[PackedPage, float]:
         began = time.thread_time()
         page = page_of(picture, joined(answers), read_after, each_partition=each_partition)

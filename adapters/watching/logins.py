@@ -1,4 +1,4 @@
-"""A refused login, remembered over a restart: who is started again every ten seconds would lock the account."""
+"""A refused login, remembered over a restart: a watcher that is restarted every ten seconds would lock the account."""
 
 from __future__ import annotations
 
@@ -71,7 +71,7 @@ class RefusedLogin:
 
 
 class WorkerLogin:
-    """That at a worker of Kafka Connect: its own count goes on where it was."""
+    """The login at a worker of Kafka Connect: after a restart its count of refusals goes on where it was."""
 
     def __init__(self, memory: Memory, address: WebAddress, login: Secret, now: float) -> None:
         self._kept = RefusedLogin(memory, f"login-{hashlib.sha256(address.url.encode()).hexdigest()[:12]}")

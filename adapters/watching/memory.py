@@ -23,7 +23,7 @@ _LONGEST_NAME: Final = 200
 
 
 class Memory:
-    """Anybody may read it; who writes calls `claim` first."""
+    """Anybody may read it; a writer calls `claim` first."""
 
     def __init__(self, cluster: str, state_folder: Path | None = None) -> None:
         self._cluster = cluster
@@ -44,7 +44,7 @@ class Memory:
         except OSError as error:
             why = f"{self.folder}: {_reason(error)}"
             raise BadSettings(
-                f"alerts cannot be remembered in {why}; XDG_STATE_HOME names another place"
+                f"alerts cannot be remembered in {why}; set XDG_STATE_HOME to another folder"
             ) from None
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)

@@ -170,5 +170,5 @@ def _login_of(cluster: Cluster) -> Secret:
 
 def _with_next_try(reason: str, wait_s: float) -> str:
     if isinf(wait_s):
-        return f"{reason}; the login is tried again when it is another one, or after kill -USR1"
+        return f"{reason}; the login is tried again when you change it, or after kill -USR1"
     return f"{reason}; the login is tried again later" if wait_s else reason

@@ -7,14 +7,16 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.alerts.causes import HOLDS_S, is_seen_well, partly_blind, sightings
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Sizes
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, DirectoryUse, Sizes
 from ktui.adapters.connectors.model import NOT_ASKED, ConnectorsView
 from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.problems.model import Kind
+from ktui.adapters.problems.book import ProblemsView
+from ktui.adapters.problems.model import About, Kind, Problem, Severity
 from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic, up
-from tests.tui.builders import NOW, broker, small, without_broker_2
+from tests.tui import builders
+from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, small, without_broker_2
 from tests.tui.made_up_groups import detail, listed, part, view
 
 LONG_S = 100_000.0
@@ -54,6 +56,37 @@ def test_nothing_is_well_before_anything_is_known(kind: Kind) -> None:
 def test_a_topic_is_not_well_because_its_trouble_is_listed_with_a_broker_now() -> None:
     assert not is_seen_well(Kind.UNDER_MIN_ISR, "orders", picture(without_broker_2(small())), LONG_S)
     assert is_seen_well(Kind.UNDER_MIN_ISR, "payments", picture(without_broker_2(small())), LONG_S)
+
+
+@pytest.mark.parametrize(
+    ("in_sync", "least", "is_well"),
+    [((), 2, False), ((1,), None, False), ((1, 2), 2, True), ((1, 2, 3), None, True)],
+)
+def test_too_few_copies_in_sync_are_not_over_when_it_is_worse_or_the_minimum_is_not_known(
+    in_sync: tuple[int, ...], least: int | None, is_well: bool
+) -> None:
+    orders = builders.topic(
+        "orders", [partition(0, (1, 2, 3), in_sync)], settings=replace(SETTINGS, min_isr=least)
+    )
+    assert is_seen_well(Kind.UNDER_MIN_ISR, "orders", picture(kraft([orders])), LONG_S) is is_well
+
+
+def test_a_controller_is_not_back_while_the_quorum_is_not_known() -> None:
+    assert not is_seen_well(Kind.CONTROLLER_MISSING, None, picture(replace(small(), quorum=None)), LONG_S)
+
+
+def test_a_full_disk_is_not_well_because_it_failed() -> None:
+    failed = Sizes(directories={1: (DirectoryUse("/data", "KAFKA_STORAGE_ERROR", None, None),)})
+    assert not is_seen_well(Kind.DISK_FULL, "1", picture(replace(small(), sizes=failed)), LONG_S)
+
+
+def test_failed_tasks_are_the_same_cause_as_their_failed_connector() -> None:
+    kinds = (Kind.TASK_FAILED, Kind.CONNECTOR_FAILED)
+    both = ProblemsView(tuple(Problem(kind, About(connector="sink"), Severity.RED) for kind in kinds))
+    assert {one.key: one.cause for one in sightings(ClusterPicture(problems=both), lambda _: {})} == {
+        "task-failed:sink": "connector-failed:sink",
+        "connector-failed:sink": "connector-failed:sink",
+    }
 
 
 def test_a_disk_is_not_well_while_its_broker_does_not_tell_or_its_growth_is_not_known() -> None:

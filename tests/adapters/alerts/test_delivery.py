@@ -111,6 +111,11 @@ def test_a_command_reads_the_alert_and_no_shell_does(tmp_path: Path) -> None:
     assert (told["status"], told["labels"]["key"]) == ("firing", ALERT.key)
 
 
+def test_what_a_command_prints_is_not_mixed_with_the_alerts(capfd: pytest.CaptureFixture[str]) -> None:
+    CommandReceiver("echo sent", "-").send([ALERT])
+    assert tuple(capfd.readouterr()) == ("", "sent\n")
+
+
 def test_a_command_that_fails_or_hangs_has_not_taken_it(monkeypatch: pytest.MonkeyPatch) -> None:
     with pytest.raises(AlertRefused, match="it ended with 1"):
         CommandReceiver("false", "-").send([ALERT])
@@ -172,7 +177,7 @@ class Picky(Receiver):
     def send(self, alerts: Sequence[Alert]) -> None:
         self.has_begun.set()
         self.may_end.wait(PATIENCE_S)
-        if alerts[0].key == "bad":
+        if alerts[0].key.startswith("bad"):
             raise AlertRefused("no")
         self.taken.append(alerts[0].key)
 
@@ -183,6 +188,17 @@ async def test_an_alert_that_is_refused_holds_up_no_other() -> None:
     course.wrong("bad", "good")
     with pytest.raises(AlertRefused):
         await course.deliver(receiver)
+    assert receiver.taken == ["good"]
+
+
+async def test_more_refused_alerts_than_fit_in_a_round_hold_up_no_other() -> None:
+    course, receiver = Course(), Picky()
+    receiver.may_end.set()
+    course.wrong(*(f"bad-{number}" for number in range(courier.MOST_REFUSED + 1)), "good")
+    brings = Courier(receiver, course.book, lambda: None, lambda _: None)
+    for _ in range(2):
+        with pytest.raises(AlertRefused):
+            await brings.deliver()
     assert receiver.taken == ["good"]
 
 

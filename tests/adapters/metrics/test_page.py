@@ -194,7 +194,9 @@ def test_packed_pieces_are_one_gzip_stream_with_the_right_checksum(sizes: tuple[
     assert (reader.eof, reader.unused_data) == (True, b"")
 
 
-async def test_an_old_page_is_not_served_while_no_new_one_can_be_written(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_an_old_page_is_not_served_while_no_new_one_can_be_written(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
     exporter = Exporter(make_cluster(Target(bootstrap_servers=(Address(HOST, 1),))), "c")
     exporter.page = pack_page(page(), "c")
     monkeypatch.setattr("ktui.adapters.metrics.exporter.page_of", lambda *_, **__: 1 / 0)

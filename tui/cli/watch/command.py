@@ -44,7 +44,9 @@ def _connection_options(command: Callable[..., None]) -> Callable[..., None]:
     help="Where Prometheus finds /metrics, and /metrics/PROFILE. There is no login.",
 )
 @click.option(
-    "--each-partition", is_flag=True, help="Samples of each partition also above 10,000; else sums."
+    "--each-partition",
+    is_flag=True,
+    help="Keep a sample for each partition above 10,000 partitions, instead of sums.",
 )
 @click.option(
     "--alert",
@@ -68,9 +70,17 @@ def _connection_options(command: Callable[..., None]) -> Callable[..., None]:
     metavar="FOLDER",
     help="Record each cluster to a folder within it; the console opens that with :earlier.",
 )
-@click.option("--record-keep", type=Seconds(min=3_600), metavar="SECONDS", help="14d unless said.")
 @click.option(
-    "--record-max-size", type=Bytes(min=1_000_000), metavar="SIZE", help="Of each cluster; 5G unless said."
+    "--record-keep",
+    type=Seconds(min=3_600),
+    metavar="SECONDS",
+    help="How long recordings are kept; the default is 14d.",
+)
+@click.option(
+    "--record-max-size",
+    type=Bytes(min=1_000_000),
+    metavar="SIZE",
+    help="The most that is kept of each cluster; the default is 5G.",
 )
 @click.option("--test-alert", is_flag=True, help="Send one alert to each receiver, and end.")
 @click.option("--json", "as_json", is_flag=True, help="Print each alert as a line of JSON.")
