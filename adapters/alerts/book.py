@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
-from dataclasses import asdict, dataclass, field, replace
+from dataclasses import dataclass, field, fields, replace
 from typing import Any, Final
 
 from ktui.adapters.alerts.model import Alert, Sighting
@@ -47,6 +47,9 @@ class _Cause:
     is_planned: bool = False
     entries: list[Entry] = field(default_factory=list)
     """The amber one stays when a red one follows: its end would read as good news."""
+
+
+_NAMES: Final = {kind: [one.name for one in fields(kind)] for kind in (Alert, _Cause)}
 
 
 class AlertBook:
@@ -158,7 +161,7 @@ class AlertBook:
 
     def document(self) -> object:
         causes = {
-            name: {**asdict(replace(cause, entries=[])), "entries": list(map(_kept, cause.entries))}
+            name: {**_values(cause), "entries": list(map(_kept, cause.entries))}
             for name, cause in self._causes.items()
         }
         return {"causes": causes, "ended": list(map(_kept, self._ended))}
@@ -181,8 +184,13 @@ class AlertBook:
         return book
 
 
+def _values(one: Alert | _Cause) -> dict[str, Any]:
+    """`asdict` copies deeply, which is too slow for a book that is written after each delivery."""
+    return {name: getattr(one, name) for name in _NAMES[type(one)]}
+
+
 def _kept(entry: Entry) -> object:
-    return {**asdict(entry.alert), "knows_start": [*entry.knows_start], "knows_end": [*entry.knows_end]}
+    return {**_values(entry.alert), "knows_start": [*entry.knows_start], "knows_end": [*entry.knows_end]}
 
 
 def _entry(told: Any) -> Entry:
