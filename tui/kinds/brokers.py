@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.problems.model import Kind as ProblemKind
 from ktui.frozen import frozen
 from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup
@@ -15,6 +14,7 @@ from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selected import Selection, Shown, Thing
 
 if TYPE_CHECKING:
+    from ktui.adapters.cluster.model import ClusterSnapshot
     from ktui.tui.actions.rights import Seen
 
 

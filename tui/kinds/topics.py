@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.page_stack import ScreenName
@@ -13,6 +12,7 @@ from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selected import Selection
 
 if TYPE_CHECKING:
+    from ktui.adapters.cluster.model import ClusterSnapshot
     from ktui.tui.actions.rights import Seen
 
 
