@@ -181,8 +181,8 @@ def _outcome(
         unknown = f"What became of {unseen} is not known: the brokers do not tell of it."
         raise UnknownOutcome(" ".join((*seen, lost, unknown, *refusals)))
     untold = f"The cluster took the change of {unseen}, but its brokers do not tell of it yet."
-    sentence, *notes = (*seen, untold, *refusals)
-    return Outcome(OutcomeState.INCOMPLETE, sentence, notes=tuple(notes))
+    sentences: tuple[str, ...] = (*seen, untold, *refusals)
+    return Outcome(OutcomeState.INCOMPLETE, sentences[0], notes=sentences[1:])
 
 
 def _undo(
