@@ -13,6 +13,8 @@ from typing import Final, NamedTuple
 _RAW: Final = -zlib.MAX_WBITS
 _HEADER: Final = b"\x1f\x8b\x08\0\0\0\0\0\0\xff"
 _LAST_BLOCK: Final = b"\x03\0"
+_SMALL: Final = 4_096
+"""So many bytes are stored as they are: after each call of zlib a request waits for the thread that writes a page."""
 _POLYNOMIAL: Final = 0xEDB88320
 _ONE: Final = 1 << 31
 """CRC-32 keeps the lowest power of a polynomial in the highest bit."""
@@ -32,8 +34,11 @@ class Packed(NamedTuple):
 
 
 def pack(text: bytes) -> Packed:
-    packer = zlib.compressobj(1, wbits=_RAW)
-    blocks = packer.compress(text) + packer.flush(zlib.Z_SYNC_FLUSH)
+    if len(text) <= _SMALL:
+        blocks = struct.pack("<BHH", 0, len(text), len(text) ^ 0xFFFF) + text
+    else:
+        packer = zlib.compressobj(1, wbits=_RAW)
+        blocks = packer.compress(text) + packer.flush(zlib.Z_SYNC_FLUSH)
     return Packed(blocks, len(text), zlib.crc32(text), _shift(len(text)))
 
 

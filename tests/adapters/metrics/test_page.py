@@ -184,9 +184,10 @@ def test_a_request_compresses_no_samples(port: int, monkeypatch: pytest.MonkeyPa
     plain = get(port, "/metrics")[1]
     monkeypatch.delattr(zlib, "compressobj")
     assert gzip.decompress(get(port, "/metrics", Accept_Encoding="gzip")[1]) == plain
+    assert read(Health().page())["ktui_up"] == 0  # these are packed at each request
 
 
-@pytest.mark.parametrize("sizes", [(), (0,), (1, 0, 255, 256), (70_001, 3, 1 << 17)])
+@pytest.mark.parametrize("sizes", [(), (0,), (1, 0, 255, 256), (70_001, 3, 4_096, 4_097)])
 def test_packed_pieces_are_one_gzip_stream_with_the_right_checksum(sizes: tuple[int, ...]) -> None:
     texts = list(map(random.Random(1).randbytes, sizes))
     reader = zlib.decompressobj(16 + zlib.MAX_WBITS)
