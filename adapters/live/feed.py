@@ -81,7 +81,8 @@ class Feed:
             return
         if thread.is_alive():
             self._call(task.cancel)
-            thread.join(limit_s)
+            if thread is not threading.current_thread():
+                thread.join(limit_s)
 
     def look_at(self, topics: Collection[str]) -> None:
         """The topics on screen are asked for more often."""

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import Final, TypeVar
 
 from ktui.adapters.common.login_tries import Clock, LoginTries
@@ -78,7 +78,7 @@ def turns_at(address: WebAddress) -> LoginTurns:
     return _turns.setdefault(address, LoginTurns())
 
 
-def wish_all() -> None:
-    """Somebody wants the logins of all these addresses to be tried now."""
-    for turns in list(_turns.values()):
-        turns.tries.wish()
+def wish_all(at: Iterable[WebAddress] | None = None) -> None:
+    """Somebody wants the logins at these addresses to be tried now; None: at all."""
+    for address in list(_turns) if at is None else at:
+        turns_at(address).tries.wish()

@@ -134,6 +134,6 @@ def test_three_incidents_are_told_in_their_order_without_a_key(
         stuck = f"a group stands still (stuck after {STANDS_S:.0f} s)"
         told(stuck, STUCK_S, "is stuck", "✕ sticks", "▲ loses", "● away")
         away.down(at_once=True)
-        told("a cluster goes away", TOLD_S, "does not answer since", "✕ sticks", "▲ loses", "? away")
+        told("a cluster goes away", TOLD_S, "no answer since", "✕ sticks", "▲ loses", "? away")
         away.up()
         told("it is back", TOLD_S, "well again", "✕ sticks", "▲ loses", "● away")

@@ -25,6 +25,7 @@ _CHANGES_A_PROFILE: Final = (
     "controller_command_config",
     "zk_config",
     "connect",
+    "schema_registry",
 )
 
 
@@ -38,14 +39,20 @@ class AllClusters:
         self._known: KnownClusters | None = None
         self._place: ListPlace | None = None
         self._open: WatchedCluster | None = None
+        self._left: WatchedCluster | None = None
         self._has_options = any(given.get(name) not in (None, False, "") for name in _CHANGES_A_PROFILE)
         self._has_options |= given["live_log"] is False or is_typed("timeout_s")
         """Whether some were typed that count for the first cluster only, and no other was opened yet."""
 
     def first(self) -> Target:
-        """Where none was named."""
+        """Where none was named.
+
+        With `--via` the list would go past the route. With `--allow-writes` it could put another cluster under the
+        cursor just before the key. Both get the choice by name.
+        """
         config = read_config()
-        return self._choose(config, None) if len(_listed(config)) > 1 else self._ask(None)
+        is_for_one = self._given["via"] or self._given["allow_writes"]
+        return self._choose(config, None) if len(_listed(config)) > 1 and not is_for_one else self._ask(None)
 
     def feed_of(self, target: Target) -> Feed | None:
         """The one that asks it already."""
@@ -67,8 +74,8 @@ class AllClusters:
             feed.stop()
             self._has_options = False
             return self._ask(current)
-        cluster = self._open or self._lend(self._clusters(config), feed, address)
-        cluster.take_back()
+        self._left = self._open or self._lend(self._clusters(config), feed, address)
+        self._left.take_back()
         self._open = None
         return self._choose(config, current, sentence)
 
@@ -111,8 +118,6 @@ class AllClusters:
         from ktui.tui.text.times import Times
 
         self._place = self._place or ListPlace(Times(bool(self._given.get("utc")) or known.config.uses_utc))
-        is_unlocking = self._has_options and self._given["allow_writes"]
-        self._place.warning = "--allow-writes: the next you open" if is_unlocking else ""
         look = look_of(known.config)
         app = ClustersApp(known, self._place, look=look, has_way_back=has_way_back, sentence=sentence)
         wanted = app.run()
@@ -143,20 +148,31 @@ class AllClusters:
                 known.follow(_usable_config())
                 return chosen
             case _:
-                return current
+                return self._way_back(known, current)
         return None
+
+    def _way_back(self, known: KnownClusters, current: Target | None) -> Target | None:
+        """To the console that was left, with what its profile says by now."""
+        left = self._left
+        if left is None or left.profile is None:
+            return current
+        cluster = known.by_name.get(left.name)
+        if cluster is left and left.feed is not None:
+            return current
+        return self._of_profile(left.name) if cluster is None else self._target(cluster)
 
     def _options(self) -> dict[str, Any]:
         return self._given if self._has_options else {**self._given, **OF_ONE_CLUSTER}
 
     def _target(self, cluster: WatchedCluster) -> Target:
         """What the list asks with; else the profile is read again, and may ask for its password."""
+        asked = None if self._has_options and cluster.profile is not None else cluster.target
+        return asked or self._of_profile(cluster.name)
+
+    def _of_profile(self, name: str) -> Target:
         from ktui.adapters.live.connect import make_cluster
 
-        asked = None if self._has_options and cluster.profile is not None else cluster.target
-        if asked is not None:
-            return asked
-        target = target_of({**self._options(), **NO_ADDRESS, "profile": cluster.name})
+        target = target_of({**self._options(), **NO_ADDRESS, "profile": name})
         make_cluster(target)  # A file that cannot be used is told in the list, and ends nothing.
         return target
 

@@ -68,7 +68,7 @@ class EditProfile:
 
 @frozen
 class ChooseOther:
-    """One that is not in the list."""
+    """A cluster that is not in the list."""
 
 
 Next = OpenCluster | EditProfile | ChooseOther | KeepCluster | UseTarget
@@ -76,15 +76,13 @@ Next = OpenCluster | EditProfile | ChooseOther | KeepCluster | UseTarget
 
 @dataclass
 class ListPlace:
-    """Where one was in the list; it is the same when one comes back."""
+    """The selection, filter and order, which are kept while a console is open."""
 
     times: Times = field(default_factory=Times)
     chosen: str | None = None
     """None: the first, whichever that is by now."""
     filter: str = ""
     order: str = ""
-    warning: str = ""
-    """Stands beside the title."""
     scroll: Scroll = field(default_factory=Scroll)
 
 
@@ -196,7 +194,6 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         selected = place.chosen if place.chosen in names else next(iter(names), None)
         left_out = len(self._known.left_out)
         remarks = (
-            place.warning,
             place.filter and f"/{safe(place.filter)}",
             place.order,
             left_out and f"{left_out} left out",
@@ -284,10 +281,9 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         name = self._facts.selected
         if name is not None:
             self._known.hide(name)
-            for_good = " For good: all_clusters = false in its profile." * (
-                name in self._known.config.profiles
-            )
-            self.remark(f"{name} is not asked until ktui ends.{for_good}")
+            has_profile = name in self._known.config.profiles
+            for_good = " To hide it for good, set all_clusters = false in its profile." if has_profile else ""
+            self.remark(f"{name} is hidden until ktui ends.{for_good}")
             self._look()
 
     def action_others(self) -> None:
@@ -302,7 +298,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         """Only one login is tried again: many profiles may share an account, which too many refusals lock."""
         for name, cluster in self._known.by_name.items():
             cluster.ask_again(with_login=name == self._facts.selected)
-        self.remark("All are asked now.")
+        self.remark("Asking all clusters now.")
 
     def action_copy(self) -> None:
         facts = self._facts
@@ -362,6 +358,6 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         elif len(found) == 1:
             self._open(found[0])
         elif found:
-            self.refuse(f"{event.text} may be {' or '.join(found[:5])}.")
+            self.refuse(f"Did you mean {' or '.join(found[:5])}?")
         else:
             self.refuse(f"No cluster of this list is called {event.text}; o shows the others.")

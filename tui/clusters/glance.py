@@ -15,9 +15,9 @@ from ktui.frozen import frozen
 OF_GROUPS: Final = (Kind.GROUP_STUCK, Kind.GROUP_LOSING_RECORDS, Kind.GROUP_BEHIND, Kind.OPEN_TRANSACTION)
 NEEDS_LOGIN: Final = "needs a login"
 FIRST_LOOK_S: Final = 15.0
-"""In which all is asked once of a cluster that has begun to answer."""
+"""How long a cluster that has begun to answer is asked at the pace of a console, at most."""
 FOUND_OUT_S: Final = 180.0
-"""After so long we know of a group what a watcher knows: that one is stuck takes a minute or two to see."""
+"""After this long the list knows as much of groups as a watcher: a stuck one takes a minute or two to show."""
 
 
 class Health(IntEnum):
@@ -58,7 +58,7 @@ class Glance:
     """Those that were put off are marked."""
     is_answering: bool = False
     trouble: str = ""
-    """What keeps us from looking, in a few words: `does not answer`."""
+    """What keeps us from looking, in a few words: `no answer`."""
     reason: str = ""
     """The same in a sentence."""
     day: Day = field(default_factory=Day)
@@ -75,7 +75,7 @@ class Glance:
         return self.problems.worst if self.is_answering else None
 
     @property
-    def wants_somebody(self) -> bool:
+    def needs_attention(self) -> bool:
         return self.health <= Health.AMBER
 
 
@@ -92,7 +92,9 @@ def with_watcher(glance: Glance, watcher: Day, now: float) -> Glance:
     if told is None or told.state not in (State.RED, State.AMBER) or told.key in glance.problems.by_key:
         return glance
     if glance.is_answering:
-        is_early = not glance.day.stretches or now - glance.day.stretches[0].since < FOUND_OUT_S
+        seen = glance.day.stretches
+        blind_until = [one.until for one in seen if one.state is State.BLIND]
+        is_early = not seen or now - max(blind_until, default=seen[0].since) < FOUND_OUT_S
         knows_more = is_early and (told.key or "").partition(":")[0] in OF_GROUPS
     else:
         knows_more = glance.health is not Health.SILENT

@@ -21,7 +21,7 @@ _KEYS: Final = {
     "esc": "clears the filter, or goes back to the console",
     "n": "makes a profile of a new cluster",
     "e": "opens its profile in your editor",
-    "x": "hides it until ktui ends; all_clusters = false does for good",
+    "x": "hides it until ktui ends (for good: all_clusters = false)",
     "o": "others: those left out, an address, the sandbox, the demo",
     "/ s": "filters by name, environment or verdict; sorts",
     "r": "asks all now, and tries the login of this one again",

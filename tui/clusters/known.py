@@ -41,7 +41,7 @@ class KnownClusters:
         self.config = config
         for name, cluster in list(self.by_name.items()):
             now = self._profile(name)
-            if cluster.profile is not None and (now is None or _said(now) != _said(cluster.profile)):
+            if cluster.profile is not None and (now is None or _settings(now) != _settings(cluster.profile)):
                 self._remove(name)
         for name, profile in config.profiles.items():
             if profile.is_in_all_clusters and name not in self.by_name and name not in self._hidden:
@@ -58,10 +58,9 @@ class KnownClusters:
         self._remove(name)
 
     def feed_of(self, target: Target) -> Feed | None:
-        """The one that asks this very target; a registry is nothing to a feed."""
-        feeds = (cluster.feed for cluster in self.by_name.values() if cluster.feed is not None)
-        bare = replace(target, schema_registry=None)
-        return next((one for one in feeds if replace(one.cluster.target, schema_registry=None) == bare), None)
+        """The one that asks this very target."""
+        feeds = filter(None, (cluster.feed for cluster in self.by_name.values()))
+        return next((one for one in feeds if one.cluster.target == target), None)
 
     def lend(self, feed: Feed, address: str, *, has_options: bool = False) -> WatchedCluster:
         """A console is opened on this feed. `has_options`: some were typed for it, which end with the visit."""
@@ -71,10 +70,12 @@ class KnownClusters:
             profile = self._profile(target.name or "")
             if profile is not None and _addresses(profile) == _addresses(target):
                 name = profile.name
-                if has_options or not profile.is_in_all_clusters:
-                    self._passing.add(name)
+                is_passing = has_options or not profile.is_in_all_clusters
             else:
                 name, profile = address if target.name is None else f"{target.name} at {address}", None
+                is_passing = target.allows_writes and has_options
+            if is_passing:
+                self._passing.add(name)
             cluster = self.by_name.get(name) or self._add(name, profile)
         for name in self._passing - {cluster.name}:
             self._remove(name)
@@ -114,7 +115,8 @@ def _addresses(where: Profile | Target) -> tuple[object, ...]:
     return where.bootstrap_servers, where.bootstrap_controllers, where.zookeeper
 
 
-def _said(profile: Profile) -> tuple[object, ...]:
+def _settings(profile: Profile) -> tuple[object, ...]:
     """Without the text of the whole file, which its tables hold to name lines."""
-    tables = (table and table.values for table in (profile.client, profile.controller_client))
-    return replace(profile, client=None, controller_client=None), *tables
+    tables = (profile.client, profile.controller_client, *profile.alerts)
+    bare = replace(profile, client=None, controller_client=None, alerts=())
+    return bare, *(table and table.values for table in tables)

@@ -117,9 +117,9 @@ def _title(facts: Facts, width: int) -> Line:
     left: Line = (Run(counted(len(everything), "cluster"), Tone.TITLE),)
     left += tuple(Run(f"   {remark}", Tone.MUTED) for remark in facts.remarks)
     right: list[Run] = []
-    if wanting := [one.health for one in everything if one.wants_somebody]:
-        words = f"{len(wanting)} {'wants' if len(wanting) == 1 else 'want'} you   "
-        right.append(Run(words, Tone.BAD if Health.RED in wanting else Tone.WARN))
+    if unwell := [one.health for one in everything if one.needs_attention]:
+        words = f"{len(unwell)} {'needs' if len(unwell) == 1 else 'need'} attention   "
+        right.append(Run(words, Tone.BAD if Health.RED in unwell else Tone.WARN))
     if unknown := sum(Health.SILENT <= one.health <= Health.NEEDS_LOGIN for one in everything):
         right.append(Run(f"{unknown} not known   "))
     if everything and all(one.health is Health.WELL for one in everything):

@@ -17,6 +17,7 @@ from ktui.adapters.connections.target import Target
 from ktui.adapters.groups.rounds import LEAST_ROUND_S, ROUND_S
 from ktui.adapters.groups.view import NOTHING, GroupsView, Wanted
 from ktui.adapters.groups.watcher import IDLE_STEP_S
+from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.connect import Cluster
 from ktui.adapters.live.feed import Feed
 from ktui.adapters.live.one_round import TOPICS
@@ -41,16 +42,17 @@ from ktui.tui.text.header import silence
 log = logging.getLogger(__name__)
 
 PERIOD_S: Final = 10.0
-"""In which a cluster is asked what a console asks every second."""
+"""How often the list asks what a console asks every second."""
 CONNECTORS_PACE: Final = 5.0
 GROUPS_ROUND_S: Final = 3.0
 """For each cluster of the list: reading groups is most of what the list costs."""
 FIRST_GROUPS: Final = 200
-"""That are read at the first look; the others have their turn."""
+"""How many groups are read at the first look; the others are read in turn."""
 PATIENCE_S: Final = 3.0
-"""Who has said nothing by then is told as silent, long before a question runs out of time."""
+"""A cluster that has not answered by then is shown as silent, long before a request times out."""
 MINUTES: Final = 60
-DOES_NOT_ANSWER: Final = "does not answer"
+NO_ANSWER: Final = "no answer"
+REFUSES_LOGIN: Final = "refuses the login"
 _AWAY: Final = (Health.SILENT, Health.NEEDS_LOGIN)
 
 
@@ -87,6 +89,7 @@ class WatchedCluster:
         if self.profile is not None:
             self._openings += 1
             self._failure, self._began_at = None, time.monotonic()
+            self._seen = replace(self._seen, health=Health.CONNECTING, trouble="", reason="")
             work = partial(self._open, self.profile, self._openings)
             threading.Thread(target=work, name=f"open {self.name}", daemon=True).start()
 
@@ -105,7 +108,7 @@ class WatchedCluster:
         self._on_news()
 
     def ask(self, feed: Feed) -> None:
-        """By this feed, which has not begun."""
+        """Start this feed and follow it."""
         self._follow(feed)
         feed.start(lambda picture: None)
 
@@ -124,7 +127,8 @@ class WatchedCluster:
 
     def lend(self, feed: Feed) -> None:
         """A console is opened on this feed, which may be a new one."""
-        self._is_lent = True
+        with self._turning:
+            self._is_lent = True
         if feed is not self.feed:
             self.close()
             self._follow(feed)
@@ -161,10 +165,10 @@ class WatchedCluster:
 
     def ask_again(self, *, with_login: bool) -> None:
         """`with_login`: also one that was refused, or whose secret could not be had."""
-        if self.feed is not None:
+        if (feed := self.feed) is not None:
             if with_login:
-                self.feed.wish()
-            self.feed.refresh()
+                feed.wish()
+            feed.refresh()
         elif with_login and self._failure is not None:
             self.open()
 
@@ -188,6 +192,9 @@ class WatchedCluster:
             told = (None, None) if worst is None else (worst.key, what(worst))
             seen = replace(seen, day=seen.day.continued(now, state, *told))
         self._seen = seen = replace(seen, hour=self._hour(seen, now))
+        if self._was_never_let_in(feed):
+            self._give_up(feed)
+            return
         is_back = before.health in _AWAY and seen.health not in _AWAY
         if is_back and self._is_slow and not self._is_lent:
             self._answered_at, self._is_slow = None, False
@@ -196,6 +203,18 @@ class WatchedCluster:
             self._look_first(feed, seen)
         if (seen.health, worst and worst.key) != (before.health, before.worst and before.worst.key):
             self._on_news()
+
+    def _was_never_let_in(self, feed: Feed) -> bool:
+        """Such a login is not tried again by itself: many profiles may share an account, which refusals lock."""
+        is_refused = isinstance(feed.cluster.poll.last_error(), LoginRefused)
+        return is_refused and feed.heard_at() is None and self.profile is not None and not self._is_lent
+
+    def _give_up(self, feed: Feed) -> None:
+        with self._turning:
+            if feed is self.feed and not self._is_lent:
+                self._failure, self.feed = feed.cluster.poll.last_error(), None
+                feed.stop(0)
+        self._on_news()
 
     def _hour(self, seen: Glance, now: float) -> tuple[float | None, ...]:
         minute = int(now // 60)
@@ -239,9 +258,9 @@ class WatchedCluster:
         return with_watcher(seen, self._watchers_day(), now)
 
     def _guard(self) -> str:
-        if self.feed is None:
+        if (feed := self.feed) is None:
             return ""
-        target = self.feed.cluster.target
+        target = feed.cluster.target
         if target.is_read_only:
             return "read-only"
         if target.is_locked:
@@ -258,10 +277,10 @@ class WatchedCluster:
     @property
     def target(self) -> Target | None:
         """With which a console can be opened at once; None: somebody has to log in first."""
-        if self.feed is None:
+        if (feed := self.feed) is None:
             return None
-        is_refused = isinstance(self.feed.cluster.poll.last_error(), LoginRefused)
-        return None if is_refused and self.profile is not None else self.feed.cluster.target
+        is_refused = isinstance(feed.cluster.poll.last_error(), LoginRefused)
+        return None if is_refused and self.profile is not None else feed.cluster.target
 
 
 def _slow_down(cluster: Cluster, among: int) -> None:
@@ -292,25 +311,27 @@ def _judged(seen: Glance, feed: Feed) -> Glance:
     if error is not None and via is not None and via.needs_person:
         return _not_opened(seen, NeedsLogin(str(error)))
     if error is not None:
-        trouble = DOES_NOT_ANSWER
+        trouble = NO_ANSWER
         if isinstance(error, LoginRefused | WrongCluster):
-            trouble = "refuses the login" if isinstance(error, LoginRefused) else "is another cluster"
+            trouble = REFUSES_LOGIN if isinstance(error, LoginRefused) else "is another cluster"
         return _silent(seen, feed.last_error() or str(error), trouble)
     if snapshot.is_unanswered:  # It answers again, and the picture of that is being made.
         return replace(seen, is_answering=False)
     if heard_at is not None and silence(time.monotonic() - heard_at, PERIOD_S) is not None:
-        return _silent(seen, "nothing is heard of it")
+        return _silent(seen, "it has stopped answering")
     are_topics_told = snapshot.is_loaded or any(fault.what == TOPICS for fault in snapshot.faults)
     if not (snapshot.brokers_loaded and are_topics_told) and seen.problems.worst is None:
         return replace(seen, health=Health.CONNECTING, is_answering=False, trouble="", reason="")
     return replace(seen, health=health_of(seen.problems), is_answering=True, trouble="", reason="")
 
 
-def _silent(seen: Glance, reason: str, trouble: str = DOES_NOT_ANSWER) -> Glance:
+def _silent(seen: Glance, reason: str, trouble: str = NO_ANSWER) -> Glance:
     return replace(seen, health=Health.SILENT, is_answering=False, trouble=trouble, reason=reason)
 
 
 def _not_opened(seen: Glance, error: AdapterError) -> Glance:
+    if isinstance(error, LoginRefused):
+        return _silent(seen, with_advice(error), REFUSES_LOGIN)
     is_login = isinstance(error, NeedsLogin)
     health, trouble = (
         (Health.NEEDS_LOGIN, NEEDS_LOGIN) if is_login else (Health.BAD_PROFILE, "cannot be asked")

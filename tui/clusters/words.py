@@ -27,7 +27,7 @@ SIGNS: Final = {
 }
 LOGS_IN: Final = "enter logs in"
 _WORTH_TELLING_S: Final = 60.0
-"""That something is so since we began to look says nothing before."""
+"""A state that was there at the first look gets a duration only after this long."""
 
 
 def verdict(glance: Glance, times: Times, now: float, width: int) -> Line:
@@ -66,7 +66,7 @@ def _lasts(glance: Glance, times: Times, now: float) -> str:
 def meaning(glance: Glance) -> str:
     """The line below the verdict; empty for a cluster that is well."""
     if glance.told is not None:
-        return "says ktui watch" + (f"; {LOGS_IN}" if glance.trouble == NEEDS_LOGIN else "")
+        return "reported by ktui watch" + (f"; {LOGS_IN}" if glance.trouble == NEEDS_LOGIN else "")
     if glance.worst is None:
         return safe(glance.reason) if glance.health <= Health.BAD_PROFILE else ""
     does = effect_words(glance.worst.effect) or safe(glance.worst.reason or "")

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 import socket
 import time
@@ -12,13 +13,17 @@ from pathlib import Path
 
 import pytest
 
+from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.live.feed import Feed
+from ktui.adapters.routes.login_turns import turns_at
 from ktui.adapters.watching import day
 from ktui.adapters.watching.memory import Memory
 from ktui.tui.clusters.glance import Glance, Health
 from ktui.tui.clusters.known import KnownClusters
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.opening import profile_target
+from tests.adapters.connections.stub import running
+from tests.adapters.connections.test_refused_logins import Cluster
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.foreign import Foreign
 from tests.support.network.strangers import black_hole, closed_port
@@ -153,7 +158,7 @@ def test_read_only_holds_for_all(knowing: Knowing) -> None:
 
 
 def test_only_what_has_changed_in_the_file_is_asked_anew(knowing: Knowing) -> None:
-    plain, dead = 'client."security.protocol" = "PLAINTEXT"', closed_port()
+    plain, dead = 'client."security.protocol" = "PLAINTEXT"\nalerts = { env = "HOOK" }', closed_port()
     known = knowing(profile("same", dead, plain), profile("other", dead), profile("gone", dead))
     same, other = feed_of(known, "same"), feed_of(known, "other")
     knowing("# a comment\n", profile("same", dead, plain), profile("other", dead, "read_only = true"))
@@ -168,3 +173,49 @@ def test_the_memory_of_a_watcher_is_read(knowing: Knowing) -> None:
     told = day.Day().continued(time.time(), day.State.RED, "broker-missing:1", "broker 1 is missing")
     memory.write(day.FILE, told.document())
     assert becomes(known, "a", lambda glance: glance.health is Health.RED).watcher == told
+
+
+async def test_a_login_that_was_never_accepted_is_tried_again_only_on_request(
+    knowing: Knowing, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    brokers = Cluster("new", brokers=1)
+    monkeypatch.setenv("PASSWORD", "old")
+    async with running(*brokers.nodes):
+        known = knowing(
+            profile(
+                "a", brokers.nodes[0].address, TYPED_PASSWORD.replace("prompt = true", 'env = "PASSWORD"')
+            )
+        )
+        cluster = known.by_name["a"]
+        for tries in (1, 2):
+            glance = await asyncio.to_thread(
+                becomes, known, "a", lambda one: one.trouble == "refuses the login" and cluster.feed is None
+            )
+            assert (glance.health, len(brokers.refused)) == (Health.SILENT, tries)
+            cluster.ask_again(with_login=False)
+            assert cluster.feed is None
+            cluster.ask_again(with_login=tries == 1)
+
+
+def test_asking_one_again_leaves_the_refused_connect_login_of_another_held_back(knowing: Knowing) -> None:
+    known = knowing(
+        *(profile(name, closed_port(), f'kafka_connect = "http://{closed_port()}/{name}"') for name in "ab")
+    )
+    own, other = (turns_at(known.config.profile(name).connect[0]).tries for name in "ab")
+    for tries in (own, other):
+        tries.recall(3, float("inf"))
+    becomes(known, "a", lambda glance: bool(glance.day.stretches))
+    known.by_name["a"].ask_again(with_login=True)
+    wait_until(lambda: own.wait_s == 0, PATIENCE_S, "its own login may be tried")
+    assert other.wait_s == float("inf")
+
+
+def test_allow_writes_at_another_address_ends_too_when_another_is_opened(knowing: Knowing) -> None:
+    known = knowing(profile("a", closed_port(), 'environment = "production"'))
+    elsewhere = parse_addresses(closed_port(), "brokers")
+    typed = replace(
+        profile_target(known.config.profile("a")), bootstrap_servers=elsewhere, allows_writes=True
+    )
+    known.lend(Feed(typed), "other:1", has_options=True).take_back()
+    known.lend(feed_of(known, "a"), "")
+    assert list(known.by_name) == ["a"]

@@ -45,7 +45,7 @@ def answering(name: str, *problems: Problem, not_known: tuple[str, ...] = ()) ->
 
 def silent(name: str) -> Glance:
     seen = day((2, 1, State.WELL), (1, 0, State.BLIND))
-    return Glance(name, Health.SILENT, trouble="does not answer", reason="h:1: refused", day=seen)
+    return Glance(name, Health.SILENT, trouble="no answer", reason="h:1: refused", day=seen)
 
 
 def said(glance: Glance) -> str:
@@ -72,10 +72,10 @@ def test_the_worst_comes_first_and_green_last(size: tuple[int, int]) -> None:
     assert rows == [
         "✕ staging group invoices is stuck for 3h",
         "▲ eu broker 4 is missing for 12m",
-        "? test does not answer since 11:30:00",
+        "? test no answer since 11:30:00",
         "● dev well",
     ]
-    assert "2 want you   1 not known" in lines[0]
+    assert "2 need attention   1 not known" in lines[0]
     assert lines[4].strip() == "12 records wait; also broker 4 is missing"
     assert any("Next: enter, then 5 and W why" in line for line in lines)
 
@@ -143,5 +143,10 @@ def test_a_watcher_is_believed_only_where_we_cannot_know_yet() -> None:
     locked_out = Glance("a", Health.NEEDS_LOGIN, trouble=NEEDS_LOGIN)
     healths = [with_watcher(one, watcher, NOW).health for one in (early, locked_out, late, silent("a"))]
     assert healths == [Health.RED, Health.RED, Health.WELL, Health.SILENT]
-    assert meaning(with_watcher(locked_out, watcher, NOW)) == "says ktui watch; enter logs in"
+    assert meaning(with_watcher(locked_out, watcher, NOW)) == "reported by ktui watch; enter logs in"
     assert with_watcher(early, day((1, 0, State.RED), key=MISSING.key), NOW).health is Health.WELL
+
+
+def test_a_cluster_that_has_just_come_back_is_not_green_while_a_watcher_knows_of_a_stuck_group() -> None:
+    back = replace(answering("a"), day=day((1, 0.01, State.BLIND), (0.01, 0, State.WELL)))
+    assert with_watcher(back, day((1, 0, State.RED), key=STUCK.key), NOW).health is Health.RED

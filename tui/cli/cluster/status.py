@@ -83,7 +83,8 @@ def status(
 
     Exits 0 when it is healthy, 1 with offline or under-min-ISR partitions, without a controller, with a broker
     missing or a failed connector (--kafka-connect), 2 without a connection or when time ran out before all was read.
-    With --strict it exits 1 for whatever is red. With --all-profiles: 2 if one cannot be reached, else 1 if one is ill.
+    With --strict it exits 1 for whatever is red. With --all-profiles: 2 if one cannot be reached,
+    else 1 if one is unhealthy.
     """
     target = with_connect(require_address(target), connect)
     limit = None if is_all else PROBLEMS_SHOWN

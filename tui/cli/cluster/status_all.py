@@ -56,7 +56,7 @@ _TITLES: Final = (
     "FOR",
     "WHAT IS WRONG",
 )
-_STATES: Final = ("red", "amber", "unknown", "well")
+_STATES: Final = ("red", "amber", "unknown", "partly known", "well")
 """In the order of the lines."""
 
 
@@ -92,7 +92,9 @@ class Asked:
             return "unknown"
         if self.look.wrong.worst is not None:
             return "red" if self.look.wrong.worst.severity is Severity.RED else "amber"
-        return "unknown" if self.look.snapshot.is_partial else "well"
+        if self.look.snapshot.is_partial:
+            return "unknown"
+        return "partly known" if self.look.wrong.not_known else "well"
 
 
 def status_of_all(given: dict[str, Any]) -> NoReturn:
@@ -153,9 +155,7 @@ async def _ask(asked: Asked, given: dict[str, Any]) -> None:
             await _look_on(asked, cluster, given["groups_s"], given["watch_s"])
     except AdapterError as error:
         asked.tell(None, _why(error))
-    except (
-        Exception
-    ) as error:  # What one cluster makes us stumble over is no reason to say nothing of the others.
+    except Exception as error:  # The other clusters are still reported.
         log.exception("%s could not be looked at", asked.profile.name)
         asked.tell(None, f"unexpected {type(error).__name__}; ktui status -p {asked.profile.name} tells more")
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import subprocess
+from itertools import islice
 from pathlib import Path
 
 import click
@@ -67,8 +68,9 @@ def test_an_ill_cluster_stands_first_and_makes_the_exit_code(tmp_path: Path) -> 
     assert (done.returncode, first.split()[:3], second.split()[:3]) == (
         1,
         ["b", "-", "red"],
-        ["a", "-", "well"],
+        ["a", "-", "partly"],
     )
+    assert "not known: " in second
     assert "nearly full" in first
 
 
@@ -86,3 +88,20 @@ def test_what_cannot_be_meant_is_refused(
     monkeypatch.setattr("ktui.tui.cli.cluster.status_all.start_log", lambda *_: None)
     with pytest.raises((click.UsageError, BadSettings), match=said):
         command_line().main([*words, "--all-profiles"], standalone_mode=False)
+
+
+def test_watch_with_groups_goes_on_beside_a_cluster_that_hangs(tmp_path: Path) -> None:
+    with Foreign(NOTHING_OPTIONAL) as server, black_hole() as hung:
+        (tmp_path / "ktui").mkdir()
+        (tmp_path / "ktui" / "config.toml").write_text(
+            profile("a", server.address) + profile("b", hung.address)
+        )
+        words = ktui("status", "--all-profiles", "--json", "--watch", "0.2", "--groups", "--timeout", "600")
+        env = {**os.environ, "XDG_CONFIG_HOME": str(tmp_path)}
+        with subprocess.Popen(words, env=env, stdout=subprocess.PIPE, text=True) as process:
+            try:
+                rounds = (json.loads(line)["clusters"] for line in islice(process.stdout, 300))
+                told = next(one for one in rounds if one[-1]["brokers"])
+            finally:
+                process.kill()
+    assert [(one["profile"], one["error"]) for one in told] == [("b", "no answer yet"), ("a", None)]
