@@ -26,8 +26,7 @@ def judge(
     controllers = controllers_of(snapshot)
     known = node_ids(snapshot)
     asked = known if nodes is None else frozenset(nodes)
-    away = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING}
-    away |= (controllers.silent & controllers.voters) - {broker.id for broker in snapshot.brokers}
+    away = _away(snapshot, controllers)
     running = (asked & known) - away
     stop_of = {node: running if nodes is not None else frozenset((node,)) for node in running}
     up = frozenset(broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP)
@@ -75,6 +74,11 @@ def as_one(together: Judgement) -> Verdict:
     blocks = merged(reason for verdict in together.verdicts for reason in verdict.blocks)
     warnings = merged(reason for verdict in together.verdicts for reason in verdict.warnings)
     return Verdict(first.id, first.role, blocks, warnings)
+
+
+def _away(snapshot: ClusterSnapshot, controllers: Controllers) -> frozenset[int]:
+    silent = (controllers.silent & controllers.voters) - {broker.id for broker in snapshot.brokers}
+    return silent.union(broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING)
 
 
 def _active(snapshot: ClusterSnapshot, controllers: Controllers) -> int | None:

@@ -206,6 +206,9 @@ def test_ten_breakages_are_told_once_and_healed_once(
             with OnTwoBrokers(connect.sandbox.bootstrap_servers) as groups:
                 groups_and_connectors(connect, groups, watch, pager)
                 a_broker_flaps(connect.sandbox, watch, pager)
+            # Without brokers `other` would be blind a second time, and say so.
+            watch.config.write_text(configuration(connect).partition("[profiles.other]")[0])
+            kill_and_start(watch)
             nobody_decides_or_answers(connect.sandbox, watch, pager)
         assert len(pager.due_at) == 10
         pager.check(report)

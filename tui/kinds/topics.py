@@ -51,7 +51,7 @@ def _seen() -> tuple[Seen, ...]:
 
     return (
         Seen("topics, leaders, in-sync replicas, throughput", (DESCRIBE_TOPIC,), "topics",
-             ("status", "events", "topic list", "topic describe", "record", "broker may-stop"),
+             ("status", "events", "topic list", "topic describe", "record", "watch", "broker may-stop"),
              without="the topic is missing from every list; with Describe on Cluster their number is told"),
         Seen("settings of topics", (CONFIGS_OF_TOPIC, DESCRIBE_TOPIC), "topic-settings",
              ("config get", "topic describe", "broker may-stop"),
