@@ -205,11 +205,12 @@ async def test_backing_off_refuses_at_once_with_the_last_error(monkeypatch: pyte
     monkeypatch.setattr(backoff, "FIRST_S", backoff.LONGEST_S)
     stub = Stub(is_hung=True)
     async with pool_of(stub) as pool:
-        with pytest.raises(ConnectFailed, match=r"protocol: no answer within 0\.5 s"):
-            await ask(pool.link(stub.address, Lane.READ, timeout_s=0.5))
+        with pytest.raises(ConnectFailed, match=r"protocol: no answer within [\d.]+ s") as first:
+            await ask(pool.link(stub.address, Lane.READ, timeout_s=1))
         before = stub.connections
-        with pytest.raises(ConnectFailed, match=r"protocol: no answer within 0\.5 s"):
+        with pytest.raises(ConnectFailed) as second:
             await ask(pool.link(stub.address, Lane.BULK, timeout_s=FOR_EVER_S))
+        assert str(second.value) == str(first.value)
         assert stub.connections == before
         stub.is_hung = False
         stub.answers[METADATA] = b"yes"
