@@ -40,4 +40,4 @@ def test_a_broker_that_has_just_died_no_longer_counts(real: Real) -> None:
     assert {"stop-three-0", "stop-two-0"} <= named(node, "refuses-writes")
     assert real.ktui("broker", "may-stop", "1").returncode == 1
     real.cluster.fault(Fault.RESTART, "broker-3")
-    assert real.done("broker", "may-stop", "1", "--wait", "2m").startswith("broker 1: yes\n")
+    assert real.done("broker", "may-stop", "1", "--wait", "2m").startswith("broker 1: yes")
