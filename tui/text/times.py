@@ -4,8 +4,12 @@ from __future__ import annotations
 
 from dataclasses import replace
 from datetime import UTC, datetime, tzinfo
+from typing import Final
 
 from ktui.frozen import frozen
+
+LATEST_S: Final = 250_000_000_000
+"""Python has no dates much later. Records get there when their producer writes microseconds or nanoseconds."""
 
 
 @frozen
@@ -33,6 +37,8 @@ class Times:
 
     def short(self, at: float, now: float) -> str:
         """At most eight cells: `13:58:29` today, `Nov 12` this year, `2024-11` before."""
+        if at > LATEST_S:
+            return "?"
         moment, today = self.moment(at), self.moment(now)
         if moment.date() == today.date():
             return f"{moment:%H:%M:%S}"
@@ -44,6 +50,8 @@ class Times:
 
     def exact(self, at: float, now: float) -> str:
         """At most twelve cells: `13:58:29.002` today, `Nov 12 13:58` this year, `2024-11-12` before."""
+        if at > LATEST_S:
+            return "?"
         moment, today = self.moment(at), self.moment(now)
         if moment.date() == today.date():
             return f"{moment:%H:%M:%S}.{moment.microsecond // 1000:03}"

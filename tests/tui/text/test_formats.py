@@ -4,6 +4,7 @@ from datetime import timedelta, timezone
 
 import pytest
 
+from ktui.tui.cli.cluster.status_json import iso
 from ktui.tui.text import formats
 from ktui.tui.text.times import Times
 from tests.tui.builders import NOW
@@ -68,3 +69,9 @@ def test_times_are_local_or_utc() -> None:
     assert utc.short(NOW - 86_400 * 11, NOW) == "Nov 12"
     assert utc.short(NOW - 86_400 * 700, NOW) == "2024-12"
     assert (local.name, utc.name) == ("local time", "UTC")
+
+
+@pytest.mark.parametrize("at", [NOW * 1_000, NOW * 1_000_000])
+def test_a_timestamp_in_microseconds_or_nanoseconds_is_not_known(at: float) -> None:
+    assert Times().short(at, NOW) == Times().exact(at, NOW) == "?"
+    assert iso(at) is None

@@ -12,6 +12,7 @@ from ktui.adapters.cluster.health import SEVERITY, PartitionClass
 from ktui.adapters.cluster.model import Broker, ClusterSnapshot, Fault, QuorumReplica
 from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.topics import Topic
+from ktui.tui.text.times import LATEST_S
 
 Json = dict[str, Any]
 
@@ -50,8 +51,8 @@ def _no_controller(snapshot: ClusterSnapshot) -> list[Json]:
 
 
 def iso(instant: float | None) -> str | None:
-    """ISO 8601 in UTC with milliseconds."""
-    if instant is None:
+    """ISO 8601 in UTC with milliseconds; None for what is not a date."""
+    if instant is None or instant > LATEST_S:
         return None
     return datetime.fromtimestamp(instant, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
