@@ -8,7 +8,7 @@ import os
 from collections.abc import Mapping
 from dataclasses import replace
 from pathlib import Path
-from typing import Any
+from typing import Any, Final
 
 from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
@@ -18,6 +18,8 @@ log = logging.getLogger(__name__)
 
 Kept = dict[str, dict[str, Any]]
 """By key, how severe the problem was, and at what time it was put off."""
+UNDATED_S: Final = 86_400.0
+"""For this long an amber problem of unknown age is taken for the one that was put off."""
 
 
 def default_path() -> Path:
@@ -70,7 +72,9 @@ class PutOff:
         kept = self._kept.get(problem.key)
         if kept is None or (problem.severity is Severity.RED and kept.get("severity") != Severity.RED):
             return False
-        return problem.is_at_least or (problem.since or 0.0) <= float(kept.get("at", 0.0))
+        # It may have healed and come back while nobody looked: a red one must not hide behind that doubt.
+        may_be_the_same = problem.is_at_least and problem.severity is not Severity.RED
+        return (problem.since or 0.0) <= float(kept["at"]) + (UNDATED_S if may_be_the_same else 0.0)
 
     def _forget_healed(self, view: ProblemsView) -> None:
         there = view.by_key.keys()

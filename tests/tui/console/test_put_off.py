@@ -69,3 +69,17 @@ def test_a_broken_file_hides_nothing(tmp_path: Path) -> None:
     for text in ("{", "[]", *(f'{{"one": {entry}}}' for entry in entries)):
         path.write_text(text)
         assert len(wrong(PutOff(path), BOTH)) == 2
+
+
+def test_what_was_put_off_once_does_not_hide_the_next_incident(tmp_path: Path) -> None:
+    """The next console cannot tell since when the broker is missing."""
+    path, red = tmp_path / "not-now.json", replace(GONE, severity=Severity.RED)
+    first = PutOff(path)
+    first.of(ProblemsView((red,)), "one")
+    first.turn(red, 100.0)
+
+    def first_seen(problem: Problem, at: float) -> list[str]:
+        return wrong(PutOff(path), ProblemsView((replace(problem, since=at, is_at_least=True),)))
+
+    assert first_seen(red, 60.0) == first_seen(GONE, 3_600.0) == []
+    assert first_seen(red, 3_600.0) == first_seen(GONE, 2 * 86_400.0) == [GONE.key]
