@@ -26,6 +26,7 @@ from ktui.tui.problems.verdict import verdict
 from ktui.tui.text.header import Surroundings, age_line, silence
 from ktui.tui.text.replay import replay_line
 from ktui.tui.text.times import Times
+from ktui.tui.tty.terminal import is_served
 from ktui.widgets.text.cells import Line
 
 Clock = Callable[[], float]
@@ -62,7 +63,7 @@ class ConsoleState:
         """How often everything was to be asked anew: what is asked beside the feed compares it with the last time."""
         self.schemas_met: set[tuple[int | UUID, str]] = set()
         """By which schemas records that were looked at were written, each with its topic."""
-        self._put_off = PutOff(default_path() if player is None else None)
+        self._put_off = PutOff(default_path() if player is None and not is_served() else None)
         self._clock = clock if player is None else player.clock
         self.monotonic = monotonic
         self._paused_at: float | None = None

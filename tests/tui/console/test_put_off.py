@@ -6,9 +6,14 @@ import json
 from dataclasses import replace
 from pathlib import Path
 
+import pytest
+
 from ktui.adapters.problems.book import ProblemsView
 from ktui.adapters.problems.model import About, Kind, Problem, Severity
-from ktui.tui.console.put_off import PutOff
+from ktui.tui.console.put_off import PutOff, default_path
+from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.console.state import ConsoleState
+from tests.tui.harness import Clocks, ScriptedFeed
 
 LATE = Problem(Kind.GROUP_BEHIND, About(group="billing"), Severity.AMBER, 50.0)
 GONE = Problem(Kind.BROKER_MISSING, About(broker=3), Severity.AMBER, 60.0)
@@ -83,3 +88,14 @@ def test_what_was_put_off_once_does_not_hide_the_next_incident(tmp_path: Path) -
 
     assert first_seen(red, 60.0) == first_seen(GONE, 3_600.0) == []
     assert first_seen(red, 3_600.0) == first_seen(GONE, 2 * 86_400.0) == [GONE.key]
+
+
+@pytest.mark.parametrize("driver", ["", "textual.drivers.web_driver:WebDriver"])
+def test_a_visitor_of_the_page_puts_nothing_off_for_others(
+    driver: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("TEXTUAL_DRIVER", driver)
+    state = ConsoleState(ScriptedFeed(Clocks(), None), ConsoleSettings(name="local"))
+    assert not state.problems.wrong
+    state.put_off(GONE)
+    assert default_path().exists() is (not driver)
