@@ -22,6 +22,7 @@ _SETTING: Final = re.compile(
     r"""^[\s\-{,]*(?:export\s+|set\s+)?["']?(?P<name>[A-Za-z][\w.\-]*)["']?\s*(?:=|:(?=[\s"'\[]|$))\s*(?P<value>.*?),?\s*$"""
 )
 _ITEM: Final = re.compile(r"^\s*-\s+(?P<value>\S.*)$")
+_COMMENT: Final = re.compile(r"(?:^|\s)#")
 _OPTION: Final = re.compile(r"(?:^|\s)(?:--bootstrap-servers?|--broker-list|-b)[= ]\s*(?P<value>\S+)")
 _OF_BROKERS: Final = ("bootstrapservers", "bootstrapserver", "brokerlist", "brokers")
 """How the name of a setting ends that holds addresses, without its signs: `spring.kafka.bootstrap-servers`."""
@@ -79,24 +80,32 @@ def understood(text: str) -> Mapping[str, str]:
 def _settings(text: str) -> dict[str, str]:
     """Empty where no line is a setting that says something of a cluster."""
     client: dict[str, str] = {}
-    brokers: list[str] = []
+    lists: list[list[str]] = []
     is_list = False
     for line in _CONTINUED.sub(r"\1", text).splitlines():
         setting = _SETTING.match(line)
         if setting is None:
             item = _ITEM.match(line) if is_list else None
             is_list = item is not None
-            brokers += [] if item is None else [_address(item["value"])]
+            if item is not None:
+                lists[-1] += _brokers(item["value"])
             continue
         name, value = setting["name"], setting["value"].strip()
         is_list = False
         if re.sub(r"[^a-z]", "", name.lower()).endswith(_OF_BROKERS):
-            brokers += [_address(value)] if value else []
-            is_list = not value
+            lists.append(_brokers(value))
+            is_list = not lists[-1]
         elif (known := _OF_CLIENTS.search(name.lower())) is not None:
             client[known["name"]] = _unquoted(value)
-    found = {"address": ",".join(brokers)} if brokers else {}
-    return found | dict(_fields(client))
+    clusters = list({frozenset(brokers): ",".join(brokers) for brokers in lists if brokers}.values())
+    if len(clusters) > 1:  # Joined, one cluster would get the other's password.
+        raise BadSettings(f"address: this names both {clusters[0]} and {clusters[1]}: give the lines of one")
+    return ({"address": clusters[0]} if clusters else {}) | dict(_fields(client))
+
+
+def _brokers(value: str) -> list[str]:
+    """Without the comment that YAML and shells allow behind them."""
+    return list(filter(None, _address(_COMMENT.split(value)[0]).split(",")))
 
 
 def _fields(client: Mapping[str, str]) -> Iterator[tuple[str, str]]:

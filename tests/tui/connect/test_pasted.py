@@ -35,6 +35,9 @@ TWO = "b1:9092,b2:9092"
         ("export KAFKA_BOOTSTRAP_SERVERS=b1:9092,b2:9092", TWO),
         ('"bootstrap.servers":"b1:9092",', ONE),
         ("bootstrap-servers: b1:9092", ONE),
+        ("bootstrap-servers: b1:9092  # production", ONE),
+        ("bootstrap-servers: # ours\n  - b1:9092 # first\n  - b2:9092", TWO),
+        (f"bootstrap.servers={TWO}\nproducer.bootstrap.servers={TWO}", TWO),
         ("spring:\n  kafka:\n    bootstrap-servers:\n      - b1:9092\n      - b2:9092\n    other: 1", TWO),
         ("kafka-topics.sh --bootstrap-server b1:9092 --list", ONE),
         ("kcat -b b1:9092 -L", ONE),
@@ -128,3 +131,8 @@ def test_settings_never_stand_in_the_field_of_the_address(text: str) -> None:
 def test_a_complaint_counts_no_lines_that_nobody_pasted() -> None:
     with pytest.raises(BadSettings, match=r"^what was pasted: sasl\.password: sasl\.username is missing"):
         understood("# ours\n\n\nsasl.password=x")
+
+
+def test_the_brokers_of_two_clusters_are_not_joined() -> None:
+    with pytest.raises(BadSettings, match="names both staging:9092 and prod:9092"):
+        understood("a.bootstrap.servers=staging:9092\nb.bootstrap.servers=prod:9092")
