@@ -6,7 +6,7 @@ import re
 from typing import Final
 
 _SECRET: Final = re.compile(
-    r"""(?:[\w."'-]*(?:password|secret|jaas|keystore\.key|key\.pem|token)[\w."'-]*|\bcommand["']?|\bvia["']?(?!\s*=\s*["'](?:ssh|socks5h?|http):))\s*=\s*(?P<value>.*)""",
+    r"""(?:[\w."'-]*(?:password|secret|jaas|keystore\.key|key\.pem|token)[\w."'-]*|\b(?:command|alerts)["']?|\bvia["']?(?!\s*=\s*["'](?:ssh|socks5h?|http):))\s*=\s*(?P<value>.*)""",
     re.IGNORECASE,
 )
 _CLIENT: Final = re.compile(r"""^\s*\[[^\]]*(?:\b|_)client["']?\s*[\].]""")

@@ -172,3 +172,9 @@ def test_a_bundle_that_cannot_be_written_is_told() -> None:
     done = ktui("doctor", "--bundle", "/nowhere/at/all.zip")
     assert done.returncode == 2
     assert "--bundle /nowhere/at/all.zip: No such file or directory" in done.stderr
+
+
+def test_the_address_of_a_webhook_is_a_secret_also_where_it_must_not_stand() -> None:
+    for value in ('"https://hooks.example/hunter2"', '[\n  "https://hooks.example/hunter2",\n]'):
+        assert redacted(f"alerts = {value}\nutc = true") == "alerts = ***\nutc = true\n"
+    assert "HOOK" in redacted('alerts = { env = "HOOK" }')
