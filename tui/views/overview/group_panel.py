@@ -82,6 +82,8 @@ def _unsaid(view: GroupsView) -> str:
         return "being read…"
     if any(one is not None and one.is_partial for one in told):
         return "lag not known: needs Describe on Topic"
+    if any(one is not None and one.parts is None for one in told):
+        return "offsets could not be read"
     has_committed = any(part.committed is not None for one in told if one for part in one.parts or ())
     return "being read…" if has_committed else "nothing committed"
 

@@ -315,6 +315,8 @@ def test_groups_of_which_nothing_can_be_said_are_not_read_for_ever() -> None:
     assert said(new) == "2 groups, being read…"
     assert said(new, secret) == "2 groups, lag not known: needs Describe on Topic"
     assert said(new, detail("secret", part(0, None, 5))) == "2 groups, nothing committed"
+    unread = replace(detail("secret"), parts=None, reason="no answer")
+    assert said(new, unread) == "2 groups, offsets could not be read"
     assert said(new, detail("secret", part(0, 5, None))) == "2 groups, being read…"
 
 
