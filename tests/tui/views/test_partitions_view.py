@@ -2,9 +2,11 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+from ktui.adapters.cluster.model import NONE_TOLD, Fault
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.tui.text.verdict import NO_TOPIC_SEEN
 from ktui.tui.views.partitions import rows
-from tests.tui.builders import large, partition, small, topic, without_broker_2
+from tests.tui.builders import NOW, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.harness import Console, console
 
 
@@ -162,3 +164,12 @@ async def test_nothing_loaded_is_not_nothing_there() -> None:
         await ui.press("4")
         assert "Partitions  not read yet" in ui.lines[2]
         assert "Nothing has been read yet." in ui.text
+
+
+async def test_topics_that_may_not_be_seen_are_not_called_well() -> None:
+    blind = without_broker_2(kraft([], faults=(Fault(*NONE_TOLD, "needs Describe on Topic", NOW),)))
+    async with console(blind) as ui:
+        for keys in (("4", "z"), ("3", "z"), ("5", "tab")):
+            await ui.press(*keys)
+            await ui.until(lambda: NO_TOPIC_SEEN[:40] in ui.text)
+            assert "is in trouble" not in ui.text

@@ -175,7 +175,7 @@ class PartitionsView(PartitionTableView):
         return (name, words, *only)
 
     def empty_text(self, model: RowModel) -> str:
-        if self.state.snapshot.is_loaded and self._troubled_only and self.name_filter.is_empty:
+        if self.state.snapshot.knows_topics and self._troubled_only and self.name_filter.is_empty:
             return "No partition is in trouble."
         if self.state.snapshot.knows_topics and not self.state.snapshot.topics:
             return NO_TOPICS

@@ -197,9 +197,10 @@ class ProblemsView(DetailedTableView):
     def empty_text(self, model: RowModel) -> str:
         if not self.name_filter.is_empty:
             return super().empty_text(model)
-        if self._shown is not Shown.ALL and self.state.problems.wrong:
+        snapshot = self.state.snapshot
+        if self._shown is not Shown.ALL and self.state.problems.wrong and snapshot.knows_topics:
             return "No partition is in trouble."
-        return calm_sentence(self.state.snapshot, self.state.problems, elect_key=self.state.hint("elect"))
+        return calm_sentence(snapshot, self.state.problems, elect_key=self.state.hint("elect"))
 
     def offers(self) -> frozenset[str]:
         offered = super().offers() | {"next-tab"}

@@ -254,9 +254,9 @@ class TopicsView(DetailedTableView):
         return tuple(runs)
 
     def empty_text(self, model: RowModel) -> str:
-        if self.state.snapshot.is_loaded and self._of_late is not None and self.name_filter.is_empty:
+        if self.state.snapshot.knows_topics and self._of_late is not None and self.name_filter.is_empty:
             return f"No topic {OF_LATE[self._of_late]}."
-        if self.state.snapshot.is_loaded and self._troubled_only and self.name_filter.is_empty:
+        if self.state.snapshot.knows_topics and self._troubled_only and self.name_filter.is_empty:
             return "No topic is in trouble."
         if self.state.snapshot.knows_topics and not self.state.snapshot.topics:
             return NO_TOPICS
