@@ -174,6 +174,18 @@ async def test_a_topic_like_the_one_under_the_cursor(cluster: Any, admin: FakeAd
         ]
 
 
+async def test_settings_that_could_not_be_read_are_not_left_out_in_silence(
+    cluster: Any, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def fetch(pool: Any, asked: Any, *, timeout_s: float) -> TopicDetails:
+        return TopicDetails(configs=None)
+
+    monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)
+    async with topics(cluster) as ui:
+        await opened(ui, "G", "N")
+        assert "Its settings could not be read: none of them is copied." in ui.text
+
+
 async def test_the_command_can_be_copied(cluster: Any) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "n")

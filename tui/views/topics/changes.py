@@ -201,4 +201,4 @@ async def _model(state: ConsoleState, like: str | None) -> Model | None:
         for value in details.overrides
         if value.value is not None and not value.is_sensitive
     }
-    return Model(topic, overrides)
+    return Model(topic, None if details.configs is None else overrides)

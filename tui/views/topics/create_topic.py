@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Mapping, Sequence
-from dataclasses import field
 from typing import TYPE_CHECKING, ClassVar, Final, TypedDict
 
 from textual.binding import Binding, BindingType
@@ -48,7 +47,8 @@ class Model:
     """The topic whose values are offered, and what was set on it."""
 
     topic: Topic
-    overrides: Mapping[str, str] = field(default_factory=dict)
+    overrides: Mapping[str, str] | None = None
+    """None: they could not be read."""
 
 
 class _Told(TypedDict, total=False):
@@ -82,13 +82,16 @@ class CreateTopicForm(FormScreen):
         self.outcome: Outcome | None = None
         title = "Create a topic" if like is None else f"Create a topic like {safe(like.topic.name)}"
         title = title if again is None else f"Create {safe(again.name)} again, empty"
+        intro = Run("ctrl+y copies the same for a shell; ctrl+n completes a setting.", Tone.MUTED)
+        if like is not None and like.overrides is None:
+            intro = Run("▲ Its settings could not be read: none of them is copied.", Tone.WARN)
         super().__init__(
             title,
             _fields(defaults, name, _Offer.of(defaults, _up(state.newest), like, again), tuple(self._known)),
             check=lambda values: new_topic.check(values, state.newest),
             submit=self._send_off,
             preview=self._command_and_warnings,
-            intro=(line(Run("ctrl+y copies the same for a shell; ctrl+n completes a setting.", Tone.MUTED)),),
+            intro=(line(intro),),
         )
 
     def _spec(self, values: Mapping[str, str]) -> CreateTopic:
@@ -175,7 +178,7 @@ class _Offer:
             return _Offer("as it had", *shape, defaults.min_isr)
         if like is not None:
             topic = like.topic
-            shape = (topic.partition_count, topic.replication_factor, like.overrides)
+            shape = (topic.partition_count, topic.replication_factor, like.overrides or {})
             return _Offer("as that topic has", *shape, defaults.min_isr)
         copies = min(SAFE_COPIES, up)
         if defaults.replication_factor == 1 < copies:
