@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from dataclasses import replace
 from datetime import UTC, datetime, timedelta, timezone
 from pathlib import Path
 from types import SimpleNamespace
@@ -21,7 +22,7 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_groups import READ, LittleGroups, with_groups
 from tests.tui.builders import NOW, small
 from tests.tui.harness import Console, console
-from tests.tui.made_up_groups import view
+from tests.tui.made_up_groups import BILLING, view
 from tests.tui.scripted_feed import SilentPool
 
 
@@ -113,6 +114,18 @@ async def test_offsets_are_saved_and_set_again(
         file.write_text("orders;0;9\r\n")
         await ui.press("ctrl+s")
         await ui.until(lambda: "orders 0   3 → 9" in ui.text)
+
+
+async def test_saved_offsets_that_are_not_all_say_so(
+    stage: Stage, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    async with on_billing(stage) as ui:
+        ui.feed.give(groups=view(details={"billing": replace(BILLING, is_partial=True)}))
+        await ui.press("enter")
+        await ui.until(lambda: "1,000" in ui.text)
+        await ui.press("ctrl+e")
+        await ui.until(lambda: any("are left out" in each.message for each in ui.app._notifications))
 
 
 async def test_a_page_in_a_browser_does_not_read_the_files_of_the_server(

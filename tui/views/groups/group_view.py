@@ -147,6 +147,8 @@ class GroupView(TabbedView):
         super().run_command(name)
         if name == "export" and self._detail is not None:
             told = export_offsets(self.subject, self._detail.parts or (), self.state.now())
+            if self._detail.is_partial:
+                told += ". Offsets on topics that you may not describe are left out."
             self.post_message(Say(told))
 
     @on(BigTable.Selected)
