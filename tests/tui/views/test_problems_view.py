@@ -97,7 +97,7 @@ async def test_a_filter_and_the_topic_behind_a_row() -> None:
         await ui.press("5", "tab", "slash")
         await ui.type("pay")
         await ui.press("enter")
-        assert ui.lines[2].startswith("Problems  30 partitions in 1 topic, worst first")
+        assert ui.lines[2].startswith("Problems  1 topic, worst first")
         await ui.press("enter")
         assert ui.lines[2].startswith("payments")
 

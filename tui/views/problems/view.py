@@ -173,8 +173,10 @@ class ProblemsView(DetailedTableView):
         if isinstance(model, problems.ProblemRows) and model.problems.is_full:
             return (name, Run(f"  the worst {number(model.count)} of more", Tone.WARN))
         if isinstance(model, topic_problems.TopicProblemRows) and model.count:
-            troubled = counted(self.state.snapshot.topics.health.troubled, "partition")
-            return (name, Run(f"  {troubled} in {counted(model.count, 'topic')}, worst first", Tone.MUTED))
+            words = counted(model.count, "topic")
+            if self.name_filter.is_empty:
+                words = f"{counted(self.state.snapshot.topics.health.troubled, 'partition')} in {words}"
+            return (name, Run(f"  {words}, worst first", Tone.MUTED))
         count = f"{number(model.count)}, worst first" if model.count else "none"
         return (name, Run(f"  {count}", Tone.MUTED))
 
