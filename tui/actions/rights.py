@@ -42,16 +42,12 @@ class Seen:
         return own if self.instead is None else f"{own}, or {self.instead.text}"
 
 
-def on(operation: AclOperation, kind: ResourceKind) -> NeededRight:
-    return NeededRight(operation, kind)
-
-
 _TOPIC, _GROUP, _CLUSTER = ResourceKind.TOPIC, ResourceKind.GROUP, ResourceKind.CLUSTER
-DESCRIBE_TOPIC: Final = on(AclOperation.DESCRIBE, _TOPIC)
-DESCRIBE_GROUP: Final = on(AclOperation.DESCRIBE, _GROUP)
-DESCRIBE_CLUSTER: Final = on(AclOperation.DESCRIBE, _CLUSTER)
-CONFIGS_OF_TOPIC: Final = on(AclOperation.DESCRIBE_CONFIGS, _TOPIC)
-CONFIGS_OF_CLUSTER: Final = on(AclOperation.DESCRIBE_CONFIGS, _CLUSTER)
-READ_TOPIC: Final = on(AclOperation.READ, _TOPIC)
+DESCRIBE_TOPIC: Final = NeededRight(AclOperation.DESCRIBE, _TOPIC)
+DESCRIBE_GROUP: Final = NeededRight(AclOperation.DESCRIBE, _GROUP)
+DESCRIBE_CLUSTER: Final = NeededRight(AclOperation.DESCRIBE, _CLUSTER)
+CONFIGS_OF_TOPIC: Final = NeededRight(AclOperation.DESCRIBE_CONFIGS, _TOPIC)
+CONFIGS_OF_CLUSTER: Final = NeededRight(AclOperation.DESCRIBE_CONFIGS, _CLUSTER)
+READ_TOPIC: Final = NeededRight(AclOperation.READ, _TOPIC)
 THE_SCREEN_SAYS_IT: Final = "the screen says which right is missing"
-FOLLOW_LOG: Final = on(AclOperation.CLUSTER_ACTION, _CLUSTER)
+FOLLOW_LOG: Final = NeededRight(AclOperation.CLUSTER_ACTION, _CLUSTER)

@@ -2,13 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
 from datetime import tzinfo
 
 from ktui.adapters.typed.moments import NotAMoment, read_moment, written
-
-Now = Callable[[], int]
-"""Milliseconds since the epoch. A form stands for a while: what is typed is counted from when it is read."""
 
 
 def moment_fault(text: str, now_ms: int, zone: tzinfo | None) -> str:

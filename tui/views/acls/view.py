@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from textual import on
-
 from ktui import old_names_of
 from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.acls.questions import fetch_acls
@@ -14,7 +12,6 @@ from ktui.tui.kinds.acls import RuleHere
 from ktui.tui.views.acls import rows as acl_rows
 from ktui.tui.views.acls.access_view import AccessView
 from ktui.tui.views.help_page import HelpPage
-from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import Row
 
 if TYPE_CHECKING:
@@ -53,10 +50,6 @@ class AclsView(AccessView[AclEntry]):
     def chosen(self) -> Selection:
         key = self.table.cursor_key
         return Selection(thing=RuleHere(key) if isinstance(key, AclEntry) else None)
-
-    @on(BigTable.Selected)
-    def _nothing_to_open(self, event: BigTable.Selected) -> None:
-        event.stop()
 
 
 __getattr__ = old_names_of(__name__)

@@ -109,7 +109,7 @@ class BrokerSettingsView(TableView):
     def chosen(self) -> Selection:
         key = self.table.cursor_key
         return Selection(
-            thing=None if self._broker is None else BrokerHere(self._broker),
+            thing=BrokerHere(self._broker),
             setting=key if isinstance(key, str) else None,
         )
 

@@ -287,8 +287,4 @@ class BrokerView(PartitionTableView):
 
     def chosen(self) -> Selection:
         """With nothing marked, the broker."""
-        return (
-            super().chosen()
-            if self.marks
-            else Selection(thing=None if self._broker is None else BrokerHere(self._broker))
-        )
+        return super().chosen() if self.marks else Selection(thing=BrokerHere(self._broker))

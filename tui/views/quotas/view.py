@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, ClassVar, Final
 
-from textual import on
-
 from ktui.adapters.acls.model import Quota
 from ktui.adapters.acls.questions import fetch_quotas
 from ktui.tui.actions.selected import Selection
@@ -13,7 +11,6 @@ from ktui.tui.kinds.quotas import QuotaHere
 from ktui.tui.views.acls.access_view import AccessView
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.quotas import rows
-from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import Row
 
 if TYPE_CHECKING:
@@ -58,7 +55,3 @@ class QuotasView(AccessView[Quota]):
 
     def chosen(self) -> Selection:
         return Selection(thing=self._here(), listed=QuotaHere.kind)
-
-    @on(BigTable.Selected)
-    def _nothing_to_open(self, event: BigTable.Selected) -> None:
-        event.stop()
