@@ -25,6 +25,7 @@ _NOT_DECODED: Final = {"@type", "value"}
 
 _ENVELOPE: Final = {"schema", "payload"}
 """What Kafka Connect's JSON converter writes around a value."""
+_Header = tuple[str, bytes | None]
 
 
 @frozen
@@ -43,25 +44,30 @@ class MaskRule:
 class Masks:
     """The rules of all topics.
 
-    A rule of a field masks the whole where the bytes are no JSON, and where they could not be decoded by the schema
+    A rule of a field masks the whole where the bytes are not JSON, and where they could not be decoded by the schema
     that they were written by: the field may be in there.
     """
 
     def __init__(self, rules: Sequence[MaskRule] = ()) -> None:
-        self._rules = tuple(rules)
-        self._found: dict[tuple[str, RecordPart], tuple[MaskRule, ...]] = {}
+        self.rules = tuple(rules)
+        self._of_topic = lru_cache(maxsize=4096)(self._matching)
 
-    def rules_of(self, topic: str, part: RecordPart) -> tuple[MaskRule, ...]:
-        key = (topic, part)
-        if key not in self._found:
-            self._found[key] = tuple(
-                rule for rule in self._rules if rule.part is part and matches(rule.topic, topic)
-            )
-        return self._found[key]
+    def _matching(self, topic: str, part: RecordPart) -> tuple[MaskRule, ...]:
+        return tuple(rule for rule in self.rules if rule.part is part and matches(rule.topic, topic))
 
-    def applied(self, reading: Reading, topic: str, part: RecordPart) -> Reading:
+    def rules_of(self, topic: str, part: RecordPart, headers: Sequence[_Header] = ()) -> tuple[MaskRule, ...]:
+        """`headers`: of a record; `LetterMasks` finds more rules by them."""
+        return self._of_topic(topic, part)
+
+    def shown_headers(self, topic: str, headers: tuple[_Header, ...]) -> tuple[_Header, ...]:
+        """Without copies of what is masked."""
+        return headers
+
+    def applied(
+        self, reading: Reading, topic: str, part: RecordPart, headers: Sequence[_Header] = ()
+    ) -> Reading:
         """The same reading where no rule is about it."""
-        rules = self.rules_of(topic, part)
+        rules = self.rules_of(topic, part, headers)
         if not rules or reading.form is TextForm.NULL:
             return reading
         paths = [steps_of(rule.field or ".") or None for rule in rules]  # a path without steps is the whole

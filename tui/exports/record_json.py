@@ -42,6 +42,7 @@ def record_document(record: Record, decoder: Decoder | None = None) -> Json:
 
 def _told(record: Record, decoder: Decoder | None) -> tuple[Json, dict[str, str]]:
     """All but `decoded`, and the fields of that as JSON text: to parse and write it again would take twice the time."""
+    headers = record.headers if decoder is None else decoder.headers_of(record)
     document: Json = {
         "topic": record.topic,
         "partition": record.partition,
@@ -52,7 +53,7 @@ def _told(record: Record, decoder: Decoder | None) -> tuple[Json, dict[str, str]
         "value": plain_json(record.value),
         "headers": [
             [plain_json(name.encode("utf-8", "surrogateescape")), plain_json(value)]
-            for name, value in record.headers
+            for name, value in headers
         ],
         "size": record.size,
     }
@@ -63,7 +64,7 @@ def _told(record: Record, decoder: Decoder | None) -> tuple[Json, dict[str, str]
     for part, data in ((RecordPart.KEY, record.key), (RecordPart.VALUE, record.value)):
         if data is None:
             continue
-        if decoder.is_masked(record.topic, part):
+        if decoder.is_masked(record.topic, part, record.headers):
             reading = decoder.part_of(record, part)
             if not reading.shows_bytes:
                 document[part] = reading.text
@@ -71,6 +72,8 @@ def _told(record: Record, decoder: Decoder | None) -> tuple[Json, dict[str, str]
                 continue
         if decoder.is_decoded(record, part):
             decoded |= _decoded(decoder.part_of(record, part), part)
+    if headers != record.headers and "value" not in masked:
+        masked.append("value")  # Its copy in a header.
     if masked:
         document["masked"] = masked
     return document, decoded

@@ -36,6 +36,8 @@ class Draft:
     original: Record
     key: Part
     value: Part
+    hidden: frozenset[Header] = frozenset()
+    """Headers that hold a copy of what is masked."""
 
     @property
     def texts(self) -> dict[str, str]:
@@ -78,8 +80,8 @@ class Draft:
         """Long headers of one name and length are numbered: else deleting one line could drop the other header."""
         counts: Counter[str] = Counter()
         for header in self.original.headers:
-            line = _line(header)
-            counts[line] += len(header[1] or b"") > _LONGEST_HEADER
+            line = _line(header, 0 if header in self.hidden else _LONGEST_HEADER)
+            counts[line] += header in self.hidden or len(header[1] or b"") > _LONGEST_HEADER
             yield line if counts[line] < 2 else f"{line} ({counts[line]})"
 
     def _headers(self, text: str) -> Iterator[Header]:
@@ -136,12 +138,12 @@ class Draft:
         return ["the value is changed" if typed.strip() else "the value is blank, which is not a tombstone"]
 
 
-def _line(header: Header) -> str:
+def _line(header: Header, longest: int = _LONGEST_HEADER) -> str:
     name, value = header
     shown = name if name.isprintable() else ascii(name)[1:-1]
     if value is None:
         return shown
-    if len(value) > _LONGEST_HEADER:
+    if len(value) > longest:
         return f"{shown}=<{len(value):,}{_LEFT_OUT}"
     return f"{shown}={value.decode()}" if _is_text(value) else f"{shown}=0x{value.hex()}"
 

@@ -21,14 +21,14 @@ async def draft_of(record: Record, decoder: Decoder, registry: RegistryClient | 
     assert not record.cut
     await decoder.prepare([record])
     key, value = [await _part(record, part, decoder, registry) for part in RecordPart]
-    return Draft(record, key, value)
+    return Draft(record, key, value, frozenset(record.headers).difference(decoder.headers_of(record)))
 
 
 async def _part(record: Record, part: RecordPart, decoder: Decoder, registry: RegistryClient | None) -> Part:
     data, has_lines = (record.key, False) if part is RecordPart.KEY else (record.value, True)
     if data is None:
         return plain(None, has_lines=has_lines)
-    if decoder.is_masked(record.topic, part):
+    if decoder.is_masked(record.topic, part, record.headers):
         return fixed(data, "it is masked")
     if len(data) > LARGEST:
         return fixed(data, f"it has more than {LARGEST >> 10} KiB")

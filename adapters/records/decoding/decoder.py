@@ -46,17 +46,17 @@ class Decoder:
     ) -> Reading:
         """What to show, copy and export of a key or a value.
 
-        `most`: of what is plain so many bytes are enough. `headers`: of its record; they may name the schema.
+        `most`: of what is plain this many bytes are enough. `headers`: of its record; they may name the schema.
         """
         if data is None:
             return NULL
         written = self._written(data, topic, part, headers)
-        if not self.is_masked(topic, part):
+        if not self.is_masked(topic, part, headers):
             return self._unmasked(data, written, most)
         if len(data) > LARGEST:
             note = "too large to mask a part of it"
             return Reading(MASK, TextForm.TEXT, note, is_masked=True, shows_bytes=False)
-        return self._masks.applied(self._unmasked(data, written), topic, part)
+        return self._masks.applied(self._unmasked(data, written), topic, part, headers)
 
     def part_of(self, record: Record, part: RecordPart, most: int | None = None) -> Reading:
         """The same of a record, also of one that Kafka wrote for itself."""
@@ -85,15 +85,19 @@ class Decoder:
             return None
         return written.schema.number if isinstance(written.schema, IdFor) else written.schema
 
-    def is_plain(self, topic: str) -> bool:
+    def is_plain(self, topic: str, headers: Headers = ()) -> bool:
         """Whether values are neither decoded by a schema nor masked: their beginning is enough for their beginning."""
         if self._registry is not None and self._registry.may_know(topic):
             return False
-        return topic not in OWN_TOPICS and not self.is_masked(topic, RecordPart.VALUE)
+        return topic not in OWN_TOPICS and not self.is_masked(topic, RecordPart.VALUE, headers)
 
-    def is_masked(self, topic: str, part: RecordPart) -> bool:
+    def is_masked(self, topic: str, part: RecordPart, headers: Headers = ()) -> bool:
         """Whether the bytes as they are must not be shown."""
-        return bool(self._masks.rules_of(topic, part))
+        return bool(self._masks.rules_of(topic, part, headers))
+
+    def headers_of(self, record: Record) -> Headers:
+        """What to show, copy and export of its headers."""
+        return self._masks.shown_headers(record.topic, record.headers)
 
     def has_schema(
         self, data: bytes, part: RecordPart = RecordPart.VALUE, headers: Headers = (), topic: str = ""

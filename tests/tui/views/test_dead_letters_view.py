@@ -12,12 +12,15 @@ import pytest
 
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.connections.target import Target
+from ktui.tui.views.tail.reading import decoder_of
 from tests.adapters.changes import little_letters
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_letters import DLQ, LittleLetters, with_letters
 from tests.support.clients.dead_letters import quarkus_headers, spring_headers
+from tests.support.records import record
 from tests.tui.builders import small, topic
 from tests.tui.harness import Console, console
 from tests.tui.scripted_feed import SilentPool
@@ -74,6 +77,9 @@ async def test_the_masks_of_both_topics_hold(little: LittleLetters, tmp_path: Pa
         await ui.until(lambda: "Original" in ui.text)
         assert ui.text.count("***") == 2
         assert "4111" not in ui.text
+        letter = record(topic=DLQ, value=ORDER, headers=spring_headers("orders", 1, 0, "X", "no"))
+        in_the_tail = decoder_of(ui.app.state.settings, lambda: None).part_of(letter, RecordPart.VALUE)
+        assert in_the_tail.text == '{"card":"***","order":7}'
 
 
 async def test_an_ordinary_topic_is_not_called_one_of_dead_letters(

@@ -51,8 +51,8 @@ def record_line(
     parts = [_time(record.timestamp), f"p{record.partition}", str(record.offset), key]
     if between is not None:
         parts[1:1] = between.of(record)
-    if record.headers:
-        parts.append("{" + ", ".join(_header(name, value, most) for name, value in record.headers) + "}")
+    if headers := record.headers if decoder is None else decoder.headers_of(record):
+        parts.append("{" + ", ".join(_header(name, value, most) for name, value in headers) + "}")
     parts.append(value)
     line = "  ".join(parts)
     if width is not None and len(line) > width:
@@ -116,7 +116,9 @@ def _decoded(
     data = record.key if part is RecordPart.KEY else record.value
     if data is None:
         return _shown(data, most)
-    if decoder is None or not (decoder.is_masked(record.topic, part) or decoder.is_decoded(record, part)):
+    if decoder is None or not (
+        decoder.is_masked(record.topic, part, record.headers) or decoder.is_decoded(record, part)
+    ):
         return _shown(data, most) if form is TextForm.TEXT else _in_form(data, most, form)
     reading = decoder.part_of(record, part)
     if reading.note and not reading.is_masked:

@@ -14,7 +14,6 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.decoded_text import TextForm
-from ktui.adapters.common.masking import Masks
 from ktui.adapters.connections.target import Target
 from ktui.adapters.live.broker_lookup import reach
 from ktui.adapters.records.filters.doubts import doubt_of
@@ -127,12 +126,13 @@ def _decoder_of(target: Target, topic: str) -> Decoder | None:
     has_schemas = bool(target.schema_registry or target.schema_files)
     if not (target.mask_rules or has_schemas or _may_be_internal(topic)):
         return None
+    from ktui.adapters.dead_letters.masks import LetterMasks
     from ktui.adapters.records.decoding.decoder import Decoder
     from ktui.adapters.records.decoding.schemas import schemas_of
 
     url = target.schema_registry
     registry = schemas_of(url, target.via, target.trust(url), target.schema_files)
-    return Decoder(registry, Masks(target.mask_rules))
+    return Decoder(registry, LetterMasks(target.mask_rules))
 
 
 def _may_be_internal(topics: str) -> bool:

@@ -72,7 +72,7 @@ class SendAgainForm(FormScreen):
         record, settings = draft.original, state.settings
         subject = f"{record.topic}-{record.partition} @ {record.offset:,}"
         # In another topic, which no rule names, what is masked here could be read.
-        may_move = not any(decoder.is_masked(record.topic, part) for part in RecordPart)
+        may_move = not any(decoder.is_masked(record.topic, part, record.headers) for part in RecordPart)
         super().__init__(
             "Send again",
             tuple(_fields(draft, may_move=may_move)),

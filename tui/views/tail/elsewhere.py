@@ -50,7 +50,7 @@ def ask_where_else(view: Widget, state: ConsoleState, decoder: Decoder, record: 
 
 def ways_to_follow(record: Record, decoder: Decoder) -> Iterator[tuple[str, str]]:
     """What can be looked for, in words and as a filter."""
-    if record.key is not None and not decoder.is_masked(record.topic, RecordPart.KEY):
+    if record.key is not None and not decoder.is_masked(record.topic, RecordPart.KEY, record.headers):
         reading = decoder.part_of(record, RecordPart.KEY)
         text = record.key.decode("utf-8", "surrogateescape")
         if (

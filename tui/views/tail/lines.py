@@ -122,7 +122,7 @@ class TailLook:
         value = record.value
         if value is None or record.cut or len(value) > LARGEST:
             return None
-        if self.decoder.is_plain(record.topic):
+        if self.decoder.is_plain(record.topic, record.headers):
             return fields_of(text_of(value)) if value[:1] == b"{" else None
         reading = self.decoder.part_of(record, RecordPart.VALUE)
         found = fields_of(reading.text) if reading.is_json else None
@@ -182,7 +182,7 @@ class TailLook:
             return (Run(EMPTY, Tone.MUTED),)
         if self.columns and (content := self.fields_of(record)) is not None:
             return self.columns.cells(content, self.key_of(record).text)
-        if self.decoder.is_plain(record.topic) and len(record.value) > _NUMBER_BYTES:
+        if self.decoder.is_plain(record.topic, record.headers) and len(record.value) > _NUMBER_BYTES:
             return (Run(one_line(start_of(record.value, self.width), self.width)),)
         reading = self.decoder.part_of(record, RecordPart.VALUE)
         mark = (_MARK,) if reading.note and not reading.is_json else ()

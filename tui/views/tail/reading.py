@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.common.masking import Masks
+from ktui.adapters.dead_letters.masks import LetterMasks
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.schemas import schemas_of
 from ktui.adapters.records.filters.filter import Filter
@@ -30,7 +30,7 @@ def decoder_of(settings: ConsoleSettings, schema_came: Callable[[], None]) -> De
     registry = schemas_of(
         settings.schema_registry, settings.via, settings.registry_trust, settings.schema_files
     )
-    return Decoder(registry, Masks(settings.mask_rules), schema_came)
+    return Decoder(registry, LetterMasks(settings.mask_rules), schema_came)
 
 
 def paced_budget(now: int, factor: float) -> int:

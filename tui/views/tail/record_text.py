@@ -92,10 +92,11 @@ def record_lines(record: Record, look: RecordLook, why: str) -> tuple[Line, ...]
 
 def lines_beside(record: Record, look: RecordLook, now: float) -> tuple[Line, ...]:
     """What stands beside the list: all but what only a closer look needs."""
+    headers = look.decoder.headers_of(record)[:_FEW]
     wholes = [
         (_label("time"), *_when(record, look, now)),
         (_label("partition"), Run(str(record.partition)), *_place(record)),
-        *((_label(name), Run(_header_text(name, content or b""))) for name, content in record.headers[:_FEW]),
+        *((_label(name), Run(_header_text(name, content or b""))) for name, content in headers),
         (),
         *_value_lines(record, look.beginning_of(record), look),
     ]
@@ -142,9 +143,9 @@ def _sections(record: Record, look: RecordLook, why: str) -> Iterator[Line]:
     key = look.key_of(record)
     yield _heading("key", key, record.key)
     yield from _lines(_cut_text(key.text, look.most_bytes), key)
-    yield from _alternatives(record.key, key, look, record.topic, RecordPart.KEY)
+    yield from _alternatives(record.key, key)
     yield ()
-    yield from _headers(record)
+    yield from _headers(look.decoder.headers_of(record))
     value = look.beginning_of(record)
     yield (*_heading("value", value, record.value), *_modes(look, value))
     yield from _value_lines(record, value, look)
@@ -161,7 +162,7 @@ def _value_lines(record: Record, value: Reading, look: RecordLook) -> Iterator[L
         left = _left(record, value, text)
         whole = left == 0 and look.mode is ValueMode.PRETTY and (value.is_json or is_json(text))
         yield from map(coloured, laid_out(text)) if whole else _lines(text, value)
-    yield from _alternatives(record.value, value, look, record.topic, RecordPart.VALUE)
+    yield from _alternatives(record.value, value)
     if left > 0:
         more = (
             f"… {left:,} more; a shows them"
@@ -237,17 +238,17 @@ def _modes(look: RecordLook, value: Reading) -> Line:
     return tuple(runs)
 
 
-def _headers(record: Record) -> Iterator[Line]:
-    if not record.headers:
+def _headers(headers: Sequence[tuple[str, bytes | None]]) -> Iterator[Line]:
+    if not headers:
         return
-    yield (Run(f"{'headers':<{_LABEL}}", Tone.TITLE), Run(f"{len(record.headers):,}", Tone.MUTED))
-    names = [safe(name) for name, _ in record.headers[:_HEADERS]]
+    yield (Run(f"{'headers':<{_LABEL}}", Tone.TITLE), Run(f"{len(headers):,}", Tone.MUTED))
+    names = [safe(name) for name, _ in headers[:_HEADERS]]
     wide = min(24, max(map(text_width, names)))
-    for name, (_, value) in zip(names, record.headers, strict=False):
+    for name, (_, value) in zip(names, headers, strict=False):
         shown = Run("null", Tone.MUTED) if value is None else Run(_header_text(name, value))
         yield (Run(f"  {name}{' ' * max(0, wide - text_width(name))}  ", Tone.ACCENT), shown)
-    if len(record.headers) > _HEADERS:
-        yield (Run(f"  … {len(record.headers) - _HEADERS:,} more", Tone.WARN),)
+    if len(headers) > _HEADERS:
+        yield (Run(f"  … {len(headers) - _HEADERS:,} more", Tone.WARN),)
     yield ()
 
 
@@ -259,11 +260,9 @@ def _header_text(name: str, value: bytes) -> str:
     return f"{text}… {left:,} bytes more" if left > 0 else text
 
 
-def _alternatives(
-    data: bytes | None, shown: Reading, look: RecordLook, topic: str, part: RecordPart
-) -> Iterator[Line]:
-    """What short bytes that are no text may be besides."""
-    if data is None or len(data) > _SHORT or look.decoder.is_masked(topic, part) or shown.is_json:
+def _alternatives(data: bytes | None, shown: Reading) -> Iterator[Line]:
+    """What short bytes that are not text may be besides."""
+    if data is None or len(data) > _SHORT or not shown.shows_bytes or shown.is_json:
         return
     if shown.form is TextForm.TEXT and shown.text.isprintable() and "\\x" not in shown.text:
         return

@@ -1,0 +1,35 @@
+"""A dead letter holds a record of another topic, so the masks of that topic hold for it too."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MASK, MaskRule, Masks
+from ktui.adapters.dead_letters.conventions import CONVENTIONS
+from ktui.adapters.records.record import Headers
+
+_ORIGINS: Final = frozenset(convention.origin[0] for convention in CONVENTIONS)
+_COPIES: Final = frozenset(
+    ("deserialization-failure-data", "springDeserializerExceptionKey", "springDeserializerExceptionValue")
+)
+"""Headers in which Quarkus and Spring keep the bytes that they could not read."""
+
+
+class LetterMasks(Masks):
+    """For records of any topic: their headers say whether they are dead letters."""
+
+    def rules_of(
+        self, topic: str, part: RecordPart, headers: Sequence[tuple[str, bytes | None]] = ()
+    ) -> tuple[MaskRule, ...]:
+        rules = super().rules_of(topic, part)
+        for name, value in headers if self.rules else ():
+            if value and name in _ORIGINS:
+                rules += super().rules_of(value.decode(errors="replace"), part)
+        return rules
+
+    def shown_headers(self, topic: str, headers: Headers) -> Headers:
+        if not any(self.rules_of(topic, part, headers) for part in RecordPart):
+            return headers
+        return tuple((name, MASK.encode() if name in _COPIES else value) for name, value in headers)

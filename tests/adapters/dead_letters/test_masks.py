@@ -1,0 +1,50 @@
+"""The masks of the topic that a dead letter came from hold wherever the letter is shown."""
+
+from __future__ import annotations
+
+import json
+
+import pytest
+
+from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.dead_letters.masks import LetterMasks
+from ktui.adapters.records.again.opening import draft_of
+from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.tui.cli.records import tail_text
+from ktui.tui.exports import record_json
+from tests.support.clients.dead_letters import connect_headers, quarkus_headers, spring_headers
+from tests.support.records import record
+
+ORDER = b'{"card":"4111","name":"Ann","id":7}'
+DECODER = Decoder(masks=LetterMasks((MaskRule("orders", ".card"), MaskRule("*-retry", ".name"))))
+
+
+@pytest.mark.parametrize(
+    ("topic", "origins", "shown"),
+    [
+        ("dlq", ["orders"], '{"card":"***","name":"Ann","id":7}'),
+        ("orders-retry", ["orders"], '{"card":"***","name":"***","id":7}'),
+        ("dlq", ["orders", "orders-retry"], '{"card":"***","name":"***","id":7}'),
+        ("dlq", ["clicks"], ORDER.decode()),
+    ],
+)
+def test_the_rules_of_each_topic_that_it_went_through(topic: str, origins: list[str], shown: str) -> None:
+    for headers_of in (connect_headers, spring_headers, quarkus_headers):
+        headers = tuple(header for origin in origins for header in headers_of(origin, 0, 1, "X", "no"))
+        letter = record(topic=topic, value=ORDER, headers=headers)
+        assert DECODER.part_of(letter, RecordPart.VALUE).text == shown
+        assert json.loads(record_json.record_line(letter, DECODER))["value"] == shown
+        assert tail_text.record_line(letter, None, DECODER).endswith(f"  {shown}\n")
+
+
+async def test_a_copy_of_the_value_in_a_header() -> None:
+    headers = (*quarkus_headers("orders", 0, 1, "X", "no"), ("deserialization-failure-data", ORDER))
+    letter = record(topic="dlq", value=None, headers=headers)
+    line = record_json.record_line(letter, DECODER)
+    assert json.loads(line)["masked"] == ["value"]
+    draft = await draft_of(letter, DECODER, None)
+    assert "4111" not in line + tail_text.record_line(letter, None, DECODER) + draft.texts["headers"]
+    again = draft.edited(draft.texts).record
+    assert again is not None
+    assert again.headers == headers
