@@ -14,12 +14,13 @@ _SHOWN: Final = 80
 """Of an object that cannot be read, so that it can be found."""
 
 
-def read_json(path: str | Path, *, numbers_as_text: bool = False) -> object:
-    """What the file holds; BadSettings names the file and the place.
+def read_json(path: str | Path) -> object:
+    """What the file holds; BadSettings names the file and the place."""
+    return json_in(read_text(path), path)
 
-    `numbers_as_text`: with the digits of the file, `7.10` and `1e5`.
-    """
-    text = read_text(path)
+
+def json_in(text: str, path: str | Path, *, numbers_as_text: bool = False) -> object:
+    """The same of its text. `numbers_as_text`: with the digits that were written, `7.10` and `1e5`."""
     kinds: dict[str, Any] = {"parse_float": str, "parse_int": str} if numbers_as_text else {}
     try:
         document: object = json.loads(text, object_pairs_hook=_object, **kinds)

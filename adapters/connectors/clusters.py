@@ -16,7 +16,7 @@ from ktui.adapters.connectors.worker import NOT_FOUND, Worker
 from ktui.frozen import frozen
 
 LATE_S: Final = 3.0
-"""So long the others are waited for when one has answered."""
+"""How long the others are waited for when one has answered."""
 T = TypeVar("T")
 
 
@@ -96,6 +96,11 @@ def only_one(workers: Sequence[Worker]) -> Worker:
     if len(workers) > 1:
         raise BadSettings(f"Which cluster is it for? Name one with --kafka-connect: {_either(workers)}.")
     return workers[0]
+
+
+async def worker_for_new(workers: Sequence[Worker]) -> Worker:
+    """The same, where several may be workers of one cluster."""
+    return workers[0] if len(workers) > 1 and await _are_one_cluster(workers) else only_one(workers)
 
 
 def worker_at(target: Target, url: str | None) -> Worker:

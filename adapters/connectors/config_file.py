@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 from typing import Final
 
 from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.common.java_properties import read_properties
-from ktui.adapters.common.json_file import read_json
+from ktui.adapters.common.json_file import json_in, read_json
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
 from ktui.adapters.connectors.configuration import Values
@@ -16,6 +17,8 @@ from ktui.adapters.connectors.model import PAUSED, RUNNING, STOPPED
 
 _INITIAL_STATE: Final = "initial_state"
 INITIAL_STATES: Final = (RUNNING, PAUSED, STOPPED)
+_BEFORE_JSON: Final = re.compile(r"(?:\s*+(?://|#|```)[^\n]*+|\s*+/\*(?:(?!\*/).)*+\*/)++\s*+\{", re.DOTALL)
+"""Comments, or the fence of a page that it was copied from."""
 
 
 def read_config(path: str | Path) -> Values:
@@ -43,18 +46,24 @@ def read_initial_state(path: str | Path) -> str | None:
 def read_settings(path: str | Path) -> Values:
     """The same, of some settings."""
     if _is_json(path):
-        found = _of_json(read_json(path, numbers_as_text=True), path)
+        found = settings_of_json(read_text(path), path)
     else:
         found = {name: entry.value for name, entry in read_properties(path).items()}
+    if found.keys() >= {"apiVersion", "spec"}:
+        raise BadSettings(f"{path} is YAML for Kubernetes: write its class and config as JSON or properties.")
     return {name: Secret(value) for name, value in found.items() if name != "name"}
 
 
 def _is_json(path: str | Path) -> bool:
-    return read_text(path, otherwise="latin-1").lstrip().startswith(("{", "["))
+    text = read_text(path, otherwise="latin-1")
+    if _BEFORE_JSON.match(text):
+        raise BadSettings(f"{path} is JSON with a comment or a fence before it: take out all before the {{.")
+    return text.lstrip().startswith(("{", "["))
 
 
-def _of_json(document: object, path: str | Path) -> dict[str, str]:
-    """The settings alone, or under `config` as workers take and tell them."""
+def settings_of_json(text: str, path: str | Path) -> dict[str, str]:
+    """The settings alone, or under `config` as workers take and tell them. BadSettings begins with `path`."""
+    document = json_in(text, path, numbers_as_text=True)
     inner = document.get("config") if isinstance(document, dict) else None
     settings = inner if isinstance(inner, dict) else document
     if not isinstance(settings, dict):

@@ -13,7 +13,7 @@ from ktui.adapters.common.errors import BadSettings, NoAnswer, Refused
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors import clusters
-from ktui.adapters.connectors.clusters import ask_all, worker_at, worker_with, workers_of
+from ktui.adapters.connectors.clusters import ask_all, worker_at, worker_for_new, worker_with, workers_of
 from ktui.adapters.connectors.model import Connector, ConnectorsView
 from ktui.adapters.connectors.watch import ConnectorWatches, Pairs, joined
 from tests.adapters.connectors.stub_worker import StubWorker
@@ -49,8 +49,11 @@ async def test_all_are_asked_and_each_connector_says_where_it_is(two: tuple[Stub
 async def test_two_workers_of_one_cluster_tell_of_each_connector_once(
     two: tuple[StubWorker, StubWorker],
 ) -> None:
+    with pytest.raises(BadSettings, match="Which cluster is it for"):
+        await worker_for_new(workers_of(target(*two)))
     two[1].connectors = two[0].connectors
     workers = workers_of(target(*two))
+    assert await worker_for_new(workers) is workers[0]
     assert [each.name for each in (await ask_all(workers)).connectors] == ["a", "both"]
     assert (await worker_with(workers, "both")).url == two[0].url
     views = [ConnectorsView(await worker.connectors()) for worker in workers]

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.common.errors import BadSettings
-from ktui.adapters.connectors.config_file import read_config, read_initial_state
+from ktui.adapters.connectors.config_file import read_config, read_initial_state, read_settings
 
 
 @pytest.fixture
@@ -35,3 +35,16 @@ def test_the_state_in_which_it_begins(file: Path) -> None:
         read_initial_state(file)
     file.write_text("connector.class=A\n")
     assert read_initial_state(file) is None
+
+
+@pytest.mark.parametrize("before", ["// our sink\n", "# a\n\n# b\n", "```json\n", "/* a\nb */ "])
+def test_json_with_something_before_it(file: Path, before: str) -> None:
+    file.write_text(before + '{"connector.class": "A"}')
+    with pytest.raises(BadSettings, match="is JSON with a comment or a fence before it"):
+        read_config(file)
+
+
+def test_yaml_of_strimzi_is_not_taken_for_properties(file: Path) -> None:
+    file.write_text("apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaConnector\nspec:\n  class: A\n")
+    with pytest.raises(BadSettings, match="is YAML for Kubernetes"):
+        read_settings(file)

@@ -12,7 +12,7 @@ from ktui.adapters.changes.operations.create_connector import CreateConnector
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.common.errors import AdapterError, NothingToDo, Refused
 from ktui.adapters.connections.target import Target
-from ktui.adapters.connectors.clusters import only_one, worker_with, workers_of
+from ktui.adapters.connectors.clusters import worker_for_new, worker_with, workers_of
 from ktui.adapters.connectors.worker import NOT_FOUND, Worker
 from ktui.tui.cli.changes.change_command import CONFIRMED, values_given
 from ktui.tui.cli.changes.change_service import change_service
@@ -27,12 +27,11 @@ def change_as_given(operation: Operation[Any], target: Target, given: dict[str, 
     """What was typed is read before any worker is asked whether it has the connector."""
     workers = workers_of(with_connect(target, given["connect"]))
     is_new = operation.change is CreateConnector
-    first = only_one(workers) if is_new else workers[0]
-    change = operation.asked({**values_given(operation, given), "worker": first})
+    change = operation.asked({**values_given(operation, given), "worker": workers[0]})
     name, confirmed = change.connector, given.get(CONFIRMED)
 
     async def run() -> int:
-        worker = first if is_new else await worker_with(workers, name, note)
+        worker = await (worker_for_new(workers) if is_new else worker_with(workers, name, note))
         there = replace(change, worker=worker)
         return await change_connector(
             target, worker, name, there, confirmed=confirmed, as_json=given["as_json"]

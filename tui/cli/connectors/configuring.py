@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from ktui.adapters.common.errors import Refused
 from ktui.adapters.connections.target import Target
-from ktui.adapters.connectors.clusters import only_one, worker_with, workers_of
+from ktui.adapters.connectors.clusters import worker_for_new, worker_with, workers_of
 from ktui.adapters.connectors.config_file import read_config
 from ktui.adapters.connectors.configuration import Configuration, Values
 from ktui.adapters.connectors.offsets import shown
@@ -17,7 +17,7 @@ from ktui.tui.text.sanitise import safe
 
 async def validate(target: Target, name: str, file: str, *, as_json: bool) -> int:
     values = read_config(file)
-    worker = only_one(workers_of(target))
+    worker = await worker_for_new(workers_of(target))
     known = await _known(worker, name, values)
     wrong = [each for each in await worker.check(name, known.meant(values)) if each.complaint is not None]
     if as_json:

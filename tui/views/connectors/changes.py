@@ -27,11 +27,13 @@ from ktui.tui.dialogs.host import DialogHost, show_change
 from ktui.tui.kinds.connectors import ConnectorHere
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors.forms import (
+    CLASS,
     NAME,
     CreateConnectorForm,
     EditConnectorForm,
     Try,
     emptied,
+    short_names,
     values_of,
 )
 from ktui.widgets.forms.form import FormScreen
@@ -107,7 +109,8 @@ async def create(app: DialogHost, chosen: Selection) -> None:
     worker, kinds = await on_feed(app.state.feed, ask)
 
     def change_of(typed: Values) -> CreateConnector:
-        return CreateConnector(worker, typed[NAME].strip(), values_of(typed))
+        kind = short_names(kinds).get(typed[CLASS].strip(), typed[CLASS])
+        return CreateConnector(worker, typed[NAME].strip(), values_of({**typed, CLASS: kind}))
 
     await _ask_for(app, lambda attempt: CreateConnectorForm(kinds, attempt), change_of, "Create a connector")
 

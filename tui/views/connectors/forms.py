@@ -8,6 +8,7 @@ from typing import Final
 from ktui.adapters.changes.spec import parse_configs
 from ktui.adapters.common.errors import AdapterError, BadSettings
 from ktui.adapters.common.secret import Secret
+from ktui.adapters.connectors.config_file import settings_of_json
 from ktui.adapters.connectors.configuration import Configuration, InvalidConfiguration, Setting, Values
 from ktui.tui.dialogs.settings_help import whole_sentences
 from ktui.tui.text.sanitise import safe
@@ -23,7 +24,7 @@ MORE: Final = " more"
 """With a blank, as no setting has: these two are none."""
 CLASS: Final = "connector.class"
 _LABEL: Final = 36
-_MORE: Final = FieldSpec(MORE, "More settings", kind=FieldKind.LINES, hint="NAME=VALUE, one a line")
+_MORE: Final = FieldSpec(MORE, "More settings", kind=FieldKind.LINES, hint="NAME=VALUE, one a line; or JSON")
 
 
 class ConnectorForm(FormScreen):
@@ -70,13 +71,20 @@ class EditConnectorForm(ConnectorForm):
 
 class CreateConnectorForm(ConnectorForm):
     def __init__(self, kinds: tuple[str, ...], attempt: Try) -> None:
+        known = (*kinds, *short_names(kinds))
         fields = (
             FieldSpec(NAME, "Name", required=True),
-            FieldSpec(CLASS, CLASS, required=True, suggestions=kinds, hint="→ takes what is suggested"),
+            FieldSpec(CLASS, CLASS, required=True, suggestions=known, hint="→ takes what is suggested"),
             _MORE,
         )
         intro = "What the connector needs besides is asked for when it is known which one it is."
         super().__init__("Create a connector", fields, attempt, action="Show what it does", intro=intro)
+
+
+def short_names(kinds: Sequence[str]) -> Mapping[str, str]:
+    """Classes by their names without the package, where only one is called so."""
+    names = [kind.rpartition(".")[2] for kind in kinds]
+    return {name: kind for name, kind in zip(names, kinds, strict=True) if names.count(name) == 1}
 
 
 def values_of(typed: Typed, now: Configuration | None = None) -> Values:
@@ -87,7 +95,7 @@ def values_of(typed: Typed, now: Configuration | None = None) -> Values:
         for name, text in typed.items()
         if name not in (NAME, MORE) and text != str(shown.get(name, ""))
     }
-    found = {**own, **parse_configs(_lines(typed))}
+    found = {**own, **_more(typed)}
     return {name: Secret(text) for name, text in found.items() if text}
 
 
@@ -98,13 +106,17 @@ def emptied(typed: Typed, now: Configuration) -> tuple[str, ...]:
     )
 
 
-def _lines(typed: Typed) -> Iterable[str]:
-    return filter(str.strip, typed.get(MORE, "").splitlines())
+def _more(typed: Typed) -> Typed:
+    """Manuals of connectors give JSON. BadSettings."""
+    text = typed.get(MORE, "")
+    if not text.lstrip().startswith("{"):
+        return parse_configs(filter(str.strip, text.splitlines()))
+    return {name: value for name, value in settings_of_json(text, "This").items() if name != "name"}
 
 
 def _faults(typed: Typed) -> Typed:
     try:
-        parse_configs(_lines(typed))
+        _more(typed)
     except BadSettings as error:
         return {MORE: str(error)}
     return {}
@@ -112,7 +124,7 @@ def _faults(typed: Typed) -> Typed:
 
 def _refused(settings: Iterable[Setting], typed: Typed) -> FormOutcome:
     """A complaint stands at its field; a setting that has none gets one."""
-    in_lines = {text.partition("=")[0].strip() for text in _lines(typed)}
+    in_lines = _more(typed)
     errors, fields = {}, []
     for setting in settings:
         complaint = safe(setting.complaint or "")

@@ -1,0 +1,20 @@
+"""What is made of the texts in the forms of a connector."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.common.errors import BadSettings
+from ktui.tui.views.connectors.forms import MORE, short_names, values_of
+
+
+def test_settings_as_manuals_give_them() -> None:
+    pasted = '{"name": "a", "config": {\n"name": "a", "es.version": 7.10,\n"topics": "orders"}}'
+    values = {name: value.reveal() for name, value in values_of({MORE: pasted}).items()}
+    assert values == {"es.version": "7.10", "topics": "orders"}
+    with pytest.raises(BadSettings, match="This is not JSON: line 1, column 9"):
+        values_of({MORE: '{"a": 1,}'})
+
+
+def test_a_class_is_found_without_its_package() -> None:
+    assert short_names(("org.file.FileSink", "a.Jdbc", "b.Jdbc")) == {"FileSink": "org.file.FileSink"}
