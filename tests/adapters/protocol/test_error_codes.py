@@ -8,8 +8,14 @@ from ktui.adapters.protocol.authorized_operations import NOT_TOLD, AclOperation,
 from ktui.adapters.protocol.error_codes import Code, check, is_retriable, name_of, refusal, sentence_of
 
 
-def test_the_list_is_that_of_kio() -> None:
-    assert {code.name: int(code) for code in Code} == {code.name.upper(): int(code) for code in ErrorCode}
+def test_the_list_is_that_of_kio_and_of_kafka_4_4() -> None:
+    newer = {
+        "GROUP_DELETION_FAILED": 134,
+        "STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED": 135,
+        "CONTROLLER_ID_NOT_REGISTERED": 136,
+    }
+    of_kio = {code.name.upper(): int(code) for code in ErrorCode}
+    assert {code.name: int(code) for code in Code} == of_kio | newer
     assert {int(code) for code in Code if is_retriable(code)} == {
         int(code) for code in ErrorCode if code.retriable
     }
