@@ -30,7 +30,7 @@ _REPEAT: Final = re.compile(r"[*+{]|(?<![(*+?}])\?")
 _REPEATED_GROUP: Final = re.compile(r"\)[*+{]")
 _LEADING: Final = re.compile(r"\A(\(\?[a-z]+\))?(?:\.\*\??)+(?![*+?{])")
 """`.*failed` is in a text where `failed` is, and only the second one is found in one go."""
-_BRACE: Final = re.compile(r"(\\N\{[^}]*\}|\\.)|\{(?!\d*,?\d*\})", re.DOTALL)
+_BRACE: Final = re.compile(r"(\\[NpP]\{[^}]*\}|\\.)|\{(?!\d*,?\d*\})", re.DOTALL)
 """One that repeats nothing, behind what is to stay: `/{id}/` is text, and `regex` would take `{i}` for a kind of
 likeness."""
 _FLAGS: Final = re.IGNORECASE | re.MULTILINE | re.DOTALL | re.VERBOSE
@@ -89,6 +89,16 @@ def _is_found_within(limit_s: float, expression: re.Pattern[str], text: str) -> 
         return _ending(expression.pattern, expression.flags).search(text, timeout=limit_s) is not None
     except TimeoutError:
         raise TakesTooLong(expression, text) from None
+
+
+def is_found_by_schema(source: str, text: str) -> bool:
+    r"""For a pattern of JSON Schema, which may have `\p{L}` and `(?<name>…)`. ValueError where that cannot be told."""
+    import regex
+
+    try:
+        return _ending(source, 0).search(text, timeout=PATIENCE_S) is not None
+    except (regex.error, TimeoutError) as error:
+        raise ValueError(f"the schema's pattern {source!r} cannot be used: {error}") from None
 
 
 def load_behind() -> None:

@@ -24,7 +24,8 @@ def encoder_of(schema: Schema, what: str) -> Encoder:
     try:
         made: Encoder = module.encoder_of(schema)
     except Exception as error:  # noqa: BLE001 - each library has errors of its own for what is not a schema
-        raise BadSettings(f"{what} cannot be used: {str(error) or type(error).__name__}") from None
+        reason = str(error).partition("\n")[0] or type(error).__name__
+        raise BadSettings(f"{what} cannot be used: {reason}") from None
     again = None if made.encode_read is None else _complaining(made.encode_read)
     return made._replace(encode=_complaining(made.encode), encode_read=again)
 
@@ -36,7 +37,7 @@ def _complaining(encode: Encode) -> Encode:
         try:
             return encode(content)
         except UnicodeEncodeError:
-            raise Misfit("", "half of a surrogate pair is no text") from None
+            raise Misfit("", "half of a surrogate pair is not text") from None
         except RecursionError:
             raise Misfit("", "it is nested too deeply") from None
 

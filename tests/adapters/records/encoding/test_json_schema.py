@@ -58,3 +58,23 @@ def test_nothing_is_fetched_from_elsewhere() -> None:
             lost({})
         assert str(told.value) == f"the schema refers to {address}, which did not come with it"
         assert stub.asked == []
+
+
+@pytest.mark.parametrize(
+    "draft", ["http://json-schema.org/draft-07/schema#", "https://json-schema.org/draft/2020-12/schema"]
+)
+def test_patterns_as_java_and_javascript_take_them(draft: str) -> None:
+    content = {
+        "$schema": draft, "additionalProperties": False, "patternProperties": {r"^\p{Lu}": {"type": "integer"}},
+        "properties": {"name": {"pattern": r"^(?<word>\p{L}+)$"}, "next": {"$ref": "#"}, "odd": {"pattern": "("}},
+    }  # fmt: skip
+    encode = encoder_of(schema(content)).encode
+    assert encode({"Ä": 1, "next": {"name": "Zoë"}}) == '{"Ä":1,"next":{"name":"Zoë"}}'.encode()
+    for wrong, complaint in (
+        ({"next": {"name": "R2"}}, "next.name: 'R2' does not match"),
+        ({"Ä": "x"}, "expected integer"),
+        ({"ä": 1}, "Additional properties are not allowed"),
+        ({"odd": "x"}, r"the schema's pattern '\(' cannot be used"),
+    ):
+        with pytest.raises(Misfit, match=complaint):
+            encode(wrong)
