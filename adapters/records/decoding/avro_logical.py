@@ -16,6 +16,8 @@ from decimal import Decimal, InvalidOperation
 from typing import Any, Final, NamedTuple
 from uuid import UUID
 
+from ktui.adapters.protocol.primitive_types import uvarint, uvarint_bytes
+
 Content = dict[str, Any]
 Read = Callable[[Any, Content], object]
 """From the value of the underlying type and the schema to what is shown."""
@@ -112,8 +114,8 @@ def _read_decimal(data: bytes, schema: Content) -> object:
     return f"-{text}" if unscaled < 0 else text
 
 
-def _write_decimal(written: object, schema: Content) -> bytes:
-    """Refuses digits that the schema has no place for."""
+def _digits(written: object) -> tuple[int, str, int]:
+    """Of a decimal number: its sign, its digits and its exponent."""
     if isinstance(written, bool) or not isinstance(written, str | int | float):
         raise ValueError
     try:
@@ -123,16 +125,44 @@ def _write_decimal(written: object, schema: Content) -> bytes:
     sign, digits, exponent = number.as_tuple()
     if not isinstance(exponent, int):  # Infinity and NaN.
         raise ValueError
-    text, shift = "".join(map(str, digits)).lstrip("0"), exponent + schema.get("scale", 0)
+    return -1 if sign else 1, "".join(map(str, digits)).lstrip("0"), exponent
+
+
+def _write_decimal(written: object, schema: Content) -> bytes:
+    """Refuses digits that the schema has no place for."""
+    sign, text, exponent = _digits(written)
+    shift = exponent + schema.get("scale", 0)
     if text and shift < 0:
         if text[shift:].strip("0"):
             raise ValueError
         text, shift = text[:shift], 0
     if text and len(text) + shift > schema["precision"]:
         raise ValueError
-    unscaled = int(text + "0" * shift) * (-1 if sign else 1) if text else 0
+    unscaled = int(text + "0" * shift) * sign if text else 0
     size = schema["size"] if schema["type"] == "fixed" else unscaled.bit_length() // 8 + 1
     return unscaled.to_bytes(size, "big", signed=True)
+
+
+def _read_big_decimal(data: bytes, _: Content) -> object:
+    """The digits as Avro's `bytes`, then the scale as its `int`."""
+    try:
+        doubled, start = uvarint(data, 0)
+        scale, end = uvarint(data, start + doubled // 2)
+    except (IndexError, ValueError):
+        return data
+    if not doubled or doubled % 2 or end != len(data) or len(data) * 5 // 2 > _MOST_DIGITS:
+        return data
+    unscaled = int.from_bytes(data[start : start + doubled // 2], "big", signed=True)
+    return str(Decimal(f"{unscaled}E{-(scale >> 1 ^ -(scale & 1))}"))
+
+
+def _write_big_decimal(written: object, _: Content) -> bytes:
+    sign, text, exponent = _digits(written)
+    if abs(exponent) >= 1 << 31:
+        raise ValueError
+    unscaled, scale = sign * int(text or 0), -exponent
+    data = unscaled.to_bytes(max(unscaled, ~unscaled).bit_length() // 8 + 1, "big", signed=True)
+    return uvarint_bytes(2 * len(data)) + data + uvarint_bytes(scale << 1 ^ scale >> 31)
 
 
 def _read_duration(data: bytes, _: Content) -> object:
@@ -227,6 +257,7 @@ _DECIMAL: Final = LogicalType(_read_decimal, _write_decimal, "3.10")
 LOGICAL_TYPES: Final[dict[tuple[str, str], LogicalType]] = {
     ("bytes", "decimal"): _DECIMAL,
     ("fixed", "decimal"): _DECIMAL,
+    ("bytes", "big-decimal"): LogicalType(_read_big_decimal, _write_big_decimal, "3.10"),
     ("fixed", "duration"): LogicalType(
         _read_duration, _write_duration, '{"months": 1, "days": 0, "milliseconds": 0}'
     ),

@@ -163,3 +163,19 @@ def test_bytes_as_the_whole_are_written_as_they_are() -> None:
     """Confluent's client for Java reads a length as a part of them."""
     encode = encoder_of(Schema("AVRO", '"bytes"')).encode
     assert [encode("ab"), encode({"base64": "/w=="})] == [b"ab", b"\xff"]
+
+
+@pytest.mark.parametrize(
+    ("number", "data"),
+    [
+        ("3.10", b"\x04\x01\x36\x04"),
+        ("-128", b"\x02\x80\x00"),
+        ("1E+3", b"\x02\x01\x05"),
+        ("0.00", b"\x02\0\x04"),
+    ],
+)
+def test_a_big_decimal_has_its_scale_behind_its_digits(number: str, data: bytes) -> None:
+    schema = Schema("AVRO", json.dumps(record(sum=logical("bytes", "big-decimal"))))
+    encoded = encoder_of(schema).encode({"sum": number})
+    assert encoded == bytes([2 * len(data)]) + data
+    assert json.loads(reader_of(schema)(encoded)) == {"sum": number}
