@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import codecs
+import json
 import re
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 from ktui.adapters.common.errors import BadSettings
 
@@ -54,7 +55,7 @@ def text_of(data: bytes, what: str, *, otherwise: str | None = None) -> str:
         text = data.decode("utf-16" if data.startswith(_UTF_16_MARKS) else "utf-8-sig")
     except UnicodeDecodeError as error:
         if error.encoding.startswith("utf-16"):
-            raise BadSettings(f"{what} is damaged, or no text; {_ADVICE}") from None
+            raise BadSettings(f"{what} is damaged, or is not text; {_ADVICE}") from None
         if otherwise is None:
             line = data.count(b"\n", 0, error.start) + 1
             raise BadSettings(f"{what}: line {line}: not UTF-8; {_ADVICE}") from None
@@ -71,6 +72,11 @@ def without_comments(text: str) -> str:
     return _COMMENT_OR_STRING.sub(
         lambda found: " " + "\n" * found[0].count("\n") if found[0].startswith("/") else found[0], text
     )
+
+
+def commented_json(text: str) -> Any:
+    """As Avro's own parser reads a schema. ValueError."""
+    return json.loads(without_comments(text))
 
 
 def quote_complaint(text: str, advice: str = 'type " in its place') -> str | None:

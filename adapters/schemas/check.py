@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-import json
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import chain
 from typing import Any, Final
 
 from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.text_files import commented_json
 from ktui.adapters.records.decoding.registry_client import Absent, Failed, Schema
 from ktui.adapters.schemas.avro_fields import avro_fields
 from ktui.adapters.schemas.avro_reading import obstacles
@@ -54,12 +55,14 @@ def check(registry: SubjectRegistry, subject: str, candidate: Candidate) -> Sche
     numbers = [newest.number]
     if rule.endswith(TRANSITIVE):
         numbers = sorted({*registry.numbers(subject), newest.number}, reverse=True)
-    for number in numbers:
+    for place, number in enumerate(numbers):
         verdict = registry.verdict(subject, candidate.text, newest.kind, uses, number, beside=newest.beside)
         if not verdict.is_compatible:
-            old = newest if number == newest.number else registry.version(subject, number)
             new = replace(newest, text=candidate.text, uses=uses)
-            return SchemaCheck(rule, tuple(numbers), number, _reason(registry, rule, old, new, verdict))
+            older = (
+                newest if one == newest.number else registry.version(subject, one) for one in numbers[place:]
+            )
+            return SchemaCheck(rule, tuple(numbers), *_blamed(registry, rule, older, new, verdict))
     if registry.is_apicurio:
         _refuse_what_is_no_schema(newest.kind, candidate.text, uses)
     return SchemaCheck(rule, tuple(numbers))
@@ -93,17 +96,26 @@ def _refuse_what_is_no_schema(kind: str, text: str, uses: Sequence[SchemaReferen
         raise BadSettings(f"the schema cannot be read as AVRO: {error}") from None
 
 
-def _reason(registry: SubjectRegistry, rule: str, old: Version, new: Version, verdict: SchemaVerdict) -> str:
-    """Found here for Avro, which says more than registries do; else theirs; else what differs."""
-    found = _avro_reason(registry, rule, old, new) if old.kind == "AVRO" else None
-    return found or _described(verdict) or _difference(old, new) or _as_told(verdict)
+def _blamed(
+    registry: SubjectRegistry, rule: str, older: Iterator[Version], new: Version, verdict: SchemaVerdict
+) -> tuple[int, str]:
+    """The version that is in the way, and why.
+
+    The reason is found here for Avro, which says more than registries do; else it is theirs; else what differs.
+    The first of `older` is the one that was asked about. Karapace compares with all of them, whichever is named.
+    """
+    asked = next(older)
+    for old in chain((asked,), older) if new.kind == "AVRO" else ():
+        if found := _avro_reason(registry, rule, old, new):
+            return old.number, found
+    return asked.number, _described(verdict) or _difference(asked, new) or _as_told(verdict)
 
 
 def _avro_reason(registry: SubjectRegistry, rule: str, old: Version, new: Version) -> str | None:
     """The first obstacle on the ways that the rule keeps open: the new schema reads the old one's records, or is
     read by it."""
     try:
-        then, now = json.loads(old.text), json.loads(new.text)
+        then, now = commented_json(old.text), commented_json(new.text)
         old_uses, new_uses = (list(_used(registry, version.uses)) for version in (old, new))
         backward = () if rule.startswith("FORWARD") else obstacles(now, then, new_uses, old_uses)
         forward = () if rule.startswith("BACKWARD") else obstacles(then, now, old_uses, new_uses)
@@ -128,7 +140,7 @@ def _used(registry: SubjectRegistry, uses: Sequence[SchemaReference]) -> Iterato
     """The schemas that are referred to, and those that these refer to."""
     for use in uses:
         version = registry.version(use.subject, use.version)
-        yield json.loads(version.text)
+        yield commented_json(version.text)
         yield from _used(registry, version.uses)
 
 

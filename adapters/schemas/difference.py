@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator
 
 from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.text_files import commented_json
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF
 from ktui.adapters.schemas.avro_fields import avro_fields, type_text
 from ktui.adapters.schemas.field import Field
@@ -72,7 +72,7 @@ def _fields(kind: str, text: str) -> Iterator[tuple[str, Field]]:
     if kind == PROTOBUF:
         yield from protobuf_fields(text)
         return
-    schema = json.loads(text)
+    schema = commented_json(text)
     if kind == JSON:
         yield from json_schema_fields(schema)
         return

@@ -2,29 +2,84 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
+from itertools import groupby
 from typing import Any
 
+from ktui.adapters.records.decoding.registry_client import is_base64
 from ktui.adapters.schemas.field import Field
 
 
 def protobuf_fields(text: str) -> Iterator[tuple[str, Field]]:
-    """ImportError without the extra `registry`; ValueError for what is no `.proto` file."""
-    from ktui.adapters.records.decoding.proto_text import descriptor_of
-
-    file = descriptor_of(text)
+    """ImportError without the extra `registry`; ValueError for what is not a `.proto` file."""
+    file = _descriptor(text)
     for message in file.message_type:
         yield from _message(message, message.name)
     for enum in file.enum_type:
         yield from _enum(enum, enum.name)
 
 
+def readable(text: str) -> str:
+    """As `.proto` text: Python's client registers a descriptor in base64, and Apicurio keeps that."""
+    if not text or not is_base64(text):
+        return text
+    try:
+        file = _descriptor(text)
+    except (ImportError, ValueError):
+        return text
+    head = [
+        "// Made from a descriptor; options, defaults, extensions, services and reserved names are left out.",
+        f'syntax = "{file.syntax or "proto2"}";',
+        *([f"package {file.package};"] if file.package else []),
+        *(f'import "{name}";' for name in file.dependency),
+    ]
+    return "\n".join((*head, *_type_lines(file.message_type, file.enum_type, file.syntax)))
+
+
+def _descriptor(text: str) -> Any:
+    from ktui.adapters.records.decoding.proto_text import descriptor_in, descriptor_of
+
+    return descriptor_in(text) if is_base64(text) else descriptor_of(text)
+
+
+def _type_lines(messages: Any, enums: Any, syntax: str) -> Iterator[str]:
+    for message in messages:
+        if not message.options.map_entry:
+            inner = _type_lines(message.nested_type, message.enum_type, syntax)
+            yield from _block(f"message {message.name}", (*_field_lines(message, syntax), *inner))
+    for enum in enums:
+        yield from _block(f"enum {enum.name}", (f"{one.name} = {one.number};" for one in enum.value))
+
+
+def _field_lines(message: Any, syntax: str) -> Iterator[str]:
+    maps = _maps(message)
+    for choice, fields in groupby(message.field, lambda field: _choice(message, field)):
+        is_labelled = not choice and syntax in ("", "proto2")
+        lines = (
+            f"{_type_text(one, maps, is_labelled=is_labelled)} {one.name} = {one.number};" for one in fields
+        )
+        yield from _block(f"oneof {choice}", lines) if choice else lines
+
+
+def _block(title: str, lines: Iterable[str]) -> tuple[str, ...]:
+    return (f"{title} {{", *(f"  {line}" for line in lines), "}")
+
+
+def _maps(message: Any) -> dict[str, Any]:
+    return {inner.name: inner for inner in message.nested_type if inner.options.map_entry}
+
+
+def _choice(message: Any, field: Any) -> str:
+    """The oneof that it stands in."""
+    is_in_one = field.HasField("oneof_index") and not field.proto3_optional
+    return str(message.oneof_decl[field.oneof_index].name) if is_in_one else ""
+
+
 def _message(message: Any, path: str) -> Iterator[tuple[str, Field]]:
-    maps = {inner.name: inner for inner in message.nested_type if inner.options.map_entry}
+    maps = _maps(message)
     for field in message.field:
         default = field.default_value if field.HasField("default_value") else None
-        is_choice = field.HasField("oneof_index") and not field.proto3_optional
-        choice = f" in oneof {message.oneof_decl[field.oneof_index].name}" if is_choice else ""
+        choice = f" in oneof {name}" if (name := _choice(message, field)) else ""
         yield f"{path}.{field.name}", Field(f"{_type_text(field, maps)} = {field.number}{choice}", default)
     for inner in message.nested_type:
         if inner.name not in maps:
@@ -38,13 +93,13 @@ def _enum(enum: Any, path: str) -> Iterator[tuple[str, Field]]:
         yield f"{path}.{value.name}", Field(f"enum value = {value.number}")
 
 
-def _type_text(field: Any, maps: dict[str, Any]) -> str:
+def _type_text(field: Any, maps: dict[str, Any], *, is_labelled: bool = False) -> str:
     name = field.type_name.rpartition(".")[2]
     if name in maps:
         key, value = maps[name].field
         return f"map<{_bare_type(key)}, {_bare_type(value)}>"
     label = _name_of(field, "label")
-    is_marked = label != "optional" or field.proto3_optional
+    is_marked = is_labelled or label != "optional" or field.proto3_optional
     return f"{label} {_bare_type(field)}" if is_marked else _bare_type(field)
 
 

@@ -25,9 +25,9 @@ from ktui.adapters.records.decoding.registry_client import (
     RegistryClient,
     SchemaId,
     Unanswered,
-    parsed,
 )
 from ktui.adapters.routes.route import Route
+from ktui.adapters.schemas.protobuf_fields import readable
 from ktui.adapters.schemas.rules import NO_RULE
 from ktui.frozen import frozen
 
@@ -99,7 +99,7 @@ class Version:
         if self.kind != PROTOBUF:
             with contextlib.suppress(ValueError, RecursionError):
                 return "\n".join(json_text.laid_out(exact_text(last_of_each(self.text))))
-        return self.text.expandtabs(_TAB)
+        return (readable(self.text) if self.kind == PROTOBUF else self.text).expandtabs(_TAB)
 
 
 @frozen
@@ -162,8 +162,7 @@ class SubjectRegistry:
     ) -> None:
         """As `RegistryClient`."""
         self._client = RegistryClient(url, timeout_s, via, tls)
-        self.url = parsed(url).url
-        """Without a login."""
+        self.url = self._client.url
         self.is_apicurio = "/ccompat/" in self.url
         """There a subject without a rule of its own says NONE, and loses its own when it is told NONE; and what is no
         schema may follow any version, until it is registered."""

@@ -15,6 +15,7 @@ from fastavro.read import LOGICAL_READERS
 from fastavro.schema import SchemaParseException, UnknownType
 
 from ktui.adapters.common.decoded_text import SchemaReader
+from ktui.adapters.common.text_files import commented_json
 from ktui.adapters.records.decoding.avro_logical import READERS, Read, prepared
 from ktui.adapters.records.decoding.registry_client import Schema
 
@@ -40,7 +41,7 @@ def parsed_schema(schema: Schema) -> tuple[Any, dict[str, Any]]:
     """As fastavro takes it, and its named types by their full names. One of FAILURES."""
     named: dict[str, Any] = {}
     _parse_references(schema, named)
-    return fastavro.parse_schema(prepared(json.loads(schema.text)), named_schemas=named), named
+    return fastavro.parse_schema(prepared(commented_json(schema.text)), named_schemas=named), named
 
 
 def written(parsed: Any, content: object) -> bytes:
@@ -148,7 +149,7 @@ def _is_empty(node: Any, named: dict[str, Any], within: tuple[str, ...]) -> bool
 def _parse_references(schema: Schema, named: dict[str, Any]) -> None:
     for reference in schema.references:
         _parse_references(reference.schema, named)
-        content = json.loads(reference.schema.text)
+        content = commented_json(reference.schema.text)
         if not (isinstance(content, dict) and _full_name(content) in named):
             fastavro.parse_schema(prepared(content), named_schemas=named)
 

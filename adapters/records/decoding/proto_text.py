@@ -7,10 +7,12 @@ Source: the language specification of proto2, proto3 and editions 2023.
 
 from __future__ import annotations
 
+from base64 import b64decode
 from collections.abc import Iterator, Sequence
 from typing import Any, Final, NoReturn
 
 from google.protobuf import descriptor_pb2, text_encoding
+from google.protobuf.message import DecodeError
 from proto_schema_parser import ast
 from proto_schema_parser.parser import Parser
 
@@ -29,7 +31,7 @@ _FEATURES: Final = "features."
 
 
 def descriptor_of(text: str) -> Any:
-    """A FileDescriptorProto without a name. ValueError for what is no `.proto` file."""
+    """A FileDescriptorProto without a name. ValueError for what is not a `.proto` file."""
     if len(text) > MOST_TEXT:
         raise ValueError("the schema is too long")
     try:
@@ -41,6 +43,14 @@ def descriptor_of(text: str) -> Any:
     except Exception as error:
         raise ValueError(f"no .proto file: {str(error).partition(chr(10))[0]}") from error
     return _file(file)
+
+
+def descriptor_in(serialized: str) -> Any:
+    """The same of one in base64. ValueError."""
+    try:
+        return descriptor_pb2.FileDescriptorProto.FromString(b64decode(serialized))
+    except DecodeError:
+        raise ValueError("not a .proto file, nor a descriptor of one") from None
 
 
 class _Refusing:

@@ -19,6 +19,7 @@ from ktui.adapters.common.decoded_text import SchemaReader
 from ktui.adapters.records.decoding.protobuf_json import JsonWriter
 from ktui.adapters.records.decoding.protobuf_known import KNOWN
 from ktui.adapters.records.decoding.registry_client import Schema
+from ktui.adapters.records.decoding.written_by import type_reference
 
 FAILURES = (
     message.DecodeError, json_format.Error, ValueError, TypeError, LookupError, RecursionError, MemoryError,
@@ -52,7 +53,15 @@ def reader_of(schema: Schema) -> SchemaReader:
             found = found.nested_types[step]
         return message_factory.GetMessageClass(found)
 
+    @cache
+    def path_of(name: str) -> tuple[int, ...]:
+        """Apicurio names a nested message without those that it stands in."""
+        nested = (path for path, found in _messages(messages, ()) if found.name == name)
+        return min(nested, key=len, default=None) or message_in(file, name)[0]
+
     def kind_of(payload: bytes) -> tuple[Any, int]:
+        if reference := type_reference(payload):
+            return class_at(path_of(reference[3:].decode())), len(reference)
         path, start = message_path(payload)
         return class_at(usual if path == _FIRST else path), start
 

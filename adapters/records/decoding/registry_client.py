@@ -21,7 +21,7 @@ from uuid import UUID
 
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.authentication.tls import web_context_of
-from ktui.adapters.common.web_address import WebAddress, parse_web_address
+from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
 from ktui.adapters.routes.route import Route
 from ktui.adapters.routes.web_server import WebServer, reason_of
 from ktui.frozen import frozen
@@ -120,9 +120,13 @@ class RegistryClient:
     ) -> None:
         """BadSettings for what is not an http or https address. A name and password may stand in it.
 
+        Several addresses with commas between them are servers of one registry.
         `tls`: which authorities are trusted beside those of the system.
         """
-        self._server = WebServer(parsed(url), timeout_s, via, web_context_of(tls), kind=_KIND)
+        context = web_context_of(tls)
+        self._servers = [WebServer(one, timeout_s, via, context, kind=_KIND) for one in addresses_of(url)]
+        self.url = ",".join(server.url for server in self._servers)
+        """Without logins."""
 
     def schema(self, wanted: SchemaId | IdFor, *, is_whole: bool = False) -> Schema:
         """`is_whole`: also with what a JSON Schema refers to, which only writing needs."""
@@ -176,7 +180,7 @@ class RegistryClient:
             serialized = _text_of(self.ask_object(what, path, (*query, ("format", "serialized"))))
         except Failed:
             serialized = text
-        return serialized if _is_base64(serialized) else _made_descriptor(text)
+        return serialized if is_base64(serialized) else _made_descriptor(text)
 
     def ask_object(self, what: str, path: str, query: Query = (), sent: object = None) -> dict[str, Any]:
         answer = self.ask(what, path, query, sent)
@@ -191,7 +195,7 @@ class RegistryClient:
         asked = f"?{urllib.parse.urlencode(query)}" if query else ""
         data = None if sent is None else json.dumps(sent).encode()
         try:
-            return json.loads(self._server.ask(f"{path}{asked}", data, method))
+            return json.loads(self._answer(f"{path}{asked}", data, method))
         except urllib.error.HTTPError as error:
             with error:
                 raise _refusal(what, error) from None
@@ -201,6 +205,20 @@ class RegistryClient:
             raise Unanswered(f"no answer from the registry: {reason_of(error)}", is_silent=True) from None
         except (ValueError, RecursionError):
             raise Unanswered("the registry's answer is not JSON") from None
+
+    def _answer(self, path: str, data: bytes | None, method: str | None) -> bytes:
+        """A server that does not answer goes last. Only a question that was not sent goes on to the next one."""
+        servers = self._servers
+        for place, server in enumerate(servers, 1):
+            try:
+                return server.ask(path, data, method)
+            except urllib.error.HTTPError:
+                raise
+            except (OSError, http.client.HTTPException) as error:
+                self._servers = [*servers[place:], *servers[:place]]
+                if place == len(servers) or not isinstance(error, urllib.error.URLError):
+                    raise
+        raise AssertionError("there is at least one address")
 
 
 def _writing_rules(rules: dict[str, Any]) -> Iterator[str]:
@@ -239,7 +257,7 @@ def _text_of(answer: dict[str, Any]) -> str:
     return text.removeprefix(_BYTE_ORDER_MARK)
 
 
-def _is_base64(text: str) -> bool:
+def is_base64(text: str) -> bool:
     try:
         base64.b64decode(text, validate=True)
     except ValueError:  # Also for text beyond ASCII.
@@ -260,5 +278,10 @@ def _made_descriptor(text: str) -> str:
 
 
 def parsed(url: str) -> WebAddress:
-    """BadSettings for what is not an http or https address."""
-    return parse_web_address(url, "--schema-registry: give an address such as http://registry:8081")
+    """The first of its addresses. BadSettings."""
+    return addresses_of(url)[0]
+
+
+def addresses_of(url: str) -> tuple[WebAddress, ...]:
+    """BadSettings for what is not an http or https address, or a list of them."""
+    return parse_web_addresses((url,), "--schema-registry: give an address such as http://registry:8081")

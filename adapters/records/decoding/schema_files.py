@@ -38,11 +38,16 @@ def read_schema(file: SchemaFile) -> Schema:
 def _of_json(path: Path, *, is_avro: bool) -> Schema:
     text = without_comments(read_text(path))  # Avro's own parser takes them.
     content = json_in(text, path)
-    if is_avro or (isinstance(content, dict) and content.get("type") in _AVRO_ONLY):
+    if is_avro or is_avro_only(content):
         from ktui.adapters.records.decoding.avro_files import with_references
 
         return with_references(text, path)
     return _with_files(text, path, "", set())
+
+
+def is_avro_only(content: object) -> bool:
+    """Whether it cannot be a JSON Schema: a union, or a type with a name."""
+    return isinstance(content, list) or (isinstance(content, dict) and content.get("type") in _AVRO_ONLY)
 
 
 def _with_files(text: str, path: Path, name: str, seen: set[str]) -> Schema:

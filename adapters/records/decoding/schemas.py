@@ -39,7 +39,7 @@ _LAST_ID: Final = (1 << 31) - 1
 _MOST_KEPT: Final = 10_000
 _TIMEOUT_S: Final = 3.0
 _RETRY_S: Final = 15.0
-"""A schema that could not be had is asked for again after so long."""
+"""A schema that could not be had is asked for again after this long."""
 _MOST_MISSED: Final = 20
 """Schemas of one subject that are asked for while none is found: its records may begin as others with a schema do."""
 

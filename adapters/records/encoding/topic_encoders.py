@@ -14,7 +14,7 @@ from ktui.adapters.common.schema_file import SchemaFile, file_of
 from ktui.adapters.records.decoding.registry_client import PROTOBUF, Absent, IdFor, RegistryClient, Schema
 from ktui.adapters.records.decoding.schema_files import read_schema
 from ktui.adapters.records.decoding.schemas import MAGIC
-from ktui.adapters.records.decoding.written_by import ID_HEADERS, WrittenSchema, guid_header
+from ktui.adapters.records.decoding.written_by import ID_HEADERS, WrittenSchema, guid_header, type_reference
 from ktui.adapters.records.encoding.kinds import encoder_of
 from ktui.adapters.records.encoding.misfit import Misfit
 from ktui.adapters.records.encoding.part_encoder import PartEncoder
@@ -68,16 +68,25 @@ class TopicEncoders:
 
 
 def newest_encoders(
-    registry: RegistryClient, topic: str, message: str | None = None, *, in_headers: bool = False
+    registry: RegistryClient,
+    topic: str,
+    message: str | None = None,
+    *,
+    in_headers: bool = False,
+    key_subject: str | None = None,
+    value_subject: str | None = None,
 ) -> TopicEncoders:
     """Waits for the registry. Failed, and Absent where values have no schema; BadSettings for one that cannot be used.
 
     `message`: of a value in Protobuf, where it is not the first one of its file. `in_headers`: where schemas are named.
+    The subjects are TOPIC-key and TOPIC-value unless others are given.
     """
-    value = _newest(registry, f"{topic}-{RecordPart.VALUE}", message, in_headers=in_headers)
+    value = _newest(registry, value_subject or f"{topic}-value", message, in_headers=in_headers)
     try:
-        return TopicEncoders(value, _newest(registry, f"{topic}-{RecordPart.KEY}", in_headers=in_headers))
+        return TopicEncoders(value, _newest(registry, key_subject or f"{topic}-key", in_headers=in_headers))
     except Absent:
+        if key_subject:
+            raise
         return TopicEncoders(value)
 
 
@@ -110,7 +119,8 @@ def encoder_as_written(
         rules = ", ".join(schema.writing_rules)
         raise BadSettings(f"{what} has rules for whoever writes, and ktui cannot carry them out: {rules}")
     prefix = data[: written.start]
-    usual = _of_schema(schema, what, lambda path: (prefix + path if prefix else b"", None))
+    reference = type_reference(data[written.start :]) if schema.kind == PROTOBUF else b""
+    usual = _of_schema(schema, what, lambda path: (prefix + (reference or path) if prefix else b"", None))
     return usual.by_type(type_name) if type_name and usual.by_type is not None else usual
 
 

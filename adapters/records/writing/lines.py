@@ -55,6 +55,8 @@ class TextLines:
     """Otherwise a byte-order mark at the start and the carriage return of a line end are no part of a record."""
     encoders: TopicEncoders | None = None
     """By schemas; values are JSON then, and blank lines are passed over."""
+    null: bytes | None = None
+    """A key or a value that is exactly this is null."""
 
     def longest(self, largest_record: int) -> int:
         """Bytes of the longest line that can be a record of this size."""
@@ -71,23 +73,25 @@ class TextLines:
                     "the first line has carriage returns in it, as spreadsheets on a Mac end lines. Make them line "
                     f"ends, for example with `tr '\\r' '\\n'`, {_AS_IT_IS}"
                 )
-        key, value = self.key, line
+        key, text = self.key, line
         if not line.strip() and self.encoders is not None and self.encoders.value is not None:
             return None
         if self.separator is not None:
-            key, found, value = line.partition(self.separator)
+            key, found, text = line.partition(self.separator)
             if not found and not line.strip():
                 return None
             if not found:
                 separator = self.separator.decode(errors="backslashreplace")
                 raise BadSettings(f"line {number}: there is no key separator {separator!r} in it")
-        if self.encoders is not None:
-            try:
-                key, value = self.encoders.key_of_text(key), self.encoders.value_of_line(value)
-            except ValueError as error:
-                raise BadSettings(f"line {number}: {error}{_advice(value)}") from None
+        key = None if key == self.null else key
+        value = None if text == self.null else text
         headers = self.headers
         if self.encoders is not None:
+            try:
+                key = self.encoders.key_of_text(key)
+                value = None if value is None else self.encoders.value_of_line(value)
+            except ValueError as error:
+                raise BadSettings(f"line {number}: {error}{_advice(text)}") from None
             headers = self.encoders.headers_of(headers, key, value)
         return NewRecord(value, key, headers, self.partition, number=number)
 
@@ -236,7 +240,7 @@ def _bytes_of(value: object, what: str) -> bytes | None:
         try:
             return value.encode()
         except UnicodeEncodeError:
-            raise ValueError(f"{what} has half of a surrogate pair, which is no text") from None
+            raise ValueError(f"{what} has half of a surrogate pair, which is not text") from None
     if isinstance(value, dict) and value.keys() == {_BASE64} and isinstance(value[_BASE64], str):
         try:
             return base64.b64decode(value[_BASE64], validate=True)

@@ -18,6 +18,7 @@ from tests.adapters.records.decoding.stub_registry import (
     CONFLUENT_5_4,
     CONFLUENT_7_3,
     CONFLUENT_7_5,
+    KARAPACE,
     Generation,
     StubRegistry,
 )
@@ -81,6 +82,17 @@ def test_a_transitive_rule_is_about_all_versions() -> None:
         stub.answers |= {f"{path}/{number}": {"is_compatible": number != 1} for number in (1, 2, 3)}
         found = asked(stub, {**record(), "fields": []})
         assert found == SchemaCheck("FULL_TRANSITIVE", (3, 2, 1), 1, "id is gone and had no default")
+
+
+def test_karapace_says_no_to_each_version_where_one_is_in_the_way() -> None:
+    shop = {"name": "shop", "type": "string"}
+    with StubRegistry(KARAPACE) as stub:
+        stub.add_subject(
+            "orders-value", record(), record({**shop, "default": ""}), rule="BACKWARD_TRANSITIVE"
+        )
+        stub.answers["/compatibility/subjects/orders-value/versions/2"] = BARE
+        found = asked(stub, f"// with a comment\n{json.dumps(record(shop))}")
+        assert (found.broken_with, found.reason) == (1, "shop is new and has no default")
 
 
 def test_the_general_rule_counts_where_a_registry_tells_of_none() -> None:

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import json
 import re
+from base64 import b64encode
 
 import pytest
 
 from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.records.decoding.proto_text import descriptor_of
 from ktui.adapters.schemas.difference import differences, fields_of, version_fields
 from ktui.adapters.schemas.subjects import SchemaReference, Version
 
@@ -117,3 +119,32 @@ def test_what_it_refers_to_is_compared_too() -> None:
 def test_what_is_no_schema(kind: str, text: str, told: str) -> None:
     with pytest.raises(BadSettings, match=re.escape(told)):
         fields_of(kind, text)
+
+
+def test_avro_with_comments() -> None:
+    old = '{ // an order\n"type": "record", "name": "Order", "fields": [{"name": "id", "type": "long"}]}'
+    assert changes("AVRO", old, record({"name": "id", "type": "int"})) == ["~ id: long → int"]
+
+
+def test_protobuf_that_is_kept_as_a_descriptor() -> None:
+    text = """syntax = "proto3";
+package shop;
+import "item.proto";
+message Order {
+  optional int64 id = 1;
+  repeated Item items = 2;
+  map<string, double> prices = 3;
+  oneof paid {
+    string card = 4;
+    bool cash = 5;
+  }
+  enum State {
+    NEW = 0;
+  }
+}"""
+    kept = b64encode(descriptor_of(text).SerializeToString()).decode()
+    assert changes("PROTOBUF", kept, text.replace("bool", "int32")) == [
+        "~ Order.cash: bool = 5 in oneof paid → int32 = 5 in oneof paid"
+    ]
+    assert Version("orders-value", 1, 1, "PROTOBUF", kept).laid_out.partition("\n")[2] == text
+    assert Version("orders-value", 1, 1, "PROTOBUF", "none").laid_out == "none"

@@ -9,7 +9,9 @@ from uuid import UUID
 import pytest
 
 from ktui.adapters.common.decoded_text import Reading, RecordPart
+from ktui.adapters.records.again.opening import draft_of
 from ktui.adapters.records.decoding.decoder import Decoder
+from ktui.adapters.records.decoding.registry_client import Absent, RegistryClient, Unanswered
 from ktui.adapters.records.decoding.schemas import NoSchema, SchemaRegistry
 from tests.adapters.records.decoding.stub_registry import GENERATIONS, Generation, StubRegistry
 from tests.adapters.records.decoding.test_decoder import framed
@@ -141,3 +143,45 @@ async def test_no_kind_is_avro() -> None:
     with StubRegistry() as stub:
         stub.answers["/schemas/ids/1"] = {"schema": '"string"', "schemaType": None}
         assert (await read(stub, framed(1, b"\x02x"))).text == '"x"'
+
+
+def test_of_several_addresses_the_first_that_answers() -> None:
+    with StubRegistry() as stub:
+        with StubRegistry() as gone:
+            listed = f"{gone.url.replace('//', '//me:secret@')}, {stub.url}"
+        stub.add(1, '"string"')
+        client = RegistryClient(listed, 5)
+        assert (client.schema(1).text, client.url) == ('"string"', f"{gone.url},{stub.url}")
+        assert stub.logins == [None]
+        with pytest.raises(Absent):
+            client.schema(2)
+
+
+def test_what_was_sent_to_one_server_is_not_sent_to_the_next() -> None:
+    """It may have been carried out. The next question goes to the other one."""
+    with StubRegistry() as first, StubRegistry() as second:
+        first.unanswered.add("POST /subjects/a/versions")
+        second.add(1, '"string"')
+        client = RegistryClient(f"{first.url},{second.url}", 5)
+        with pytest.raises(Unanswered):
+            client.ask("it", "/subjects/a/versions", sent={})
+        assert client.schema(1).text == '"string"'
+        assert (first.asked, second.asked) == (["/subjects/a/versions"], ["/schemas/ids/1"])
+
+
+async def test_avro_with_comments_as_apicurio_keeps_it() -> None:
+    with StubRegistry() as stub:
+        stub.add(1, '{ // it\'s a text\n"type": /* plain */ "string", "doc": "http://shop"}')
+        assert (await read(stub, framed(1, b"\x02x"))).text == '"x"'
+
+
+@pytest.mark.parametrize("name", [b"Line", b"Orders"], ids=["nested", "second"])
+async def test_protobuf_of_apicurios_serializers_names_its_message(name: bytes) -> None:
+    text = 'syntax = "proto3"; message A { message Line { string shop = 1; } } message Orders { string shop = 1; }'
+    before = framed(1, bytes([len(name) + 2, 0x0A, len(name)]) + name)
+    with StubRegistry() as stub:
+        stub.add(1, text, "PROTOBUF")
+        written = record(value=before + b"\x0a\x02c2")
+        draft = await draft_of(written, Decoder(SchemaRegistry(stub.url)), RegistryClient(stub.url, 5))
+        assert json.loads(draft.texts["value"]) == {"shop": "c2"}
+        assert draft.value.bytes_of('{"shop": "c3"}') == before + b"\x0a\x02c3"

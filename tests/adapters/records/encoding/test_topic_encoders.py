@@ -121,3 +121,14 @@ def test_rules_for_writing_are_not_passed_over(stub: StubRegistry) -> None:
         "migrationRules": [{**encrypt, "mode": "UPGRADE"}],
     }
     assert encoders(stub).value_of_line(b'{"id": 7}') == SEVEN
+
+
+def test_subjects_that_are_not_named_after_the_topic(stub: StubRegistry) -> None:
+    with_keys(stub)
+    client = RegistryClient(stub.url, 5)
+    others = newest_encoders(client, "copy", key_subject="orders-key", value_subject="orders-value")
+    lines = TextLines(separator=b":", encoders=others, null=b"null")
+    assert lines.record(b'c42:{"id": 7}', 1) == NewRecord(SEVEN, KEY)
+    assert lines.record(b"c42:null", 1) == NewRecord(None, KEY)
+    with pytest.raises(Absent, match=r"subject shop\.Id is not in the registry"):
+        newest_encoders(client, "orders", key_subject="shop.Id")
