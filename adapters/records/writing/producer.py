@@ -100,7 +100,9 @@ class RecordWriter:
         self._look_at_sent()
         partition = self._partition_of(record)
         while True:  # an empty batch takes any record
-            builder, numbers = self._filling.setdefault(partition, (self._producer.create_batch(), []))
+            if partition not in self._filling:
+                self._filling[partition] = self._producer.create_batch(), []
+            builder, numbers = self._filling[partition]
             headers = [*record.headers]
             if builder.append(
                 timestamp=record.timestamp_ms, key=record.key, value=record.value, headers=headers
