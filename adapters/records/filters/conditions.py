@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Sequence
 from dataclasses import field
-from typing import Final, NamedTuple, Protocol
+from typing import ClassVar, Final, NamedTuple, Protocol
 
 from ktui.adapters.records.filters.needles import needles_of, zigzag
 from ktui.adapters.records.filters.traces import is_same, traces_of
@@ -34,6 +34,15 @@ class Contents(Protocol):
 
     @property
     def headers(self) -> Sequence[tuple[str, bytes | None]]: ...
+
+
+@frozen
+class _Contains:
+    part: bytes
+
+    @property
+    def needles(self) -> tuple[bytes, ...]:
+        return (self.part,) if self.part else ()
 
 
 @frozen
@@ -66,14 +75,8 @@ class KeyStarts:
 
 
 @frozen
-class KeyContains:
+class KeyContains(_Contains):
     """The key contains these bytes."""
-
-    part: bytes
-
-    @property
-    def needles(self) -> tuple[bytes, ...]:
-        return (self.part,) if self.part else ()
 
     def holds(self, record: Contents) -> bool:
         return record.key is not None and self.part in record.key
@@ -151,14 +154,8 @@ class ValueIs:
 
 
 @frozen
-class ValueContains:
+class ValueContains(_Contains):
     """The value contains these bytes."""
-
-    part: bytes
-
-    @property
-    def needles(self) -> tuple[bytes, ...]:
-        return (self.part,) if self.part else ()
 
     def holds(self, record: Contents) -> bool:
         return record.value is not None and self.part in record.value
@@ -179,14 +176,8 @@ class ValueMatches:
 
 
 @frozen
-class AnyContains:
+class AnyContains(_Contains):
     """Key, value, or a header's value contains these bytes: what a bare word looks for."""
-
-    part: bytes
-
-    @property
-    def needles(self) -> tuple[bytes, ...]:
-        return (self.part,) if self.part else ()
 
     def holds(self, record: Contents) -> bool:
         part = self.part
@@ -308,10 +299,7 @@ class Within:
 
     since: int | None = None
     until: int | None = None
-
-    @property
-    def needles(self) -> tuple[bytes, ...]:
-        return ()
+    needles: ClassVar[tuple[bytes, ...]] = ()
 
     def holds(self, record: Contents) -> bool:
         at = record.timestamp
@@ -326,11 +314,8 @@ class JsonHolds:
 
     expression: Expression
     read: ReadJson = field(default=lambda value, headers: json_of(value), compare=False, repr=False)
-
-    @property
-    def needles(self) -> tuple[bytes, ...]:
-        """None: JSON can write the same text in more than one way."""
-        return ()
+    needles: ClassVar[tuple[bytes, ...]] = ()
+    """None: JSON can write the same text in more than one way."""
 
     def holds(self, record: Contents) -> bool:
         found = self.read(record.value, record.headers) if record.value else ABSENT
@@ -342,10 +327,7 @@ class Without:
     """The opposite of a condition."""
 
     inner: Condition
-
-    @property
-    def needles(self) -> tuple[bytes, ...]:
-        return ()
+    needles: ClassVar[tuple[bytes, ...]] = ()
 
     def holds(self, record: Contents) -> bool:
         return not self.inner.holds(record)
@@ -370,10 +352,7 @@ class AnyOf:
     """One of these holds, or more."""
 
     parts: tuple[Condition, ...]
-
-    @property
-    def needles(self) -> tuple[bytes, ...]:
-        return ()
+    needles: ClassVar[tuple[bytes, ...]] = ()
 
     def holds(self, record: Contents) -> bool:
         return any(part.holds(record) for part in self.parts)
