@@ -10,12 +10,20 @@ from ktui.adapters.records.batches.fetch_wire import NOTHING
 from ktui.adapters.records.tail_view import PartitionPlace
 
 SILENT_S: Final = 2.0
-"""So long the records of other partitions wait for one that gives none, to come behind its older ones."""
+"""How long the records of other partitions wait for one that gives none, to come behind its older ones."""
 
 
 @dataclass(slots=True, eq=False)
 class PartitionCursor:
-    """Offsets are None until they were told."""
+    """Offsets are None until a broker has said them. It is in one of five states:
+
+    - not placed: `position` is None, until the start is looked up.
+    - free: `holder` is None; a reader of `node()` may take it.
+    - in hand: `holder` is set. `asked` starts the clock of `silent_since`, `answered` and `works` stop it. Only now can
+      `pending_from` be set; `give_back` frees it, and sets `position` back to there.
+    - troubled, in any of these: `failed` has set `trouble` and `not_before`, and `works` clears them.
+    - done: `position` has reached `stop`. A tail that follows has none.
+    """
 
     partition: int
     leader: int = NOTHING
@@ -38,7 +46,7 @@ class PartitionCursor:
     is_read: bool = True
     is_out_of_range: bool = False
     reaches_back: bool = False
-    """It begins so many offsets before the end; whether as many records lie there is to be seen."""
+    """It begins a number of offsets before the end; whether as many records lie there is to be seen."""
     needs_leader: bool = False
     preferred: int | None = None
     """A follower that the leader wants us to read from…"""
