@@ -4,10 +4,9 @@ from __future__ import annotations
 
 import struct
 from enum import StrEnum
-from typing import Final
 from uuid import UUID
 
-PREFIX: Final = 5
+from ktui.adapters.records.schema_ids import has_schema_prefix as has_schema_prefix
 
 
 class KeyFormat(StrEnum):
@@ -54,11 +53,6 @@ def key_bytes(text: str, form: KeyFormat = KeyFormat.TEXT) -> bytes:
 def is_text(key: bytes) -> bool:
     """Whether it was typed as text, and not as a number or bytes: those hold zeros, or were told as they are."""
     return b"\0" not in key
-
-
-def has_schema_prefix(key: bytes) -> bool:
-    """Whether it begins as keys do that a schema was used for: a zero, and an id of four bytes, which is above zero."""
-    return len(key) >= PREFIX and key[0] == 0 and any(key[1:PREFIX])
 
 
 def _hex(text: str) -> bytes:

@@ -13,7 +13,7 @@ from ktui.adapters.protocol.compression import TooLarge, decompress
 from ktui.adapters.records.batches.oldest_lz4 import LZ4, inflated
 from ktui.adapters.records.batches.plain_records import plain_records
 from ktui.adapters.records.batches.walk import HEADER_BYTES, RecordBatch, walk
-from ktui.adapters.records.keys import PREFIX, has_schema_prefix
+from ktui.adapters.records.schema_ids import ID_HEADERS, PREFIX, has_schema_prefix
 
 CHUNK: Final = 2_000
 """Records that are made in one call: less than a millisecond of work."""
@@ -38,15 +38,14 @@ _BEFORE_ID: Final = 23
 """Bytes of a record between its length and its key, at most."""
 _STRETCH: Final = 200
 """Bytes that are looked at closely where an id may begin: another one is likely to be near."""
-SCHEMA_HEADER: Final = b"__key_schema_id"
-VALUE_HEADER: Final = b"__value_schema_id"
+SCHEMA_HEADER, VALUE_HEADER = (name.encode() for name in ID_HEADERS.values())
 _FIRST_BYTES: Final = 1 << 16
 """In which the headers of the first record are likely to be."""
 _READER_ERRORS: Final = (
     KafkaError, ValueError, LookupError, ArithmeticError, TypeError, OSError, AssertionError, SystemError,
     MemoryError,
 )  # fmt: skip
-"""What the compiled readers raise for bytes that are no records."""
+"""What the compiled readers raise for bytes that are not records."""
 
 
 class Raw(Protocol):

@@ -24,6 +24,7 @@ from ktui.adapters.records.decoding.registry_client import (
     SchemaId,
     parsed,
 )
+from ktui.adapters.records.schema_ids import MAGIC, PREFIX, schema_id
 from ktui.adapters.routes.route import Route
 from ktui.frozen import frozen
 
@@ -32,10 +33,6 @@ __all__ = [
     "schema_id", "schemas_of",
 ]  # fmt: skip
 
-MAGIC: Final = 0
-PREFIX: Final = 5
-"""Bytes before the content: a zero and the schema's id (big-endian)."""
-_LAST_ID: Final = (1 << 31) - 1
 _MOST_KEPT: Final = 10_000
 _TIMEOUT_S: Final = 3.0
 _RETRY_S: Final = 15.0
@@ -56,17 +53,6 @@ def checked_address(url: str) -> str:
     """The address; BadSettings for what is not an http or https address."""
     parsed(url)
     return url
-
-
-def schema_id(data: bytes) -> int | None:
-    """The id at the beginning of a message; None: it does not begin as one that was written with a schema.
-
-    Registries count from 1, in Java's int: a small number in eight bytes has no id.
-    """
-    if len(data) < PREFIX or data[0] != MAGIC:
-        return None
-    number = int.from_bytes(data[1:PREFIX], "big")
-    return number if 1 <= number <= _LAST_ID else None
 
 
 Wanted = SchemaId | IdFor | SchemaFile

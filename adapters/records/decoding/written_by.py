@@ -13,14 +13,14 @@ from uuid import UUID
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.records.decoding.registry_client import IdFor
-from ktui.adapters.records.decoding.schemas import PREFIX, SchemaRegistry, Wanted, schema_id
+from ktui.adapters.records.decoding.schemas import SchemaRegistry, Wanted
+from ktui.adapters.records.schema_ids import ID_HEADERS, PREFIX, schema_id
 
 Headers = Sequence[tuple[str, bytes | None]]
 
 _GUID: Final = 1
 _GUID_BYTES: Final = 17
 _FIRST_MESSAGE: Final = b"\0"
-ID_HEADERS: Final = {part: f"__{part}_schema_id" for part in RecordPart}
 
 
 class WrittenSchema(NamedTuple):

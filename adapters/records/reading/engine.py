@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import logging
-from collections.abc import Callable
 from typing import Final
 
 from ktui.adapters.common.errors import (
@@ -28,6 +27,7 @@ from ktui.adapters.records.reading.reaching import reach_back
 from ktui.adapters.records.reading.reader import ANSWER_S, BrokerReader
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.sampling import Sampling
+from ktui.adapters.records.running_tail import OnView
 from ktui.adapters.records.tail_view import StopReason, TailSnapshot, TailState
 
 log = logging.getLogger(__name__)
@@ -38,13 +38,11 @@ _LOOK_S: Final = 5.0
 _TROUBLED_S: Final = 0.25
 """The same while a partition cannot be read."""
 _GONE_S: Final = 1.0
-"""So long a topic must be unknown before it counts as gone: a broker may not have heard of it yet."""
+"""How long a topic must be unknown before it counts as gone: a broker may not have heard of it yet."""
 _PATIENCE_S: Final = 15.0
-"""A tail with an end gives up on partitions that cannot be read for so long when all others are done."""
+"""A tail with an end gives up on partitions that cannot be read for this long when all others are done."""
 _DOUBTED: Final = 5
 """Refusals in a row, some seconds, after which a lower leader epoch is believed: it is not of a broker that lags."""
-
-OnView = Callable[[TailSnapshot], None]
 
 
 class Engine:

@@ -18,12 +18,13 @@ from ktui.adapters.records.batches.fetch import FetchedTopic
 from ktui.adapters.records.filters.by_schema import Texts
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.reading.around import Around
-from ktui.adapters.records.reading.engine import Engine, OnView
+from ktui.adapters.records.reading.engine import Engine
 from ktui.adapters.records.reading.lookup import Lookup
 from ktui.adapters.records.reading.record_buffer import Handover, Keeper
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.unread import NO_JSON, Fields, Keys, Values, keys_as_bytes
 from ktui.adapters.records.record import Record
+from ktui.adapters.records.running_tail import OnView
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Start
 from ktui.adapters.records.tail_view import TailSnapshot

@@ -6,12 +6,11 @@ from collections.abc import Callable, Sequence
 from typing import Final
 
 from ktui.adapters.records.filters.conditions import ReadJson, ReadText
-from ktui.adapters.records.keys import PREFIX, has_schema_prefix
+from ktui.adapters.records.schema_ids import ID_HEADERS, PREFIX, has_schema_prefix
 from ktui.adapters.typed.json_fields import ABSENT, json_of
 
 Headers = Sequence[tuple[str, bytes | None]]
-_KEY_HEADER: Final = "__key_schema_id"
-_VALUE_HEADER: Final = "__value_schema_id"
+_KEY_HEADER, _VALUE_HEADER = ID_HEADERS.values()
 NO_JSON: Final = "Some values are no JSON: they have no fields, and conditions on fields do not match them."
 NO_REGISTRY: Final = "Some values have a schema: their fields are known with --schema-registry only."
 NO_TIME: Final = "Some records have no time, as of old clients: conditions on time do not match them."

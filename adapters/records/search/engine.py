@@ -13,11 +13,12 @@ from ktui.adapters.common.steps import in_steps
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.protocol.error_code_list import Code
-from ktui.adapters.records.reading.engine import Engine, OnView, how_it_ended
+from ktui.adapters.records.reading.engine import Engine, how_it_ended
 from ktui.adapters.records.reading.handing_on import hand_on
 from ktui.adapters.records.reading.lookup import GONE
 from ktui.adapters.records.reading.reader import ANSWER_S
 from ktui.adapters.records.reading.start import TailedCluster, fitting, lookup_of, registry_for
+from ktui.adapters.records.running_tail import OnView
 from ktui.adapters.records.search.context import SearchContext
 from ktui.adapters.records.search.topics import MOST_FOLLOWED, NoSuchTopics, is_pattern, topics_of, words_of
 from ktui.adapters.records.tail_view import StopReason, TailSnapshot, TailState

@@ -8,11 +8,11 @@ from concurrent.futures import Future
 from contextlib import asynccontextmanager
 from dataclasses import replace
 
-from ktui.adapters.records.reading.engine import OnView
 from ktui.adapters.records.reading.record_buffer import Handover, Keeper
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.start import TailedCluster, look_around, with_rack
 from ktui.adapters.records.record import Record
+from ktui.adapters.records.running_tail import OnView
 from ktui.adapters.records.search.context import SearchContext
 from ktui.adapters.records.search.engine import Search
 from ktui.adapters.records.tail_spec import TailSpec

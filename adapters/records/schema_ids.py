@@ -1,0 +1,22 @@
+"""What says that a key or a value was written by a schema of a registry: its first bytes, or a header."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui.adapters.common.decoded_text import RecordPart
+
+MAGIC: Final = 0
+PREFIX: Final = 5
+"""Bytes before the content: a zero and the schema's id (big-endian)."""
+ID_HEADERS: Final = {part: f"__{part}_schema_id" for part in RecordPart}
+
+
+def has_schema_prefix(data: bytes) -> bool:
+    """Registries count from 1, in Java's int: a small number in eight bytes has no id."""
+    return len(data) >= PREFIX and data[0] == MAGIC and data[1] < 0x80 and any(data[1:PREFIX])
+
+
+def schema_id(data: bytes) -> int | None:
+    """The id at their beginning; None: they do not begin as if a schema was used."""
+    return int.from_bytes(data[1:PREFIX], "big") if has_schema_prefix(data) else None
