@@ -12,7 +12,7 @@ from ktui.adapters.changes.lock import Lock
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import Source
 from ktui.adapters.common.errors import ConnectStep, ZooKeeperFailed
-from ktui.adapters.common.web_address import parse_web_address
+from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.connections.target import Target
 from ktui.adapters.live.advice import with_advice
@@ -167,7 +167,7 @@ class Cluster:
         """Somebody wants all of it to be tried now, also a login that was refused."""
         # Only its own: one process may ask many clusters, and their refused logins stay held back.
         urls = filter(None, (self.target.schema_registry, *self.target.metrics_urls.values()))
-        own = [parse_web_address(url, "not an http or https address") for url in urls]
+        own = parse_web_addresses(urls, "not an http or https address")
         login_turns.wish_all((*self.target.connect, *own))
         for pool in {self.pool, self.controllers}:
             pool.wish()

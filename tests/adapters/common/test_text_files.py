@@ -31,7 +31,7 @@ def test_a_text_is_the_same_however_it_was_saved() -> None:
         ("a=1\nb=ü".encode("latin-1"), "f: line 2: not UTF-8; save it as UTF-8"),
         ("a=1".encode("utf-16-le"), "f is saved as UTF-16; save it as UTF-8"),
         ("a=1".encode("utf-16-be"), "f is saved as UTF-16; save it as UTF-8"),
-        (codecs.BOM_UTF16_LE + b"a", "f is damaged, or no text; save it as UTF-8"),
+        (codecs.BOM_UTF16_LE + b"a", "f is damaged, or is not text; save it as UTF-8"),
         (b"PK\x03\x04 and so on\0", "f is not a text file"),
     ],
 )
