@@ -34,7 +34,7 @@ def keep_what_is_loaded() -> None:
 
 @contextmanager
 def kept(objects: int | None = None, *, least: int = MANY) -> Iterator[None]:
-    """Around work that makes about so many objects which are no garbage; None: that turns out.
+    """Around work that makes about this many objects which are not garbage; None: that turns out.
 
     Many of them are left out of every collection from then on: looking through them again and again takes as long as
     making them, and holds all threads. Cycles that are garbage at this very moment stay as well: some kilobytes.

@@ -29,7 +29,7 @@ from ktui.frozen import frozen
 MOST_LETTERS: Final = 1_000_000
 MOST_CAUSES: Final = 2_000
 LISTED: Final = 500
-"""So many letters of a cause are kept for a list: the newest."""
+"""This many letters of a cause are kept for a list: the newest."""
 _LOOKED_AT: Final = 4
 """Offsets at the end of a partition; the last ones may be ends of transactions."""
 _LONGEST_KEY: Final = 256
@@ -126,7 +126,7 @@ class CauseCounter:
     async def step(
         self, brokers: Brokers, state_folder: Path, cluster_id: str | None, *, within_s: float = inf
     ) -> Causes:
-        """What is known after reading on for about so long. AdapterError."""
+        """What is known after reading on for about this long. AdapterError."""
         log = await TopicLog.of(brokers, self.topic)
         spans = await log.spans()
         if log.id != self._topic_id or any(self._is_outdated(*each) for each in spans.items()):

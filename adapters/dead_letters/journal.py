@@ -44,7 +44,7 @@ class Batch:
 
     letters: tuple[LetterId, ...]
     written: Written | None = None
-    """None: it is no transaction."""
+    """None: it is not a transaction."""
 
 
 class Ending(Enum):

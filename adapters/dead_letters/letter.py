@@ -14,7 +14,7 @@ from ktui.adapters.records.record import Headers, Record
 SENT_BACK: Final = "ktui-sent-back"
 """The header that counts how often a record was sent back."""
 MOST_RETURNS: Final = 2
-"""A record that has come back so often stays."""
+"""A record that has come back this often stays."""
 _ID_DIGITS: Final = 8
 _LONGEST: Final = 300
 """Characters of a message that count for its cause."""

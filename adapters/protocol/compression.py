@@ -68,7 +68,7 @@ def _gzip_bounded(data: memoryview) -> bytes:
 
 
 def _bounded(into: Callable[[memoryview, bytearray], int], data: memoryview) -> bytes:
-    """Their outlines say at most so much: whether it is, is seen by unpacking into that much room."""
+    """Their outlines say at most this much: whether it is, is seen by unpacking into that much room."""
     room = bytearray(MOST_INFLATED)
     try:
         return bytes(memoryview(room)[: into(data, room)])

@@ -38,7 +38,7 @@ class Record(NamedTuple):
     """None: a tombstone."""
     headers: Headers = ()
     cut: int = 0
-    """So many bytes of the value were left out where only its beginning is kept; `RunningTail.around` brings them."""
+    """This many bytes of the value were left out where only its beginning is kept; `RunningTail.around` brings them."""
 
     @property
     def size(self) -> int:

@@ -40,7 +40,7 @@ class RunningTail(Protocol):
     ) -> Future[tuple[Record, ...]]:
         """The record at this offset and its neighbours on the partition, whole and whatever the filter says.
 
-        So many before and after it, fewer where the partition ends. `before=0, after=0` brings the one record.
+        This many before and after it, fewer where the partition ends. `before=0, after=0` brings the one record.
         AdapterError as the future's exception. The tail itself is not disturbed. `topic`: which one of several.
         """
 

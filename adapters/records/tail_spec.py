@@ -37,7 +37,7 @@ class TailSpec:
     reads_all_partitions: bool = False
     """Also where an exact key and a learned partitioner would leave partitions out."""
     max_records: int | None = None
-    """It ends when so many records have matched."""
+    """It ends when this many records have matched."""
     bytes_per_s: int | None = POLITE_BYTES_PER_S
     """From all brokers together; None: as much as they give."""
     isolation: Isolation = Isolation.READ_COMMITTED
@@ -45,7 +45,7 @@ class TailSpec:
     kept_bytes: int = KEPT_BYTES
     """Memory for matched records; when it is full, the oldest are dropped from the view, and counted."""
     longest_value: int | None = 1 << 16
-    """Of a longer value so many bytes are kept in the view; None: all."""
+    """Of a longer value this many bytes are kept in the view; None: all."""
     rack: str | None = None
     """`client.rack`: where the cluster offers it, a follower in this rack is read instead of the leader."""
     begun: int = 0

@@ -33,7 +33,7 @@ class Earliest:
 
 @frozen
 class Back:
-    """So many records before the end of each partition; of more than a thousand, so many offsets."""
+    """This many records before the end of each partition; of more than a thousand, this many offsets."""
 
     count: int
 
@@ -95,6 +95,6 @@ def parse_start(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Start:
     except NotAMoment as error:
         others = ""
         if error.advice.startswith(ADVICE):
-            others = "give earliest, latest, -N (so many back) or +OFFSET, or "
+            others = "give earliest, latest, -N (N records back) or +OFFSET, or "
         raise ValueError(f"{text!r} is not a place to start: {others}{error.advice}") from None
     return Since(at_ms, written(at_ms, zone))

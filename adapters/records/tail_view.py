@@ -33,7 +33,7 @@ class StopReason(StrEnum):
     END = "end"
     """Everything up to the end offsets of the start was read."""
     MAX = "max"
-    """So many records as were asked for have matched."""
+    """As many records as were asked for have matched."""
     INTERRUPT = "interrupt"
     """Somebody stopped it."""
     DELETED = "deleted"
@@ -65,7 +65,7 @@ class Counts:
     lost: int = 0
     """Offsets that were deleted by retention or otherwise before they could be read."""
     damaged: int = 0
-    """Batches that could not be read: a wrong checksum, or bytes that are no records. A note says which."""
+    """Batches that could not be read: a wrong checksum, or bytes that are not records. A note says which."""
     bytes: int = 0
     """Of all answers to fetches, those for samples included."""
     bytes_per_s: float = 0.0

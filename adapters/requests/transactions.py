@@ -22,7 +22,7 @@ class Transaction:
     state: str
     """In Kafka's own words: Ongoing, PrepareCommit, …"""
     timeout_s: float
-    """After so long the coordinator aborts it."""
+    """After this long the coordinator aborts it."""
     started_at: float | None
     """Seconds since the epoch; None: none is open."""
 

@@ -18,7 +18,7 @@ from ktui.adapters.schemas.subjects import SchemaSubject, SubjectRegistry, Subje
 from ktui.frozen import frozen
 
 PERIOD_S: Final = 30.0
-"""What is looked at is asked for again after so long."""
+"""What is looked at is asked for again after this long."""
 RETRY_S: Final = 5.0
 """The same for the names, where there was no answer."""
 AT_ONCE: Final = 8

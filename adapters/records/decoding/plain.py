@@ -22,7 +22,7 @@ def text_of(data: bytes) -> str:
 
 
 def start_of(data: bytes, most: int) -> str:
-    """At most so many characters from the beginning, never half of one."""
+    """At most this many characters from the beginning, never half of one."""
     piece = data[: 4 * most]
     decoder = codecs.getincrementaldecoder("utf-8")("backslashreplace")
     return decoder.decode(piece, final=len(piece) == len(data))[:most]

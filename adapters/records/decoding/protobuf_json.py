@@ -70,7 +70,7 @@ class JsonWriter:
             else:
                 inner[field.name] = [self._slowly(one) for one in value]
         plain = self._quickly(rest)
-        return {**plain, **inner} if inner else plain  # A StringValue and its like are no objects.
+        return {**plain, **inner} if inner else plain  # A StringValue and its like are not objects.
 
     def _map(self, content: Any) -> dict[str, Any]:
         return {

@@ -28,7 +28,7 @@ class Encoder(NamedTuple):
 
 
 def bytes_in(content: object, encoding: str = "utf-8") -> bytes | None:
-    """Of text, or of what is no text in base64, as `ktui tail` writes them; None for other JSON."""
+    """Of text, or of what is not text in base64, as `ktui tail` writes them; None for other JSON."""
     match content:
         case str():
             try:

@@ -60,7 +60,7 @@ class Learner:
         self._judge(partition, key)
 
     def looks(self, records: int) -> int:
-        """How many keys of a batch of so many records are worth a look while reading."""
+        """How many keys of a batch of this many records are worth a look while reading."""
         self._read += records
         allowed = _FREE_LOOKS + self._read // _LOOK_EVERY - self._looked
         taken = max(0, min(allowed, _LOOKS_A_BATCH, records))

@@ -122,6 +122,6 @@ PARTITIONERS: Final[Mapping[str, tuple[Hash, Choose]]] = {
 
 
 def partition_of(name: str, key: bytes, count: int) -> int:
-    """Where the partitioner of this name puts a key among so many partitions."""
+    """Where the partitioner of this name puts a key among this many partitions."""
     hashed, choose = PARTITIONERS[name]
     return choose(hashed(key), count)

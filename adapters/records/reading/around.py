@@ -19,7 +19,7 @@ from ktui.adapters.requests.list_offsets import At
 _ANSWER_S: Final = 10.0
 _BYTES: Final = 1 << 18
 _MOST_FETCHES: Final = 50
-"""After so many what was found is all that is told."""
+"""After this many fetches it makes do with what it has found."""
 
 
 class Around:
@@ -36,7 +36,7 @@ class Around:
         self._left = _MOST_FETCHES
 
     async def look(self, offset: int, *, before: int, after: int) -> tuple[Record, ...]:
-        """The record at the offset, if it is there, so many before it and so many after it. AdapterError."""
+        """The record at the offset, if it is there, with its neighbours before and after it. AdapterError."""
         leader = await self._leader()
         earliest, latest = await self._range(leader)
         newer = await self._forward(leader, max(offset, earliest), latest, after + 1)
@@ -68,7 +68,7 @@ class Around:
         return earliest, latest
 
     async def _forward(self, leader: int, first: int, end: int, count: int) -> list[Record]:
-        """The first so many records from an offset on."""
+        """The first `count` records from an offset on."""
         found: list[Record] = []
         while first < end and len(found) < count and self._left > 0:
             records, first = await self._fetch(leader, first, end)
@@ -76,7 +76,7 @@ class Around:
         return found[:count]
 
     async def before(self, leader: int, earliest: int, end: int, count: int) -> list[Record]:
-        """The last so many records below an offset: farther and farther back, since offsets may have gaps."""
+        """The last `count` records below an offset: farther and farther back, since offsets may have gaps."""
         found: list[Record] = []
         span = count
         while end > earliest and len(found) < count and self._left > 0:

@@ -8,7 +8,7 @@ from collections import deque
 from typing import Final
 
 _BURST_S: Final = 0.25
-"""So much of the budget may come at once after a pause."""
+"""This much of the budget may come at once after a pause."""
 _LEAST_FETCH: Final = 1 << 14
 _MOST_FETCH: Final = 1 << 20
 _FREE_FETCH: Final = 5 << 20
@@ -58,7 +58,7 @@ class Budget:
         return min(self.fetch_bytes, _FREE_PARTITION)
 
     def spend(self, count: int) -> None:
-        """An answer of so many bytes came."""
+        """An answer of this many bytes came."""
         if self.bytes_per_s is not None:
             self._left -= count
 

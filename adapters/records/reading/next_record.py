@@ -16,7 +16,7 @@ from ktui.adapters.records.record import Record
 _BYTES: Final = 1 << 16
 """A broker gives the first batch whole, however large it is."""
 _MOST_FETCHES: Final = 50
-"""After so many that held nothing but aborted records, none is told."""
+"""After this many fetches that held nothing but aborted records, none is told."""
 
 
 class Everything:

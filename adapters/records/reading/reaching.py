@@ -1,4 +1,4 @@
-"""So many records before the end, where offsets have gaps: ends of transactions, and what was aborted or compacted."""
+"""Counts records back from the end, where ends of transactions, aborts and compaction leave gaps in offsets."""
 
 from __future__ import annotations
 
@@ -35,7 +35,7 @@ async def reach_back(run: TailContext, pool: BrokerPool, lookup: Lookup) -> None
     topic = FetchedTopic(run.spec.topic, run.topic_id)
 
     async def first(cursor: PartitionCursor, count: int, farthest: int) -> int | None:
-        """The offset of the last record but so many; None: it is not known."""
+        """The offset of the record that is this many before the end; None: it is not known."""
         look = Around(pool, lookup, topic, cursor.partition, run.spec.isolation)
         try:
             records = await look.before(cursor.leader, farthest, cursor.end or 0, count)

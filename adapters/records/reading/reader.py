@@ -32,7 +32,7 @@ MAX_WAIT_MS: Final = 500
 ANSWER_S: Final = 10.0
 """Time for a fetch, its waiting included."""
 _PREFERRED_S: Final = 300.0
-"""So long a follower is read before the leader is asked again: as Java's metadata.max.age.ms."""
+"""How long a follower is read before the leader is asked again: as Java's metadata.max.age.ms."""
 _RETRY_S: Final = 0.1
 _EASE_S: Final = 0.1
 """At the end of a busy topic fetches are sent no oftener, as no screen draws oftener: a broker answers at once for a

@@ -41,7 +41,7 @@ class TailContext:
         """Something for whoever hands records on: there are more, or a partition was read further."""
         self._is_giving = False
         self.patience_s = SILENT_S
-        """So long records wait for a partition that gives none."""
+        """How long records wait for a partition that gives none."""
         self.budget = Budget(spec.bytes_per_s)
         self.topic_id: bytes | None = None
         self.cursors: dict[int, PartitionCursor] = {}
@@ -182,7 +182,7 @@ class TailContext:
         self.is_dirty = True
 
     def count_bytes(self, count: int) -> None:
-        """An answer of so many bytes came."""
+        """An answer of this many bytes came."""
         self.bytes += count
         self.budget.spend(count)
         self.is_dirty = True

@@ -223,7 +223,7 @@ def look_around(
     at: tuple[int, int],
     span: tuple[int, int],
 ) -> Future[tuple[Record, ...]]:
-    """`RunningTail.around`, from any thread. `at`: partition and offset; `span`: so many before and after."""
+    """`RunningTail.around`, from any thread. `at`: partition and offset; `span`: this many before and after."""
 
     async def look() -> tuple[Record, ...]:
         pool, topic = cluster.pool, FetchedTopic(run.spec.topic, run.topic_id)

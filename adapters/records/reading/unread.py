@@ -11,7 +11,7 @@ from ktui.adapters.typed.json_fields import ABSENT, json_of
 
 Headers = Sequence[tuple[str, bytes | None]]
 _KEY_HEADER, _VALUE_HEADER = ID_HEADERS.values()
-NO_JSON: Final = "Some values are no JSON: they have no fields, and conditions on fields do not match them."
+NO_JSON: Final = "Some values are not JSON: they have no fields, and conditions on fields do not match them."
 NO_REGISTRY: Final = "Some values have a schema: their fields are known with --schema-registry only."
 NO_TIME: Final = "Some records have no time, as of old clients: conditions on time do not match them."
 KEYS_AS_BYTES: Final = (
@@ -59,7 +59,7 @@ def keys_as_bytes(tell: Callable[[str], object]) -> Callable[[bytes | None, Head
 
 
 class Keys:
-    """The texts of keys as `read` gives them. Where the registry knows none of many, they are no schemas' ids."""
+    """The texts of keys as `read` gives them. Where the registry knows none of many, they are not ids of schemas."""
 
     _HEADER = _KEY_HEADER
 

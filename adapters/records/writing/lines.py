@@ -52,7 +52,7 @@ class TextLines:
     headers: tuple[Header, ...] = ()
     partition: int | None = None
     keeps_bytes: bool = False
-    """Otherwise a byte-order mark at the start and the carriage return of a line end are no part of a record."""
+    """Otherwise a byte-order mark at the start and the carriage return of a line end are not part of a record."""
     encoders: TopicEncoders | None = None
     """By schemas; values are JSON then, and blank lines are passed over."""
     null: bytes | None = None
@@ -221,7 +221,7 @@ def parse_header(text: str) -> Header:
 
 
 def _plain(line: bytes, number: int, otherwise: str = "") -> bytes:
-    """Without what only says how a text was saved. BadSettings for UTF-16, whose lines are no lines here."""
+    """Without what only says how a text was saved. BadSettings for UTF-16, whose lines are not lines here."""
     if number == 1:
         if is_utf_16(line):
             other = f", {otherwise}" if otherwise else ""

@@ -35,7 +35,7 @@ _GROWTH: Final = 128
 _GRACE_S: Final = 1.0
 """A broker that cannot get its replicas' word in time says so itself, just before we give up on it."""
 _PATIENCE: Final = 3
-"""So many time-outs without an acknowledgement, then it is given up."""
+"""This many time-outs without an acknowledgement, then it is given up."""
 _CLOSING_S: Final = 1.0
 _WITHOUT_SIGN: Final = 0x7FFFFFFF
 

@@ -134,7 +134,7 @@ def _in_form(data: bytes, most: int | None, form: TextForm) -> str:
 
 
 def _shown(data: bytes | None, most: int | None) -> str:
-    """Text, what is no text as hexadecimal; what is absent or empty in a way that no text is likely to have."""
+    """Text, what is not text as hexadecimal; what is absent or empty in a way that no text is likely to have."""
     if data is None:
         return ABSENT
     if not data:
