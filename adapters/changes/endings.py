@@ -1,10 +1,12 @@
-"""How a change ends that nobody has refused: done, not known, or taken and not seen."""
+"""How a change ends that nobody has refused. An operation gathers `Evidence`; only `ended` judges it."""
 
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from dataclasses import KW_ONLY
 from typing import Final, Generic, TypeVar
 
+from ktui.adapters.changes.admin_client import TopicSeen
 from ktui.adapters.changes.plan import Outcome, OutcomeState
 from ktui.adapters.common.errors import AdapterError, UnknownOutcome
 from ktui.frozen import frozen
@@ -24,17 +26,55 @@ class Proof(Generic[T]):
     read: Callable[[], Awaitable[T]]
 
 
-def ended(lost: str | None, is_seen: bool, *, done: str, unknown: str, unseen: str = TAKEN) -> Outcome:
-    """`lost`: why there is no answer to the change. `is_seen`: whether there is a `Proof` of it.
+@frozen
+class Evidence:
+    """What an operation found out after it sent its change, with a sentence for each end that this may mean."""
 
-    `unknown` follows the reason of a lost answer: `Whether orders was deleted is not known.` `unseen`: what is told
-    of a change that the server took, and that it does not show.
-    """
-    if is_seen:
-        return Outcome(OutcomeState.DONE, done, notes=() if lost is None else (lost,))
-    if lost is not None:
-        raise UnknownOutcome(f"{lost} {unknown}")
-    return Outcome(OutcomeState.INCOMPLETE, unseen)
+    lost: str | None
+    """Why no answer came; None: the server accepted the change."""
+    is_seen: bool
+    """Whether it is known to be carried out: by a `Proof`, or by an answer that only comes afterwards."""
+    _: KW_ONLY
+    done: str = ""
+    """When it is seen."""
+    unknown: str = ""
+    """When it is not seen and the answer was lost: `Whether orders was deleted is not known.`"""
+    unseen: str = TAKEN
+    """When the server accepted it and does not show it."""
+    pending: OutcomeState = OutcomeState.INCOMPLETE
+    """The state that goes with `unseen`."""
+    is_whole: bool = True
+    """False: a part was refused, or what was made does not work."""
+    notes: tuple[str, ...] = ()
+    topic: TopicSeen | None = None
+
+    @property
+    def is_unknown(self) -> bool:
+        return self.lost is not None and not self.is_seen
+
+    @property
+    def sentences(self) -> tuple[str, ...]:
+        """The end, then the notes."""
+        if self.is_unknown:
+            return tuple(filter(None, (self.lost, self.unknown, *self.notes)))
+        lost = () if self.lost is None else (self.lost,)
+        return (self.done if self.is_seen else self.unseen, *lost, *self.notes)
+
+
+def acknowledged(sentence: str, *, is_whole: bool = True, notes: tuple[str, ...] = ()) -> Evidence:
+    """For what a server answers only after it has stored it, such as records and offsets."""
+    return Evidence(None, True, done=sentence, is_whole=is_whole, notes=notes)
+
+
+def ended(evidence: Evidence) -> Outcome:
+    """The end of every change. UnknownOutcome when there is neither an answer nor a proof."""
+    if evidence.is_unknown:
+        raise UnknownOutcome(" ".join(evidence.sentences))
+    state = OutcomeState.DONE if evidence.is_seen else evidence.pending
+    sentence, *notes = evidence.sentences
+    return Outcome(
+        state if evidence.is_whole else OutcomeState.INCOMPLETE, sentence, evidence.topic, notes=tuple(notes)
+    )
 
 
 def with_sentence(error: AdapterError, sentence: str) -> AdapterError:

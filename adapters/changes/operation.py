@@ -19,9 +19,9 @@ from ktui.adapters.changes.change import (
     Subject,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import TAKEN, Proof, ended
+from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
-from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Draft, Outcome, Plan
+from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Draft, Plan
 from ktui.adapters.changes.sentences import REQUEST_TIMED_OUT
 from ktui.adapters.changes.watch import Patience
 from ktui.adapters.cluster.model import ClusterSnapshot
@@ -93,12 +93,6 @@ class ApplyContext:
             return now is not UNKNOWN and now == proof.asked
 
         return await self.patience.until(has_taken_effect, bool)
-
-    async def ended(
-        self, lost: str | None, proof: Proof[T], *, done: str, unknown: str, unseen: str = TAKEN
-    ) -> Outcome:
-        """Look for the proof, and tell the end as `endings.ended` does."""
-        return ended(lost, await self.sees(proof), done=done, unknown=unknown, unseen=unseen)
 
     def _lost(self, sentence: str) -> str:
         self.report(ChangeProgress(ChangeStage.LOST, f"{sentence} Unknown so far; checking."))
@@ -227,8 +221,8 @@ class Operation(ABC, Generic[C]):
         return f"{subject.text} {'were' if len(subject.names) > 1 else 'was'} not {self.done}"
 
     @abstractmethod
-    async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Outcome:
-        """Send it and look until it has taken effect.
+    async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
+        """Send it and look until it has taken effect; the gate judges what was found.
 
-        Refused when the cluster said no; UnknownOutcome when it cannot be found out; any other AdapterError: not sent.
+        Refused when the cluster said no; any other AdapterError: it was not sent.
         """

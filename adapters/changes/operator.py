@@ -12,7 +12,7 @@ from typing import Any, Final
 from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer, Defaults, Identity
 from ktui.adapters.changes.audit import Audit, Intent, default_audit_path, default_state_folder
 from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.endings import with_sentence
+from ktui.adapters.changes.endings import ended, with_sentence
 from ktui.adapters.changes.guard import Guard, GuardedChange, GuardName, Refusal, check_cluster, check_typed
 from ktui.adapters.changes.lock import Lock
 from ktui.adapters.changes.operation import (
@@ -216,27 +216,27 @@ class Operator:
         """Send and watch; whatever happens, cancellation too, the result is written down."""
         operation, listener = BY_NAME[plan.operation], _Listener(report)
         context = ApplyContext(self.admin, self._patience, self._target.timeout_s, listener.hear)
-        ended, detail = "unknown", "ktui was ended before the outcome was seen"
+        result, detail = "unknown", "ktui was ended before the outcome was seen"
         audit_note: str | None = None
         try:
-            outcome = await operation.apply(context, plan, plan.change)
-            ended, detail = outcome.state.value, outcome.sentence
+            outcome = ended(await operation.apply(context, plan, plan.change))
+            result, detail = outcome.state.value, outcome.sentence
         except Refused as error:
-            ended, detail = "refused", f"{error.name}: {error}"
+            result, detail = "refused", f"{error.name}: {error}"
             raise
         except UnknownOutcome as error:
-            ended, detail = "unknown", str(error)
+            result, detail = "unknown", str(error)
             raise
         except AdapterError as error:
-            ended, detail = "not sent", str(error)
+            result, detail = "not sent", str(error)
             raise
         except asyncio.CancelledError:
-            ended = "not sent" if listener.stage is ChangeStage.CHECKING else ended
+            result = "not sent" if listener.stage is ChangeStage.CHECKING else result
             detail = operation.interrupted(plan.change, listener.stage)
             report(ChangeProgress(ChangeStage.INTERRUPTED, detail))
             raise
         finally:
-            audit_note = self._audit.result(intent, ended, detail)
+            audit_note = self._audit.result(intent, result, detail)
         return outcome, audit_note
 
     def _intent(self, plan: Plan) -> Intent:

@@ -9,6 +9,7 @@ from functools import partial
 from typing import TypeVar
 
 from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
+from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.topics.warnings import missing_brokers, named_brokers
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AdapterError, NotPermitted
@@ -54,6 +55,29 @@ class Created:
     """Whether looking again would tell nothing else."""
     is_hidden: bool = False
     """Whether this principal may not see it."""
+
+    def evidence(
+        self, lost: str | None, is_as_asked: bool, *, made: str, done: str, unknown: str
+    ) -> Evidence:
+        """`made` says that the partitions exist, without a full stop; `done`, that they have leaders too.
+
+        The controller answers after it has made them, so only a lost answer needs `is_as_asked` as a proof.
+        """
+        is_seen, is_whole = lost is None or is_as_asked, self.reason is None or self.is_hidden
+        notes = (
+            (f"Whether the partitions have leaders is not known: {self.reason}.",) if self.is_hidden else ()
+        )
+        if self.reason is not None:
+            done = f"{made}." if self.is_hidden else f"{made}, but {self.reason}."
+        return Evidence(
+            lost,
+            is_seen,
+            done=done,
+            unknown=unknown,
+            is_whole=is_whole,
+            notes=notes if is_seen else (),
+            topic=self.topic,
+        )
 
 
 @frozen

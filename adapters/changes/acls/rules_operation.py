@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import replace
 from functools import partial
 from typing import ClassVar, TypeVar
 
@@ -13,9 +12,9 @@ from ktui.adapters.changes.acls.rule_fields import RULE_FIELDS, rules_asked
 from ktui.adapters.changes.acls.rules import check_entries, principals, rules_now
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import Change, Subject, SubjectKind
-from ktui.adapters.changes.endings import Proof
+from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation
-from ktui.adapters.changes.plan import Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.common.errors import Refused
 from ktui.adapters.connections.link import Link
@@ -60,7 +59,7 @@ class RulesOperation(Operation[R]):
     def has_taken_effect(self, entries: Collection[AclEntry], there: Collection[AclEntry]) -> bool:
         """Whether these rules of now show that it has taken effect."""
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: R) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: R) -> Evidence:
         context.sent(plan)
         sending = context.admin.at_controller(partial(self.send, entries=change.entries), context.timeout_s)
         told, lost = await context.told(sending)
@@ -70,17 +69,15 @@ class RulesOperation(Operation[R]):
         if not taken:
             raise next(iter(refused.values()))
         rules = counted(len(change.entries), "rule")
-        outcome = await context.ended(
+        return Evidence(
             lost,
-            Proof(True, partial(self._look, context.admin, taken)),
+            await context.sees(Proof(True, partial(self._look, context.admin, taken))),
             done=f"{self.did.capitalize()} {f'{len(taken)} of {rules}' if refused else rules}.",
             unknown=f"Whether the rules were {self.did} is not known.",
             unseen=self.unseen,
+            is_whole=not refused,
+            notes=tuple(f"Not {self.did}: {entry.text}: {error}" for entry, error in refused.items()),
         )
-        if not refused:
-            return outcome
-        why = (f"Not {self.did}: {entry.text}: {error}" for entry, error in refused.items())
-        return replace(outcome, state=OutcomeState.INCOMPLETE, notes=(*outcome.notes, *why))
 
     async def _look(self, admin: AdminClient, entries: Collection[AclEntry]) -> bool:
         return self.has_taken_effect(entries, await rules_now(admin))

@@ -13,10 +13,10 @@ from typing import ClassVar, Final, TypeVar
 
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import Change, ConfirmKind, Subject, SubjectKind
-from ktui.adapters.changes.endings import Proof
+from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Outcome, Plan
+from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.shell import ktui_line
 from ktui.adapters.common.errors import GuardRefused, Refused
 from ktui.adapters.common.secret import Secret
@@ -80,14 +80,14 @@ class ConnectorOperation(Operation[C]):
     async def recheck(self, admin: AdminClient, change: C) -> None:
         await refuse_other_cluster(change.worker, (await admin.identity()).cluster_id)
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
         return await self.ending(context, change, await self.send(context, plan, change))
 
-    async def ending(self, context: ApplyContext, change: C, lost: str | None) -> Outcome:
+    async def ending(self, context: ApplyContext, change: C, lost: str | None) -> Evidence:
         """`lost`: why there is no answer, although it was sent."""
-        return await context.ended(
+        return Evidence(
             lost,
-            Proof(True, partial(self.has_come, change)),
+            await context.sees(Proof(True, partial(self.has_come, change))),
             done=f"{change.connector} is {self.done}.",
             unknown=f"Whether {change.connector} was {self.done} is not known.",
             unseen=f"The worker took it, but {change.connector} is not {self.done} yet.",

@@ -13,8 +13,9 @@ from ktui.adapters.changes.connectors.connector_operation import (
     ConnectorChange,
     ConnectorOperation,
 )
+from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
-from ktui.adapters.changes.plan import Draft, Outcome, Plan
+from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.common.errors import NothingToDo, Refused
 from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.model import STOPPED, Connector
@@ -69,7 +70,7 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
     def steps(self, change: C) -> Iterator[str]:
         """Each offset of now and what becomes of it."""
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
         context.sent(plan)
         method, action = self.request
         told, lost = await context.told(

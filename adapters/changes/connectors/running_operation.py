@@ -8,11 +8,10 @@ from collections.abc import Callable
 from typing import Any, Final, TypeVar
 
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
-from ktui.adapters.changes.endings import Proof
+from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.extras import best_effort, or_none
 from ktui.adapters.changes.operation import ApplyContext
-from ktui.adapters.changes.plan import Outcome, OutcomeState, Plan
-from ktui.adapters.common.errors import UnknownOutcome
+from ktui.adapters.changes.plan import Plan
 from ktui.adapters.connectors.causes import cause_of
 from ktui.adapters.connectors.model import BETWEEN, RUNNING, Connector
 
@@ -29,16 +28,15 @@ class RunningOperation(ConnectorOperation[C]):
     def proof(self, change: C) -> Proof[Any]:
         """Of the change itself, where its answer was lost: a connector runs on with what it had, too."""
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
         lost = await self.send(context, plan, change)
         if lost is not None and not await context.sees(self.proof(change)):
-            raise UnknownOutcome(f"{lost} Whether {change.connector} was {self.done} is not known.")
+            return Evidence(lost, False, unknown=f"Whether {change.connector} was {self.done} is not known.")
         found = await settled(context, change)
-        notes = () if lost is None else (lost,)
         if found is not None and self.has_taken_effect(found):
             runs = "runs" if found.state == RUNNING else f"stays {found.state.lower()}"
-            return Outcome(OutcomeState.DONE, f"{change.connector} is {self.done} and {runs}.", notes=notes)
-        return Outcome(OutcomeState.INCOMPLETE, self._trouble(change.connector, found), notes=notes)
+            return Evidence(lost, True, done=f"{change.connector} is {self.done} and {runs}.")
+        return Evidence(lost, True, done=self._trouble(change.connector, found), is_whole=False)
 
     def has_taken_effect(self, found: Connector | None) -> bool:
         """One that is paused or stopped stays so."""

@@ -9,10 +9,10 @@ from typing import ClassVar, TypeVar
 
 from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer
 from ktui.adapters.changes.change import Change, Subject, SubjectKind
-from ktui.adapters.changes.endings import Proof
+from ktui.adapters.changes.endings import Evidence, Proof, acknowledged
 from ktui.adapters.changes.groups.coordinators import at_coordinator, code_set, part_text
 from ktui.adapters.changes.operation import ApplyContext, Operation
-from ktui.adapters.changes.plan import Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.common.errors import Refused
@@ -64,31 +64,30 @@ class OffsetsOperation(Operation[O]):
     def why(self, key: PartKey, told: ChangeResult) -> str | None:
         """Words of our own for a refusal; None: the cluster's."""
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: O) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: O) -> Evidence:
         keys = self.keys(change)
         if not keys:
-            return Outcome(OutcomeState.DONE, f"{change.group} is there already; nothing was sent.")
+            return acknowledged(f"{change.group} is there already; nothing was sent.")
         context.sent(plan)
         send = partial(self.send, change=change)
         sending = at_coordinator(context.admin, change.group, send, code_set, context.timeout_s)
         told, lost = await context.told(sending)
         if told is None:
-            return await context.ended(
+            return Evidence(
                 lost,
-                Proof(True, partial(self.has_taken_effect, context.admin, change)),
+                await context.sees(Proof(True, partial(self.has_taken_effect, context.admin, change))),
                 done=self.sentence(change),
                 unknown=f"Whether the offsets of {change.group} were {self.did} is not known.",
             )
         refused = {key: one for key, one in told.items() if one.code}
         if not refused:
-            return Outcome(OutcomeState.DONE, self.sentence(change))
+            return acknowledged(self.sentence(change))
         key, first = next(iter(refused.items()))
         error = self._refusal(change, key, first)
         if len(refused) == len(keys):
             raise error
         some = f"{len(keys) - len(refused)} of {counted(len(keys), 'offset')}"
-        text = f"{some} {self.did}; {part_text(key)}: {error}"
-        return Outcome(OutcomeState.INCOMPLETE, text)
+        return acknowledged(f"{some} {self.did}; {part_text(key)}: {error}", is_whole=False)
 
     def _refusal(self, change: O, key: PartKey, told: ChangeResult) -> Refused:
         undone = f"{change.group} was not changed"

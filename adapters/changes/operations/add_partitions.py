@@ -14,14 +14,15 @@ from ktui.adapters.changes.change import (
     Subject,
     SubjectKind,
 )
+from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Impact, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import Draft, Impact, Plan
 from ktui.adapters.changes.sentences import INVALID_PARTITIONS, refusal_error
 from ktui.adapters.changes.spec import MAX_INT32, assignment_of, format_assignment
 from ktui.adapters.changes.topic_checks import counted, still_the_same, topic_there
-from ktui.adapters.changes.watch import Created, watch_created
+from ktui.adapters.changes.watch import watch_created
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused, UnknownOutcome
+from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused
 from ktui.adapters.connections.link import Link
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.requests.create_partitions import create_partitions
@@ -128,7 +129,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             raise _refusal(change, answer)
         return answer
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: AddPartitions) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: AddPartitions) -> Evidence:
         context.sent(plan)
         answer, lost = await context.answer(
             _ask(context.admin, change, context.timeout_s, validate_only=False)
@@ -140,7 +141,15 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         seen = await watch_created(
             context.admin, change.topic, change.topic_id, change.count, context.patience
         )
-        return _outcome(change, seen, lost, context.patience.wait_s)
+        count = 0 if seen.topic is None else len(seen.topic.partitions)
+        there = f"it has {counted(count, 'partition')}" if count else "it cannot be seen"
+        return seen.evidence(
+            lost,
+            count >= change.count,
+            made=f"Partitions were added to {change.topic}",
+            done=f"{change.topic} has {counted(change.count, 'partition')} now.",
+            unknown=f"Whether {change.topic} was changed is not known: after {context.patience.wait_s:.0f} s {there}.",
+        )
 
 
 def _shape_words(change: AddPartitions) -> tuple[str, ...]:
@@ -170,25 +179,3 @@ async def _ask(
 def _refusal(change: AddPartitions, answer: ChangeAnswer) -> Refused:
     needs = f"Alter on topic {change.topic}"
     return refusal_error(answer, f"{change.topic} was not changed", needs=needs)
-
-
-def _outcome(change: AddPartitions, seen: Created, lost: str | None, waited_s: float) -> Outcome:
-    topic = seen.topic
-    has_them = topic is not None and len(topic.partitions) >= change.count
-    if lost is not None and not has_them:
-        there = (
-            "it cannot be seen" if topic is None else f"it has {counted(len(topic.partitions), 'partition')}"
-        )
-        raise UnknownOutcome(
-            f"{lost} Whether {change.topic} was changed is not known: after {waited_s:.0f} s {there}."
-        )
-    notes = () if lost is None else (f"{lost} It has the partitions now.",)
-    if seen.is_hidden:
-        # The controller has made them, which is what was asked for.
-        note = f"Whether they have leaders is not known: {seen.reason}."
-        return Outcome(OutcomeState.DONE, f"Partitions were added to {change.topic}.", notes=(note,))
-    if seen.reason is not None:
-        text = f"Partitions were added to {change.topic}, but {seen.reason} (waited up to {waited_s:.0f} s)."
-        return Outcome(OutcomeState.INCOMPLETE, text, topic, notes=notes)
-    text = f"{change.topic} has {counted(change.count, 'partition')} now."
-    return Outcome(OutcomeState.DONE, text, topic, notes=notes)

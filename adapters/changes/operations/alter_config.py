@@ -18,10 +18,10 @@ from ktui.adapters.changes.change import (
     Subject,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import Proof
+from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.extras import best_effort, or_none
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Impact, Outcome, Plan
+from ktui.adapters.changes.plan import Draft, Impact, Plan
 from ktui.adapters.changes.reassignments.throttle import RATES
 from ktui.adapters.changes.sentences import INVALID_CONFIG, refusal_error, words_of
 from ktui.adapters.changes.topic_checks import still_the_same, topic_there
@@ -134,7 +134,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
             raise refusal_of(change, answer)
         return answer
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: AlterConfig) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: AlterConfig) -> Evidence:
         context.sent(plan)
         answer, lost = await context.answer(
             _ask(context.admin, change, context.timeout_s, validate_only=False)
@@ -144,9 +144,9 @@ class AlterConfigOperation(Operation[AlterConfig]):
         if lost is None:
             context.waiting("Taken; waiting until the brokers tell of it.")
         owner = change.owner.text
-        return await context.ended(
+        return Evidence(
             lost,
-            proof_of(context.admin, change, is_taken=lost is None),
+            await context.sees(proof_of(context.admin, change, is_taken=lost is None)),
             done=f"Changed {owner}: {what_text(change)}.",
             unknown=f"Whether {change.owner.subject_text} changed is not known: the brokers do not tell of it.",
             unseen=f"The cluster took the change of {owner}, but its brokers do not tell of it yet.",

@@ -15,7 +15,7 @@ from ktui.adapters.changes.change import (
     Subject,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import with_sentence
+from ktui.adapters.changes.endings import Evidence, with_sentence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.alter_config import (
     AlterConfig,
@@ -27,12 +27,12 @@ from ktui.adapters.changes.operations.alter_config import (
     steps_of,
     what_text,
 )
-from ktui.adapters.changes.plan import Draft, Impact, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import Draft, Impact, Plan
 from ktui.adapters.changes.sentences import NOT_CONTROLLER
 from ktui.adapters.changes.shell import ktui_line
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.topics.several import MOST, merged_warnings
-from ktui.adapters.common.errors import BadSettings, Refused, UnknownOutcome
+from ktui.adapters.common.errors import BadSettings, Refused
 from ktui.adapters.connections.link import Link
 from ktui.adapters.connections.target import Target
 from ktui.adapters.protocol.acl_operation import AclOperation
@@ -123,7 +123,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
             raise next(iter(refused.values()))
         return answers[0]
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: AlterConfigs) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: AlterConfigs) -> Evidence:
         context.sent(plan)
         answers, lost = await context.told(
             _ask(context.admin, change, context.timeout_s, validate_only=False)
@@ -138,7 +138,18 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         proofs = (proof_of(context.admin, one, is_taken=lost is None) for one in taken)
         seen = await asyncio.gather(*map(context.sees, proofs))
         unseen = ", ".join(one.owner.name for one, is_seen in zip(taken, seen, strict=True) if not is_seen)
-        return _outcome(change, sum(seen), unseen, lost, [str(refusal) for refusal in refused.values()])
+        done, count = sum(seen), len(change.topics)
+        text = f"Changed {count if done == count else f'{done} of {count}'} topics: {what_text(change.topics[0])}."
+        others = (text,) if done and unseen else ()  # "Changed 0" would say that none was.
+        return Evidence(
+            lost,
+            not unseen,
+            done=text,
+            unknown=f"What became of {unseen} is not known: the brokers do not tell of it.",
+            unseen=f"The cluster took the change of {unseen}, but its brokers do not tell of it yet.",
+            is_whole=not refused,
+            notes=(*others, *map(str, refused.values())),
+        )
 
 
 async def _ask(
@@ -164,25 +175,6 @@ def _refused(change: AlterConfigs, answers: Sequence[ChangeAnswer]) -> dict[str,
         for one, answer in zip(change.topics, answers, strict=False)
         if answer.code
     }
-
-
-def _outcome(
-    change: AlterConfigs, done: int, unseen: str, lost: str | None, refusals: Sequence[str]
-) -> Outcome:
-    count = len(change.topics)
-    changed = f"{count} topics" if done == count else f"{done} of {count} topics"
-    text = f"Changed {changed}: {what_text(change.topics[0])}."
-    reasons = () if lost is None else (lost,)
-    if not unseen:
-        state = OutcomeState.INCOMPLETE if refusals else OutcomeState.DONE
-        return Outcome(state, text, notes=(*reasons, *refusals))
-    seen = (text,) if done else ()  # "Changed 0" would say that none was.
-    if lost is not None:
-        unknown = f"What became of {unseen} is not known: the brokers do not tell of it."
-        raise UnknownOutcome(" ".join((*seen, lost, unknown, *refusals)))
-    untold = f"The cluster took the change of {unseen}, but its brokers do not tell of it yet."
-    sentences: tuple[str, ...] = (*seen, untold, *refusals)
-    return Outcome(OutcomeState.INCOMPLETE, sentences[0], notes=sentences[1:])
 
 
 def _undo(

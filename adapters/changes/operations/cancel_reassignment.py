@@ -15,21 +15,22 @@ from ktui.adapters.changes.change import (
     Subject,
     SubjectKind,
 )
-from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort
+from ktui.adapters.changes.endings import Evidence
+from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort, or_none
 from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.elect_leaders import (
     PartitionsToElect,
     partition_words,
     partitions_there,
 )
-from ktui.adapters.changes.plan import Draft, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.reassignments.move_throttle import brokers_of
 from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.throttle import CLEAR, Throttled, look_at
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.changes.topics.warnings import named_brokers
-from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused, UnknownOutcome
+from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.protocol.error_codes import Code
 from ktui.adapters.requests.alter_reassignments import alter_reassignments
@@ -100,7 +101,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
     def parameters(self, plan: Plan, change: CancelReassignment) -> Mapping[str, object]:
         return {"partitions": {topic: list(indexes) for topic, indexes in change.partitions.items()}}
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: CancelReassignment) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: CancelReassignment) -> Evidence:
         context.sent(plan)
         moves: dict[str, dict[int, Replicas | None]] = {
             topic: dict.fromkeys(indexes) for topic, indexes in change.partitions.items()
@@ -122,50 +123,42 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             lambda: _moving(context, asked - refused.keys()),
             lambda moving: moving is not UNKNOWN and not moving,
         )
-        if left is UNKNOWN:
-            known = "The cluster took it." if lost is None else lost
-            raise UnknownOutcome(
-                f"{known} Whether the moves have stopped is not known: nobody tells of them."
+        notes = tuple(_why(*item) for item in refused.items())
+        if left is UNKNOWN or left:
+            why = (
+                "it does not list its moves now"
+                if left is UNKNOWN
+                else f"it still moves {counted(len(left), 'partition')}"
             )
-        if lost is not None:
-            over = await _over(context, change, left, lost)
-        notes = [] if lost is None else [lost]
-        if over:
-            notes += [
-                f"{counted(len(over), 'partition')} not being moved any more: arrived, or cancelled before."
-            ]
-        notes += [_why(*item) for item in refused.items()]
-        cancelled = len(asked) - len(over) - len(refused)
-        text = (
-            f"Cancelled the move of {counted(cancelled, 'partition')}."
-            if cancelled
-            else "Nothing was cancelled."
-        )
-        if left:
-            text = f"The cluster took it, but {counted(len(left), 'partition')} still on the move."
-        state = OutcomeState.INCOMPLETE if left or refused else OutcomeState.DONE
-        return Outcome(state, text, notes=tuple(notes))
+            unknown = f"Whether the cluster stops the moves is not known: {why}."
+            return Evidence(
+                lost, False, unknown=unknown, unseen=f"The cluster took it, but {why}.", notes=notes
+            )
+        arrived = over if lost is None else await _ended_by_themselves(context, change)
+        if arrived is None:
+            unknown = "Nothing is moving any more, but whether it was cancelled cannot be seen."
+            return Evidence(lost, False, unknown=unknown)
+        if arrived:
+            notes = (
+                f"{counted(len(arrived), 'partition')} not being moved any more: arrived, or cancelled before.",
+                *notes,
+            )
+        count = len(asked) - len(arrived) - len(refused)
+        text = f"Cancelled the move of {counted(count, 'partition')}." if count else "Nothing was cancelled."
+        return Evidence(lost, True, done=text, is_whole=not refused, notes=notes)
 
 
 def _why(key: PartitionKey, told: ChangeResult) -> str:
     return f"{key[0]}-{key[1]} was not cancelled: {told.sentence}."
 
 
-async def _over(
-    context: ApplyContext, change: CancelReassignment, left: Collection[PartitionKey], lost: str
-) -> set[PartitionKey]:
-    """After a lost answer: the partitions whose move has ended by itself."""
-    if left:
-        raise UnknownOutcome(f"{lost} Whether moves will stop is not known: {len(left)} are running.")
-    over = await context.patience.until(
-        lambda: best_effort(_arrived(context.admin, change)),
-        lambda found: found is not UNKNOWN and found is not None,
-    )
-    if over is UNKNOWN or over is None:
-        raise UnknownOutcome(
-            f"{lost} Nothing is moving any more, but whether it was cancelled cannot be seen."
-        )
-    return over
+async def _ended_by_themselves(context: ApplyContext, change: CancelReassignment) -> set[PartitionKey] | None:
+    """After a lost answer: the partitions that arrived before the cancellation did. None: that cannot be seen."""
+
+    async def look() -> set[PartitionKey] | None:
+        return or_none(await best_effort(_arrived(context.admin, change)))
+
+    return await context.patience.until(look, lambda found: found is not None)
 
 
 async def _arrived(admin: AdminClient, change: CancelReassignment) -> set[PartitionKey] | None:

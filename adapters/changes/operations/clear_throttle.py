@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from functools import partial
 
+from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
@@ -13,21 +15,20 @@ from ktui.adapters.changes.change import (
     Subject,
     SubjectKind,
 )
-from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort
+from ktui.adapters.changes.endings import Evidence, Proof
+from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.throttle import Throttled, look_at, take_off
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.common.errors import (
-    AdapterError,
     BadAnswer,
     ConnectionBroke,
     NoAnswer,
     NothingToDo,
     Refused,
-    UnknownOutcome,
 )
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.frozen import frozen
@@ -94,11 +95,18 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
     def parameters(self, plan: Plan, change: ClearThrottle) -> Mapping[str, object]:
         return {"brokers": list(change.brokers), "topics": list(change.topics)}
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: ClearThrottle) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: ClearThrottle) -> Evidence:
         context.sent(plan)
         failed = await take_off(context.admin, change.brokers, change.topics, context.timeout_s)
+        lost = None
         if any(isinstance(error, (ConnectionBroke, BadAnswer)) for error in failed.values()):
-            failed = await _still_on(context, change, failed)
+            lost = "An answer was lost."
+            if not await context.sees(Proof(True, partial(_is_off, context.admin, change, set(failed)))):
+                names = ", ".join(owner.text for owner in failed)
+                return Evidence(
+                    lost, False, unknown=f"Whether the throttle was taken off {names} is not known."
+                )
+            failed = {}
         told = [f"{owner.text} ({error})" for owner, error in failed.items()]
         if failed and len(failed) == len(change.brokers) + len(change.topics):
             raise Refused(0, "NOT_CHANGED", f"The throttle was not taken off {told[0]}.")
@@ -107,27 +115,14 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
             text = f"The throttle was taken off, but not from {'; '.join(told)}."
         elif change.unseen:
             text = "The throttle was taken off where brokers answer."
-        state = OutcomeState.INCOMPLETE if failed or change.unseen else OutcomeState.DONE
-        return Outcome(state, text, notes=change.unseen)
+        return Evidence(lost, True, done=text, is_whole=not (failed or change.unseen), notes=change.unseen)
 
 
-async def _still_on(
-    context: ApplyContext, change: ClearThrottle, failed: Mapping[ConfigOwner, AdapterError]
-) -> dict[ConfigOwner, AdapterError]:
-    """Those of them that are throttled; an answer may be lost, and the throttle be off."""
-
-    async def look() -> dict[ConfigOwner, AdapterError] | Unknown:
-        now = await best_effort(look_at(context.admin, change.topics), within_s=context.timeout_s)
-        if now is UNKNOWN or now.unread:
-            return UNKNOWN
-        on = {*map(ConfigOwner.broker, now.brokers), *map(ConfigOwner.topic, now.topics)}
-        return {owner: error for owner, error in failed.items() if owner in on}
-
-    left = await context.patience.until(look, lambda found: found is not UNKNOWN and not found)
-    if left is UNKNOWN or left:
-        names = ", ".join(owner.text for owner in failed)
-        raise UnknownOutcome(f"Whether the throttle was taken off {names} is not known: an answer was lost.")
-    return left
+async def _is_off(admin: AdminClient, change: ClearThrottle, owners: set[ConfigOwner]) -> bool:
+    """Whether all brokers answer, and none of these is throttled."""
+    now = await look_at(admin, change.topics)
+    throttled = {*map(ConfigOwner.broker, now.brokers), *map(ConfigOwner.topic, now.topics)}
+    return not now.unread and owners.isdisjoint(throttled)
 
 
 def _facts(seen: Throttled) -> Iterator[str]:

@@ -6,9 +6,10 @@ from collections.abc import Iterator, Mapping
 
 from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer, Defaults, Identity, TopicSeen
 from ktui.adapters.changes.change import DocumentedChange, Grant, Subject, SubjectKind
+from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import best_effort, or_none
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Impact, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import Draft, Impact, Plan
 from ktui.adapters.changes.sentences import (
     INVALID_CONFIG,
     INVALID_PARTITIONS,
@@ -22,6 +23,7 @@ from ktui.adapters.changes.sentences import (
 )
 from ktui.adapters.changes.shell import create_words, ktui_line, shape_words
 from ktui.adapters.changes.spec import CreateTopic, check_create, format_assignment
+from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.changes.topics.warnings import (
     asked_min_isr,
     asked_replication_factor,
@@ -34,7 +36,7 @@ from ktui.adapters.changes.watch import Created, watch_created
 from ktui.adapters.cluster.min_isr import is_strict
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.topic_names import collision_fault
-from ktui.adapters.common.errors import NotPermitted, Refused, UnknownOutcome
+from ktui.adapters.common.errors import NotPermitted, Refused
 from ktui.adapters.protocol.acl_operation import AclOperation
 
 
@@ -109,7 +111,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
             raise _refusal(change, answer)
         return answer
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: CreateTopic) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: CreateTopic) -> Evidence:
         context.sent(plan)
         answer, lost = await context.answer(
             context.admin.create(change, validate_only=False, timeout_s=context.timeout_s)
@@ -122,7 +124,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
         if lost is None:
             context.waiting("Created; waiting until every partition has a leader.")
         seen = await watch_created(context.admin, change.name, topic_id, expected, context.patience)
-        return _outcome(change, seen, lost, context.patience.wait_s)
+        return _evidence(change, seen, lost, context.patience.wait_s)
 
 
 def _refuse_unknown_brokers(change: CreateTopic, identity: Identity) -> None:
@@ -153,34 +155,21 @@ def _shape(change: CreateTopic, defaults: Defaults) -> str:
     return ", ".join(parts)
 
 
-def _outcome(change: CreateTopic, seen: Created, lost: str | None, waited_s: float) -> Outcome:
+def _evidence(change: CreateTopic, seen: Created, lost: str | None, waited_s: float) -> Evidence:
     topic, name = seen.topic, change.name
-    if lost is not None and (topic is None or not _is_as_asked(topic, change)):
-        is_there = (
-            seen.reason
-            if seen.is_hidden
-            else f"no topic {name} was seen within {waited_s:.0f} s"
-            if topic is None
-            else f"a topic {name} is there, but not with the partitions and replicas that were asked for"
-        )
-        raise UnknownOutcome(f"{lost} Whether {name} was created is not known: {is_there}.")
-    notes = () if lost is None else (f"{lost} It was not there before and is now, as asked for.",)
-    if seen.is_hidden:
-        # The controller has made it, which is what was asked for.
-        return Outcome(
-            OutcomeState.DONE,
-            f"Created {name}.",
-            notes=(f"Whether it has leaders is not known: {seen.reason}.",),
-        )
-    if seen.reason is not None:
-        text = f"{name} was created, but {seen.reason} (waited up to {waited_s:.0f} s)."
-        return Outcome(OutcomeState.INCOMPLETE, text, topic, notes=notes)
-    assert topic is not None
-    factor = len(topic.partitions[0].replicas) if topic.partitions else 0
-    count = len(topic.partitions)
-    partitions = "1 partition" if count == 1 else f"{count} partitions"
-    text = f"Created {name}: {partitions}, replication factor {factor}."
-    return Outcome(OutcomeState.DONE, text, topic, notes=notes)
+    why = seen.reason if seen.is_hidden else f"no topic {name} was seen within {waited_s:.0f} s"
+    shape = ""
+    if topic is not None:
+        why = f"a topic {name} is there, but not with the partitions and replicas that were asked for"
+        factor = len(topic.partitions[0].replicas) if topic.partitions else 0
+        shape = f"{counted(len(topic.partitions), 'partition')}, replication factor {factor}"
+    return seen.evidence(
+        lost,
+        topic is not None and _is_as_asked(topic, change),
+        made=f"Created {name}" if seen.is_hidden else f"{name} was created",
+        done=f"Created {name}: {shape}.",
+        unknown=f"Whether {name} was created is not known: {why}.",
+    )
 
 
 def _is_as_asked(topic: TopicSeen, change: CreateTopic) -> bool:

@@ -8,7 +8,7 @@ from functools import partial
 
 from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer
 from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
-from ktui.adapters.changes.endings import Proof
+from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.groups.coordinators import (
     LIVE,
     GroupThere,
@@ -19,7 +19,7 @@ from ktui.adapters.changes.groups.coordinators import (
     refuse_live,
 )
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Outcome, Plan
+from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.common.errors import Refused
@@ -94,16 +94,16 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
             text = f"{undone}: it has offsets on {more[0]} by now. Look at it again."
             raise Refused(0, "CHANGED_MEANWHILE", text)
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: DeleteGroup) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: DeleteGroup) -> Evidence:
         context.sent(plan)
         send = partial(delete_group, group=change.group)
         sending = at_coordinator(context.admin, change.group, send, _codes, context.timeout_s)
         told, lost = await context.told(sending)
         if told is not None and told.code and told.code != Code.GROUP_ID_NOT_FOUND:
             raise _refusal(change, told)
-        return await context.ended(
+        return Evidence(
             lost,
-            Proof(True, partial(_is_gone, context.admin, change.group)),
+            await context.sees(Proof(True, partial(_is_gone, context.admin, change.group))),
             done=f"Deleted group {change.group}.",
             unknown=f"Whether {change.group} was deleted is not known.",
             unseen=f"The coordinator took the deletion of {change.group}, and it is still listed.",

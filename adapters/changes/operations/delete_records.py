@@ -11,11 +11,12 @@ from typing import Final
 
 from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer, TopicSeen
 from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
+from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
 from ktui.adapters.changes.groups.partition_reads import refuse_without_times
 from ktui.adapters.changes.mistaken_moments import refuse_moment
 from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Impact, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import Draft, Impact, Plan
 from ktui.adapters.changes.sentences import POLICY_VIOLATION, REQUEST_TIMED_OUT, UNKNOWN_TOPIC, refusal_error
 from ktui.adapters.changes.topic_checks import counted, still_the_same, topic_there
 from ktui.adapters.common.errors import (
@@ -24,7 +25,6 @@ from ktui.adapters.common.errors import (
     NoAnswer,
     NothingToDo,
     Refused,
-    UnknownOutcome,
 )
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.protocol.acl_operation import AclOperation
@@ -150,14 +150,14 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
     async def recheck(self, admin: AdminClient, change: DeleteRecords) -> None:
         await still_the_same(admin, change.topic, change.topic_id)
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: DeleteRecords) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: DeleteRecords) -> Evidence:
         context.sent(plan)
         told = await _cut_everywhere(context, change)
         lost = {index: one for index, one in told.items() if isinstance(one, _Missing) and one.was_sent}
         if lost:
             seen = await best_effort(_found_cut(context.admin, change, lost))
             told |= {} if seen is UNKNOWN else seen
-        return _outcome(change, told, tuple(dict.fromkeys(one.why for one in lost.values())))
+        return _evidence(change, told, " ".join(dict.fromkeys(one.why for one in lost.values())) or None)
 
 
 @frozen
@@ -172,7 +172,7 @@ _Told = dict[int, DeletedRecords | _Missing]
 """What became of each partition."""
 
 
-def _outcome(change: DeleteRecords, told: _Told, notes: tuple[str, ...]) -> Outcome:
+def _evidence(change: DeleteRecords, told: _Told, lost: str | None) -> Evidence:
     cuts = {index: one for index, one in told.items() if isinstance(one, DeletedRecords)}
     refused = {index: one.told for index, one in cuts.items() if one.told.code}
     unsent = {index: one.why for index, one in told.items() if isinstance(one, _Missing) and not one.was_sent}
@@ -182,7 +182,7 @@ def _outcome(change: DeleteRecords, told: _Told, notes: tuple[str, ...]) -> Outc
     if unknown:
         named = f"partition{'s' if len(unknown) > 1 else ''} {', '.join(unknown[:10])}"
         rest = f" {some}." if len(told) > len(unknown) else ""
-        raise UnknownOutcome(f"{' '.join(notes)} Whether records of {named} were deleted is not known.{rest}")
+        return Evidence(lost, False, unknown=f"Whether records of {named} were deleted is not known.{rest}")
     why_not = {index: f"{one.sentence}" for index, one in refused.items()} | unsent
     if why_not:
         index, why = next(iter(why_not.items()))
@@ -190,10 +190,10 @@ def _outcome(change: DeleteRecords, told: _Told, notes: tuple[str, ...]) -> Outc
             raise _refusal(change, next(iter(refused.values())))
         if not done:
             raise NoAnswer(f"{change.topic} was not changed: partition {index}: {why}.")
-        return Outcome(OutcomeState.INCOMPLETE, f"{some}; in partition {index} not: {why}.", notes=notes)
+        return Evidence(lost, True, done=f"{some}; in partition {index} not: {why}.", is_whole=False)
     until = f", up to {change.time_text}" if change.time_text else ""
     text = f"Deleted the oldest records of {change.topic} in {counted(len(cuts), 'partition')}{until}."
-    return Outcome(OutcomeState.DONE, text, notes=notes)
+    return Evidence(lost, True, done=text)
 
 
 _Bounds = dict[int, tuple[int, int, int]]

@@ -13,10 +13,10 @@ from typing import Final
 
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import Confirmation, DocumentedChange
-from ktui.adapters.changes.endings import Proof
+from ktui.adapters.changes.endings import Evidence, Proof, acknowledged
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
-from ktui.adapters.changes.plan import Draft, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.schemas.schema_operation import (
     SchemaChange,
     SchemaOperation,
@@ -149,7 +149,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         if await change.kept() != change.numbers:
             raise changed_meanwhile(change.text, "deleted")
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: DeleteSchema) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: DeleteSchema) -> Evidence:
         there = await in_thread(partial(change.left, with_deleted=False))
         context.sent(plan)
         gone, lost = await _send(context, change, for_good=False) if there else ((), None)
@@ -165,20 +165,20 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
             except AdapterError as error:
                 if not there:
                     raise
-                text = f"{change.text} is deleted, but not for good: {error}"
-                return Outcome(OutcomeState.INCOMPLETE, text)
+                return acknowledged(f"{change.text} is deleted, but not for good: {error}", is_whole=False)
 
         for_good = " for good" if change.for_good else ""
-        outcome = await context.ended(
+        more = sorted({*gone} - {*(change.numbers or gone)})
+        return Evidence(
             lost,
-            Proof(none, lambda: in_thread(partial(change.left, with_deleted=change.for_good))),
+            await context.sees(
+                Proof(none, lambda: in_thread(partial(change.left, with_deleted=change.for_good)))
+            ),
             done=f"{change.text} is deleted{for_good}.",
             unknown=f"Whether {change.text} was deleted{for_good} is not known.",
             unseen=f"The registry took it, but {change.text} is not gone{for_good} yet.",
+            notes=(f"Registered at that moment, and deleted too: {ranges_text(more)}.",) if more else (),
         )
-        more = sorted({*gone} - {*(change.numbers or gone)})
-        notes = (f"Registered at that moment, and deleted too: {ranges_text(more)}.",) if more else ()
-        return replace(outcome, notes=(*outcome.notes, *notes))
 
 
 async def _send(

@@ -7,10 +7,11 @@ from collections.abc import Mapping
 
 from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer, Defaults, TopicSeen
 from ktui.adapters.changes.change import Confirmation, DocumentedChange, Grant, Subject, SubjectKind
+from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
 from ktui.adapters.changes.groups.readers import reader_warnings, readers_of
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Impact, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import Draft, Impact, OutcomeState, Plan
 from ktui.adapters.changes.sentences import (
     DELETION_DISABLED,
     INVALID_REQUEST,
@@ -28,7 +29,7 @@ from ktui.adapters.changes.topics.extent import extents_of, offsets_in
 from ktui.adapters.changes.topics.last_write import last_write
 from ktui.adapters.changes.topics.warnings import delete_warnings, replica_brokers
 from ktui.adapters.changes.watch import Deleted, watch_deleted
-from ktui.adapters.common.errors import Refused, UnknownOutcome
+from ktui.adapters.common.errors import Refused
 from ktui.adapters.protocol.acl_operation import AclOperation
 
 
@@ -111,7 +112,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             "size_bytes": plan.impact.size_bytes,
         }
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: DeleteTopic) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: DeleteTopic) -> Evidence:
         context.sent(plan)
         return await send_deletion(context, change, plan.definitions[0])
 
@@ -121,8 +122,8 @@ def definition_of(topic: TopicSeen, overrides: Mapping[str, str] | None) -> Defi
     return Definition(topic.name, topic.id, tuple(row.replicas for row in rows), overrides)
 
 
-async def send_deletion(context: ApplyContext, change: DeleteTopic, definition: Definition) -> Outcome:
-    """Refused when the cluster said no; UnknownOutcome when it cannot be found out."""
+async def send_deletion(context: ApplyContext, change: DeleteTopic, definition: Definition) -> Evidence:
+    """Refused when the cluster said no."""
     answer, lost = await context.answer(context.admin.delete(change, timeout_s=context.timeout_s))
     if answer is not None and answer.code:
         raise await _refusal(context.admin, change, answer)
@@ -130,26 +131,25 @@ async def send_deletion(context: ApplyContext, change: DeleteTopic, definition: 
         context.waiting("Accepted; waiting until it is gone.")
     holders = replica_brokers(definition.replicas)
     seen = await watch_deleted(context.admin, change.name, change.topic_id, holders, context.patience)
-    return _outcome(change, seen, lost, context.patience.wait_s)
+    return _evidence(change, seen, lost, context.patience.wait_s)
 
 
-def _outcome(change: DeleteTopic, seen: Deleted, lost: str | None, waited_s: float) -> Outcome:
-    notes = () if lost is None else (lost,)
-    name = change.name
-    if seen.is_gone:
-        if seen.successor is not None:
-            made = f"Somebody has created another topic {name} since (id {id_text(seen.successor)})."
-            notes = (*notes, made)
-        return Outcome(OutcomeState.DONE, f"Deleted {name}.", seen.successor, notes=notes)
-    if seen.is_queued:
+def _evidence(change: DeleteTopic, seen: Deleted, lost: str | None, waited_s: float) -> Evidence:
+    name, after = change.name, f"after {waited_s:.0f} s {seen.reason}"
+    if seen.is_queued:  # That shows that the controller has accepted it, with or without an answer.
         text = f"The deletion of {name} is queued, and not done yet: {seen.reason}. It goes on by itself."
-        return Outcome(OutcomeState.QUEUED, text, notes=notes)
-    if lost is not None:
-        raise UnknownOutcome(
-            f"{lost} Whether {name} will be deleted is not known: after {waited_s:.0f} s {seen.reason}."
-        )
-    text = f"The cluster took the deletion of {name}, but after {waited_s:.0f} s {seen.reason}."
-    return Outcome(OutcomeState.QUEUED, text, notes=notes)
+        return Evidence(None, False, unseen=text, pending=OutcomeState.QUEUED, notes=(lost,) if lost else ())
+    other = seen.successor
+    return Evidence(
+        lost,
+        seen.is_gone,
+        done=f"Deleted {name}.",
+        unknown=f"Whether {name} will be deleted is not known: {after}.",
+        unseen=f"The cluster took the deletion of {name}, but {after}.",
+        pending=OutcomeState.QUEUED,
+        notes=(f"Somebody has created another topic {name} since (id {id_text(other)}).",) if other else (),
+        topic=other,
+    )
 
 
 async def _refusal(admin: AdminClient, change: DeleteTopic, answer: ChangeAnswer) -> Refused:

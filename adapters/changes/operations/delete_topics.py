@@ -7,17 +7,18 @@ from collections.abc import Mapping
 
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
+from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.delete_topic import (
     DeleteTopicOperation,
     send_deletion,
 )
-from ktui.adapters.changes.plan import Draft, Impact, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import Draft, Impact, OutcomeState, Plan
 from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.changes.topic_checks import counted, topic_there
 from ktui.adapters.changes.topics.definition import topic_id_text
 from ktui.adapters.changes.topics.several import MOST, merged_warnings
-from ktui.adapters.common.errors import AdapterError, BadSettings, Refused, UnknownOutcome
+from ktui.adapters.common.errors import AdapterError, BadSettings, Refused
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.frozen import frozen
 
@@ -91,7 +92,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         for topic in change.topics:
             await topic_there(admin, topic.name, topic.topic_id)
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: DeleteTopics) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: DeleteTopics) -> Evidence:
         context.sent(plan)
         ended = await asyncio.gather(
             *(
@@ -103,37 +104,37 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         for end in ended:
             if isinstance(end, BaseException) and not isinstance(end, AdapterError):
                 raise end
-        return _outcome(change, ended)
+        return _evidence(change, ended)
 
 
-def _outcome(change: DeleteTopics, ended: list[Outcome | BaseException]) -> Outcome:
-    outcomes = [end for end in ended if isinstance(end, Outcome)]
+def _evidence(change: DeleteTopics, ended: list[Evidence | BaseException]) -> Evidence:
+    sent = [end for end in ended if isinstance(end, Evidence)]
     failed = {
         topic.name: end
         for topic, end in zip(change.topics, ended, strict=True)
         if isinstance(end, AdapterError)
     }
-    is_unknown = any(isinstance(error, UnknownOutcome) for error in failed.values())
-    if not outcomes and not is_unknown:
+    if not sent:
         raise next(iter(failed.values()))
-    done = sum(outcome.is_done for outcome in outcomes)
-    notes = [note for outcome in outcomes for note in outcome.notes]
-    notes += [outcome.sentence for outcome in outcomes if not outcome.is_done]
-    notes += [_why(name, error) for name, error in failed.items()]
-    text = f"Deleted {done} of {counted(len(change.topics), 'topic')}."
-    if done == len(change.topics):
-        return Outcome(OutcomeState.DONE, f"Deleted {done} topics.", notes=tuple(notes))
-    if is_unknown:
-        raise UnknownOutcome(" ".join((text, *notes)))
-    # Queued is what the cluster has accepted: that goes on by itself.
-    return Outcome(OutcomeState.INCOMPLETE if failed else OutcomeState.QUEUED, text, notes=tuple(notes))
-
-
-def _why(name: str, error: AdapterError) -> str:
-    """Refusals and what is not known name their topic; of the others nothing was sent."""
-    if isinstance(error, (Refused, UnknownOutcome)):
-        return str(error)
-    return f"{name} was not deleted: {error}"
+    done, count = sum(one.is_seen for one in sent), len(change.topics)
+    notes = [sentence for one in sent for sentence in (one.sentences[1:] if one.is_seen else one.sentences)]
+    # A refusal names its topic.
+    notes += [
+        str(why) if isinstance(why, Refused) else f"{name} was not deleted: {why}"
+        for name, why in failed.items()
+    ]
+    text = f"Deleted {done} topics." if done == count else f"Deleted {done} of {count} topics."
+    if any(one.is_unknown for one in sent):
+        return Evidence(text, False, notes=tuple(notes))
+    return Evidence(
+        None,
+        done == count,
+        done=text,
+        unseen=text,
+        pending=OutcomeState.QUEUED,
+        is_whole=not failed,
+        notes=tuple(notes),
+    )
 
 
 def _fact(topic: DeleteTopic, impact: Impact) -> str:

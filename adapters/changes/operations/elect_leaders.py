@@ -15,13 +15,14 @@ from ktui.adapters.changes.change import (
     Subject,
     SubjectKind,
 )
+from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.cluster.partitions import Partition
-from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused, UnknownOutcome
+from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.protocol.error_codes import Code
 from ktui.adapters.requests.change_result import ChangeResult
@@ -102,7 +103,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
     def parameters(self, plan: Plan, change: ElectLeaders) -> Mapping[str, object]:
         return {"partitions": {topic: list(indexes) for topic, indexes in change.partitions.items()}}
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: ElectLeaders) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: ElectLeaders) -> Evidence:
         context.sent(plan)
         timeout_s = context.timeout_s * SERVER_SHARE
         told, lost = await context.told(
@@ -121,10 +122,26 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
             lambda: _missing(context, asked - refused.keys()),
             lambda found: found is not UNKNOWN and not found,
         )
-        if missing is UNKNOWN:
-            known = "The cluster took it." if lost is None else lost
-            raise UnknownOutcome(f"{known} Which brokers lead now is not known: nobody tells of it.")
-        return _outcome(len(asked), missing, refused, lost)
+        done = 0 if missing is UNKNOWN else len(asked) - len(missing) - len(refused)
+        some = (
+            counted(done, "partition")
+            if done == len(asked)
+            else f"{done:,} of {counted(len(asked), 'partition')}"
+        )
+        why = (
+            "the brokers do not say which of them lead now"
+            if missing is UNKNOWN
+            else "no leader has changed yet"
+        )
+        return Evidence(
+            lost,
+            done > 0,
+            done=f"{some} {'has its' if done == 1 else 'have their'} preferred leader now.",
+            unknown=f"Whether leaders will change is not known: {why}.",
+            unseen=f"The cluster took it, but {why}.",
+            is_whole=done == len(asked),
+            notes=tuple(f"{_why(key, one)}." for key, one in list(refused.items())[:10]),
+        )
 
 
 async def partitions_there(
@@ -155,26 +172,6 @@ async def _missing(context: ApplyContext, asked: set[tuple[str, int]]) -> list[t
         if p.leader == p.replicas[0]
     }
     return sorted(asked - led)
-
-
-def _outcome(
-    asked: int,
-    missing: list[tuple[str, int]],
-    refused: Mapping[tuple[str, int], ChangeResult],
-    lost: str | None,
-) -> Outcome:
-    done = asked - len(missing) - len(refused)
-    notes = [] if lost is None else [lost]
-    notes += [f"{_why(key, one)}." for key, one in list(refused.items())[:10]]
-    if not missing and not refused:
-        text = (
-            f"{counted(asked, 'partition')} {'has its' if asked == 1 else 'have their'} preferred leader now."
-        )
-        return Outcome(OutcomeState.DONE, text, notes=tuple(notes))
-    if lost is not None and not done:
-        raise UnknownOutcome(f"{lost} Whether leaders will change is not known: none has yet.")
-    text = f"{done:,} of {counted(asked, 'partition')} have their preferred leader now."
-    return Outcome(OutcomeState.INCOMPLETE, text, notes=tuple(notes))
 
 
 def _why_none(wanted: Mapping[tuple[str, int], Partition]) -> str:

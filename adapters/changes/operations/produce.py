@@ -8,9 +8,10 @@ from dataclasses import dataclass, field, replace
 
 from ktui.adapters.changes.admin_client import AdminClient, TopicSeen, TopicWriter
 from ktui.adapters.changes.change import Change, DocumentedChange, Grant, Subject, SubjectKind
+from ktui.adapters.changes.endings import Evidence, acknowledged
 from ktui.adapters.changes.extras import best_effort
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import ChangeStage, Draft, Impact, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import ChangeStage, Draft, Impact, Plan
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
 from ktui.adapters.common.errors import AdapterError, BadSettings, NotPermitted, Refused, UnknownOutcome
 from ktui.adapters.protocol.acl_operation import AclOperation
@@ -104,7 +105,7 @@ class ProduceOperation(Operation[Produce]):
         unknown = "" if not first else f"; {_from(first)}"
         return f"Interrupted. {_written(change.tally)} to {change.topic}{unknown}."
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: Produce) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: Produce) -> Evidence:
         assert change.seen is not None
         writer = await context.admin.writer(change.seen)
         try:
@@ -125,7 +126,7 @@ class ProduceOperation(Operation[Produce]):
                 await writer.close()
             finally:  # an interrupt may come here as well
                 change.tally.take(writer)
-        return Outcome(OutcomeState.DONE, f"{_written(change.tally)} to {change.topic}.")
+        return acknowledged(f"{_written(change.tally)} to {change.topic}.")
 
 
 async def _write(change: Produce, writer: TopicWriter, limit: SizeLimit) -> None:
@@ -152,7 +153,7 @@ def _check_partition(topic: str, record: NewRecord, count: int) -> None:
         raise BadSettings(f"{at_line(record.number)}{topic} has {known}, not {record.partition}")
 
 
-def _ended_early(change: Produce, error: AdapterError) -> Outcome:
+def _ended_early(change: Produce, error: AdapterError) -> Evidence:
     """Raise it, with how far it came; what the cluster did not refuse is an outcome when records are stored."""
     tally, first = change.tally, change.tally.first_unwritten
     far = [f"{_written(tally)} before that"] if tally.records else []
@@ -164,11 +165,11 @@ def _ended_early(change: Produce, error: AdapterError) -> Outcome:
         case Refused():
             raise Refused(error.code, error.name, text) from None
         case UnknownOutcome():
-            raise UnknownOutcome(text) from None
+            return Evidence(text, False)
     if not tally.records:
         raise error
     tally.stopped_by = error
-    return Outcome(OutcomeState.INCOMPLETE, text)
+    return acknowledged(text, is_whole=False)
 
 
 def _from(first: int) -> str:

@@ -2,8 +2,6 @@
 
 from __future__ import annotations
 
-import asyncio
-import time
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Final
@@ -19,10 +17,11 @@ from ktui.adapters.changes.change import (
     Subject,
     SubjectKind,
 )
-from ktui.adapters.changes.endings import with_sentence
+from ktui.adapters.changes.endings import Evidence, with_sentence
 from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import ChangeStage, Draft, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import ChangeStage, Draft, OutcomeState, Plan
+from ktui.adapters.changes.reassignments.arrival import watch_moves, why_left
 from ktui.adapters.changes.reassignments.hidden import Hidden, hidden_on
 from ktui.adapters.changes.reassignments.move_throttle import MoveThrottle, brokers_of
 from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
@@ -35,28 +34,21 @@ from ktui.adapters.changes.topics.warnings import named_brokers
 from ktui.adapters.common.errors import (
     AdapterError,
     BadSettings,
+    NoAnswer,
     NothingToDo,
     NotPermitted,
     Refused,
-    UnknownOutcome,
 )
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.protocol.error_codes import Code
 from ktui.adapters.requests.alter_reassignments import alter_reassignments
 from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.requests.reassignments import Reassignment
 from ktui.adapters.typed.fields import Values
 from ktui.frozen import frozen
 
 MOST: Final = 1_000
 """In one go: what a person may still look through. More is done in parts."""
-_SELDOM: Final = 5
-"""A move takes its time: it is looked at so much less often than what is done at once."""
-_BLIND: Final = 20
-"""While nobody tells whether anything moves, we wait this many times as long as for other changes."""
 _MOST_FACTS: Final = 400
-_Left = Mapping[PartitionKey, Replicas | None]
-"""Partitions that are not where they should be, with the brokers that they are on; None: they are gone."""
 _GIGABYTE: Final = 1_000_000_000
 _SLOW: Final = 100_000
 """Bytes a second below which a unit may have been forgotten."""
@@ -189,7 +181,7 @@ class ReassignOperation(Operation[Reassign]):
         said = super().interrupted(change, stage)
         return said if change.throttle is None or stage is ChangeStage.CHECKING else f"{said} {_STAYS_ON}"
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: Reassign) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: Reassign) -> Evidence:
         now = await replicas_now(context.admin, change.moves)
         throttle = MoveThrottle(context.admin, now, change.moves, context.timeout_s)
         context.sent(plan)
@@ -206,30 +198,13 @@ class ReassignOperation(Operation[Reassign]):
             if notes:
                 raise with_sentence(error, " ".join((f"{str(error).rstrip('.')}.", *notes))) from error
             raise
-        notes = (
-            *(() if lost is None else (lost,)),
-            *(f"Not moved: {_why(*item)}." for item in refused.items()),
-        )
+        notes = tuple(f"Not moved: {_why(*item)}." for item in refused.items())
         asked = {key: new for key, new in change.moves.items() if key not in refused}
-        if not change.waits:
-            return _started(change, len(asked), notes, lost)
-        left = await _watch(context, asked, throttle)
-        ended = await throttle.take_off()
-        notes = (*notes, *ended.notes)
-        if left is UNKNOWN:
-            text = "Nothing is being moved any more, but where the partitions are now cannot be seen."
-            raise UnknownOutcome(" ".join((text, *notes)))
-        if lost is not None and left:
-            raise UnknownOutcome(f"{lost} Whether partitions will move is not known: none is being moved.")
-        is_whole = not (refused or left or ended.is_left)
-        if change.drained is not None:
-            moved = {topic for topic, _ in change.moves}
-            hidden = await hidden_on(context.admin, change.drained, moved.__contains__)
-            notes = notes if hidden is None else (*notes, hidden.sentence)
-            is_whole &= hidden is None or hidden.is_down
-        state = OutcomeState.DONE if is_whole else OutcomeState.INCOMPLETE
-        text = f"Moved {counted(len(asked) - len(left), 'partition')}."
-        return Outcome(state, text, notes=(*notes, *_why_left(left)))
+        if change.waits:
+            evidence = await _arrival(context, change, asked, throttle, lost)
+        else:
+            evidence = _started(change, len(asked), lost)
+        return replace(evidence, is_whole=evidence.is_whole and not refused, notes=(*notes, *evidence.notes))
 
     async def _send(
         self, context: ApplyContext, change: Reassign
@@ -255,62 +230,39 @@ def _nothing(hidden: Hidden | None) -> Refused:
     return NotPermitted(Code.TOPIC_AUTHORIZATION_FAILED, "TOPIC_AUTHORIZATION_FAILED", text)
 
 
-async def _watch(
-    context: ApplyContext, asked: Mapping[PartitionKey, Replicas], throttle: MoveThrottle
-) -> _Left | Unknown:
-    """Wait as long as anything moves; then those that are not where they should be."""
-    deadline = context.patience.deadline()
-    while True:
-        running = await _running(context)
-        throttle.see(running)
-        moving = asked.keys() & running.keys()
-        if moving:
-            deadline = context.patience.deadline()
-            done = len(asked) - len(moving)
-            context.waiting(f"Moving: {done:,} of {counted(len(asked), 'partition')} done.")
-            await asyncio.sleep(context.patience.poll_s * _SELDOM)
-            continue
-        # What is neither moving nor in its place may only not be told yet.
-        left = await _misplaced(context.admin, asked)
-        if left == {} or not await context.patience.pause(deadline):
-            return left
-
-
-async def _running(context: ApplyContext) -> Mapping[PartitionKey, Reassignment]:
-    """What is being moved. A move outlasts a controller, so they are asked for long; then UnknownOutcome."""
-    until = time.monotonic() + _BLIND * context.patience.wait_s
-    while True:
-        running = await best_effort(
-            running_moves(context.admin, context.timeout_s), within_s=context.timeout_s
-        )
-        if running is not UNKNOWN:
-            return running
-        if time.monotonic() > until:
-            raise UnknownOutcome(
-                f"The cluster does not tell of its moves any more. They go on by themselves. {_STAYS_ON}"
-            )
-        context.waiting("The cluster does not tell of its moves now; they are asked for again.")
-        await asyncio.sleep(context.patience.poll_s * _SELDOM)
-
-
-async def _misplaced(admin: AdminClient, asked: Mapping[PartitionKey, Replicas]) -> _Left | Unknown:
-    topics = await best_effort(admin.topics_named(sorted({topic for topic, _ in asked})))
-    if topics is UNKNOWN:
-        return UNKNOWN
-    now = {(name, p.index): p.replicas for name, topic in topics.items() for p in topic.partitions}
-    return {key: now.get(key) for key, new in asked.items() if set(now.get(key, ())) != set(new)}
-
-
-def _why_left(left: _Left) -> Iterator[str]:
-    """Of the first one."""
-    for (topic, index), brokers in list(left.items())[:1]:
-        if brokers is None:
-            yield f"{topic}-{index} is not there any more, or this principal may not see it."
-        else:
-            yield (
-                f"{topic}-{index} is on {', '.join(map(str, brokers))} and not being moved any more: the move was "
-                "cancelled, or not carried out."
-            )
+async def _arrival(
+    context: ApplyContext,
+    change: Reassign,
+    asked: Mapping[PartitionKey, Replicas],
+    throttle: MoveThrottle,
+    lost: str | None,
+) -> Evidence:
+    """Wait for the end of the moves, take the throttle off, and look where the partitions are."""
+    try:
+        left = await watch_moves(context, asked, throttle)
+    except NoAnswer as silence:
+        return Evidence(str(silence), False, unknown=f"They go on by themselves. {_STAYS_ON}")
+    ended = await throttle.take_off()
+    if left is UNKNOWN:
+        text = "Nothing is being moved any more, but where the partitions are now cannot be seen."
+        return Evidence(lost, False, unknown=text, unseen=text, notes=ended.notes)
+    hidden, moved = None, {topic for topic, _ in change.moves}
+    if change.drained is not None:
+        hidden = await hidden_on(context.admin, change.drained, moved.__contains__)
+    text = f"Moved {counted(len(asked) - len(left), 'partition')}."
+    return Evidence(
+        lost,
+        not left,
+        done=text,
+        unknown="Whether partitions will move is not known: none is being moved.",
+        unseen=text,
+        is_whole=not ended.is_left and (hidden is None or hidden.is_down),
+        notes=(
+            *ended.notes,
+            *(() if hidden is None else (hidden.sentence,)),
+            *(() if lost else why_left(left)),
+        ),
+    )
 
 
 def _involved(change: Reassign, now: Mapping[PartitionKey, Replicas]) -> set[int]:
@@ -318,13 +270,15 @@ def _involved(change: Reassign, now: Mapping[PartitionKey, Replicas]) -> set[int
     return {broker for key, new in change.moves.items() for broker in (*now[key], *new)}
 
 
-def _started(change: Reassign, count: int, notes: tuple[str, ...], lost: str | None) -> Outcome:
-    if change.throttle is not None:
-        notes = (*notes, _STAYS_ON)
-    if lost is not None:
-        raise UnknownOutcome(" ".join(("Whether partitions are being moved is not known.", *notes)))
-    text = f"{counted(count, 'partition')} {'is' if count == 1 else 'are'} being moved."
-    return Outcome(OutcomeState.STARTED, text, notes=notes)
+def _started(change: Reassign, count: int, lost: str | None) -> Evidence:
+    return Evidence(
+        lost,
+        False,
+        unknown="Whether partitions are being moved is not known.",
+        unseen=f"{counted(count, 'partition')} {'is' if count == 1 else 'are'} being moved.",
+        pending=OutcomeState.STARTED,
+        notes=() if change.throttle is None else (_STAYS_ON,),
+    )
 
 
 def _facts(change: Reassign, now: Mapping[PartitionKey, Replicas]) -> Iterator[str]:

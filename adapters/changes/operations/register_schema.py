@@ -6,9 +6,9 @@ from collections.abc import Mapping
 from functools import partial
 
 from ktui.adapters.changes.change import DocumentedChange
-from ktui.adapters.changes.endings import Proof, ended
+from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
-from ktui.adapters.changes.plan import Draft, Outcome, Plan
+from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
 from ktui.adapters.common.errors import NothingToDo, Refused
 from ktui.adapters.schemas.check import Candidate, check
@@ -69,7 +69,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
     def parameters(self, plan: Plan, change: RegisterSchema) -> Mapping[str, object]:
         return {**super().parameters(plan, change), "file": change.file}
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: RegisterSchema) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: RegisterSchema) -> Evidence:
         newest = await _newest(change)
         kind, uses = _kind_and_uses(change, newest)
         context.sent(plan)
@@ -88,7 +88,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
             return number is not None
 
         is_seen = await context.sees(Proof(True, is_there))
-        return ended(
+        return Evidence(
             lost,
             is_seen,
             done=f"{change.file} is version {found[-1]} of {change.subject}." if is_seen else "",

@@ -2,15 +2,14 @@
 
 from __future__ import annotations
 
-from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation, again
 from ktui.adapters.changes.connectors.running_operation import settled
-from ktui.adapters.changes.endings import ended
+from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.operation import ApplyContext
-from ktui.adapters.changes.plan import Outcome, Plan
+from ktui.adapters.changes.plan import Plan
 from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.model import BETWEEN, PAUSED, STOPPED, Connector
 
@@ -39,19 +38,17 @@ class ResumeConnectorOperation(ConnectorOperation[ResumeConnector]):
             return False
         return all(task.state != PAUSED for task in found.tasks)
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: ResumeConnector) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: ResumeConnector) -> Evidence:
         """Its tasks may come a moment later; a connector that has nothing to do has none."""
         lost = await self.send(context, plan, change)
         found = await settled(
             context, change, lambda found: bool(found.tasks) and self.has_taken_effect(found)
         )
-        outcome = ended(
+        return Evidence(
             lost,
             self.has_taken_effect(found),
             done=f"{change.connector} is resumed.",
             unknown=f"Whether {change.connector} was resumed is not known.",
             unseen=f"The worker took it, but {change.connector} is not resumed yet.",
+            notes=(_STILL_FAILED,) if found is not None and found.can_restart else (),
         )
-        if found is None or not found.can_restart:
-            return outcome
-        return replace(outcome, notes=(*outcome.notes, _STILL_FAILED))

@@ -24,11 +24,11 @@ from ktui.adapters.changes.dead_letters import words
 from ktui.adapters.changes.dead_letters.choice import RATE, WAIT_S, Choice, SendBack, Tally, choose
 from ktui.adapters.changes.dead_letters.requests import may_use
 from ktui.adapters.changes.dead_letters.sending import GOES_ON, Sending
-from ktui.adapters.changes.endings import with_sentence
+from ktui.adapters.changes.endings import Evidence, acknowledged
 from ktui.adapters.changes.extras import best_effort, or_none
 from ktui.adapters.changes.groups.readers import readers_of
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import ChangeStage, Draft, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import ChangeStage, Draft, Plan
 from ktui.adapters.changes.topic_checks import topic_there
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -194,7 +194,7 @@ class SendBackOperation(Operation[SendBack]):
             return super().interrupted(change, stage)
         return f"Interrupted. {_sent(change)}. {GOES_ON}"
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: SendBack) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: SendBack) -> Evidence:
         choice = change.choice
         assert choice is not None
         with contextlib.ExitStack() as held:
@@ -214,7 +214,7 @@ class SendBackOperation(Operation[SendBack]):
                 await sending.run()
             except AdapterError as error:
                 return _ended_early(change, error, sending.due)
-        return _outcome(change, sending)
+        return _evidence(change, sending)
 
 
 async def _chosen(context: PlanContext, change: SendBack, log: TopicLog) -> Choice:
@@ -269,38 +269,36 @@ def _sent(change: SendBack, due: int | None = None) -> str:
     return f"Sent {count} of {change.topic} back to {', '.join(sorted(change.choice.by_target))}"
 
 
-def _ended_early(change: SendBack, error: AdapterError, due: int) -> Outcome:
-    """Raise it, unless letters were sent and all is known of them."""
+def _ended_early(change: SendBack, error: AdapterError, due: int) -> Evidence:
+    """Raises the error when it is certain that no letter was sent."""
+    if isinstance(error, UnknownOutcome):
+        return Evidence(f"{_sent(change, due)}, then: {error}" if change.tally.sent else str(error), False)
     if not change.tally.sent:
         raise error
-    if isinstance(error, UnknownOutcome):
-        raise with_sentence(error, f"{_sent(change, due)}, then: {error}")
     if change.tally.sent == due:
         return _all_sent(change, (str(error),))
-    return Outcome(
-        OutcomeState.INCOMPLETE, f"{_sent(change, due)}, then: {str(error).rstrip('.')}. {GOES_ON}"
-    )
+    return acknowledged(f"{_sent(change, due)}, then: {str(error).rstrip('.')}. {GOES_ON}", is_whole=False)
 
 
-def _all_sent(change: SendBack, notes: tuple[str, ...]) -> Outcome:
+def _all_sent(change: SendBack, notes: tuple[str, ...]) -> Evidence:
     """All of the plan, which is not all that was asked for where the topic could not be read."""
     assert change.choice is not None
     if change.choice.unread:
         sentence = f"{_sent(change)}, but there may be more. {' '.join(change.choice.unread)}"
-        return Outcome(OutcomeState.INCOMPLETE, sentence, notes=notes)
-    return Outcome(OutcomeState.DONE, f"{_sent(change)}.", notes=notes)
+        return acknowledged(sentence, is_whole=False, notes=notes)
+    return acknowledged(f"{_sent(change)}.", notes=notes)
 
 
-def _outcome(change: SendBack, sending: Sending) -> Outcome:
+def _evidence(change: SendBack, sending: Sending) -> Evidence:
     tally, notes = change.tally, tuple(sending.notes)
     sent = f"{_sent(change, sending.due)}."
     if tally.came_back:
         causes = ", ".join(cause.id for cause in tally.came_back)
         stay = ", so the others stay" if tally.sent < sending.due else ""
         sentence = f"{sent} The first of cause {causes} failed again{stay}: fix the cause first."
-        return Outcome(OutcomeState.INCOMPLETE, sentence, notes=notes)
+        return acknowledged(sentence, is_whole=False, notes=notes)
     if tally.sent == sending.due:
         return _all_sent(change, notes)
     why = "The others could not be sent." if sending.left else "The others are not there any more."
     why = "It was stopped; the others wait." if tally.stop.is_set() else why
-    return Outcome(OutcomeState.INCOMPLETE, f"{sent} {why}", notes=notes)
+    return acknowledged(f"{sent} {why}", is_whole=False, notes=notes)

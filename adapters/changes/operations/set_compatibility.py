@@ -7,9 +7,9 @@ from functools import partial
 
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
-from ktui.adapters.changes.endings import Proof
+from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
-from ktui.adapters.changes.plan import Draft, Outcome, Plan
+from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.schemas.schema_operation import (
     ALL_SUBJECTS,
     SchemaChange,
@@ -106,7 +106,7 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
         if await in_thread(change.now) != change.before:
             raise changed_meanwhile(change.text, "changed")
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: SetCompatibility) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: SetCompatibility) -> Evidence:
         context.sent(plan)
         own = None if change.rule == INHERITED else change.rule
         try:
@@ -119,9 +119,9 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
             )
             raise Refused(0, "REFUSED", f"{change.text} was not changed: {error}.{hint}") from None
 
-        return await context.ended(
+        return Evidence(
             lost,
-            Proof(change.rule, lambda: in_thread(change.now)),
+            await context.sees(Proof(change.rule, lambda: in_thread(change.now))),
             done=f"The rule of {change.text} is {own or 'that of the registry'} now.",
             unknown=f"Whether {change.text} was changed is not known.",
             unseen=f"The registry took {change.rule}, and does not show it yet.",

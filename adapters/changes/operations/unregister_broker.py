@@ -10,10 +10,10 @@ from collections.abc import Iterator, Mapping
 
 from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer
 from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
-from ktui.adapters.changes.endings import ended
+from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import best_effort
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.plan import Draft, Outcome, Plan
+from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.cluster.broker_shares import BrokerShare
@@ -87,7 +87,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
                 Code.BROKER_ID_NOT_REGISTERED, "BROKER_ID_NOT_REGISTERED", f"{undone}: it is not registered."
             )
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: UnregisterBroker) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: UnregisterBroker) -> Evidence:
         context.sent(plan)
 
         async def send(link: Link) -> ChangeAnswer:
@@ -104,7 +104,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
             lambda told: told is False or told is None,
         )
         # Where brokers do not tell of those that are not up, an answer is all that there is.
-        return ended(
+        return Evidence(
             lost,
             is_registered is False or (is_registered is None and lost is None),
             done=f"Unregistered broker {change.broker}.",

@@ -14,9 +14,9 @@ from ktui.adapters.acls.quota_order import ADDRESS, CLIENT, USER, Entity, entity
 from ktui.adapters.acls.requests.client_quotas import alter_quota, describe_quotas
 from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer
 from ktui.adapters.changes.change import Change, Subject, SubjectKind
-from ktui.adapters.changes.endings import Proof
+from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation
-from ktui.adapters.changes.plan import Outcome, Plan
+from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.quotas.quota_fields import check_entity
 from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.common.errors import Refused
@@ -75,16 +75,16 @@ class QuotaOperation(Operation[Q]):
             raise self._refusal(change, answer)
         return answer
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: Q) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: Q) -> Evidence:
         context.sent(plan)
         sending = _ask(context.admin, change.entity, change.limits, context.timeout_s, validate_only=False)
         answer, lost = await context.answer(sending)
         if answer is not None and answer.code:
             raise self._refusal(change, answer)
         who = entity_text(change.entity)
-        return await context.ended(
+        return Evidence(
             lost,
-            Proof(change.limits, partial(_look, context.admin, change)),
+            await context.sees(Proof(change.limits, partial(_look, context.admin, change))),
             done=f"{self.did} limits of {who}: {self.told(change)}.",
             unknown=f"Whether {who} was {self.done} is not known.",
             unseen=f"The cluster took the change of {who}, but the broker that was asked does not tell of it yet.",

@@ -4,18 +4,17 @@ from __future__ import annotations
 
 from abc import abstractmethod
 from collections.abc import Collection, Mapping
-from dataclasses import replace
 from functools import partial
 from typing import ClassVar, Final, TypeVar
 
 from ktui.adapters.acls.requests.scram_users import SHA_256, SHA_512, describe_scram_users
 from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer
 from ktui.adapters.changes.change import Change, Subject, SubjectKind
-from ktui.adapters.changes.endings import Proof
+from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation
-from ktui.adapters.changes.plan import Outcome, OutcomeState, Plan
+from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.sentences import refusal_error
-from ktui.adapters.common.errors import AdapterError, BadSettings, Refused, UnknownOutcome
+from ktui.adapters.common.errors import AdapterError, BadSettings, Refused
 from ktui.adapters.connections.link import Link
 from ktui.adapters.protocol.error_codes import Code
 from ktui.adapters.requests.change_result import ChangeResult
@@ -94,7 +93,7 @@ class CredentialsOperation(Operation[C]):
             text = f"{self.undone(change)}: somebody has changed the user meanwhile. Look at it again."
             raise Refused(0, "CHANGED_MEANWHILE", text)
 
-    async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Outcome:
+    async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
         context.sent(plan)
         lost: dict[str, str] = {}
         failed: dict[str, AdapterError] = {}
@@ -114,14 +113,15 @@ class CredentialsOperation(Operation[C]):
         sent = tuple(name for name in change.mechanisms if name not in failed)
         if not sent:
             raise next(iter(failed.values()))
-        why_not = [f"{name}: {error}" for name, error in failed.items()]
-        try:
-            outcome = await self._outcome(context, change, sent, lost)
-        except UnknownOutcome as error:
-            raise UnknownOutcome(" ".join((str(error), *why_not))) from None
-        if not failed:
-            return outcome
-        return replace(outcome, state=OutcomeState.INCOMPLETE, notes=(*outcome.notes, *why_not))
+        why = next(iter(lost.values()), None)
+        return Evidence(
+            why,
+            await self._is_seen(context, change, sent, lost),
+            done=self.told(change, sent),
+            unknown=self.unknown.format(change.user),
+            is_whole=not failed,
+            notes=tuple(f"{name}: {error}" for name, error in failed.items()),
+        )
 
     async def _send(self, link: Link, change: C, name: str) -> ChangeAnswer:
         told = await self.send(link, change, name)
@@ -129,16 +129,15 @@ class CredentialsOperation(Operation[C]):
         code = 0 if told.code == Code.RESOURCE_NOT_FOUND else told.code
         return ChangeAnswer(code, told.code_name, told.message)
 
-    async def _outcome(
-        self, context: ApplyContext, change: C, sent: Collection[str], lost: Mapping[str, str]
-    ) -> Outcome:
+    async def _is_seen(
+        self, context: ApplyContext, change: C, sent: Collection[str], lost: Collection[str]
+    ) -> bool:
         asked, before = self.after(change, sent), change.before or {}
-        why, unknown = next(iter(lost.values()), None), self.unknown.format(change.user)
-        if why is not None and any(asked.get(name) == before.get(name) for name in lost):
-            raise UnknownOutcome(f"{why} {unknown}")
+        if any(asked.get(name) == before.get(name) for name in lost):
+            return False  # It looks the same with and without the change.
 
         async def read() -> Iterations:
             now = await credentials_now(context.admin, change.user)
             return {name: count for name, count in now.items() if name in sent}
 
-        return await context.ended(why, Proof(asked, read), done=self.told(change, sent), unknown=unknown)
+        return await context.sees(Proof(asked, read))

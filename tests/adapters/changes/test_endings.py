@@ -6,7 +6,7 @@ import asyncio
 
 import pytest
 
-from ktui.adapters.changes.endings import Proof
+from ktui.adapters.changes.endings import Evidence, Proof, ended
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.plan import Outcome, OutcomeState
 from ktui.adapters.changes.watch import Patience
@@ -27,7 +27,8 @@ async def end(lost: str | None, *told: int | None) -> Outcome:
         return now
 
     context = ApplyContext(FakeAdmin(), Patience(0.03, 0.001), 1.0, lambda progress: None)
-    return await context.ended(lost, Proof(5, read), done="It is 5.", unknown="Is it?", unseen="Not yet.")
+    is_seen = await context.sees(Proof(5, read))
+    return ended(Evidence(lost, is_seen, done="It is 5.", unknown="Is it?", unseen="Not yet."))
 
 
 async def test_what_was_asked_for_is_waited_for() -> None:
@@ -40,6 +41,20 @@ async def test_anything_else_is_no_proof(told: int | None) -> None:
     assert await end(None, told) == Outcome(OutcomeState.INCOMPLETE, "Not yet.")
     with pytest.raises(UnknownOutcome, match=r"The connection was lost\. Is it\?"):
         await end(LOST, told)
+
+
+@pytest.mark.parametrize("is_seen", [True, False])
+def test_what_lacks_a_part_is_neither_done_nor_queued(is_seen: bool) -> None:
+    evidence = Evidence(
+        None, is_seen, pending=OutcomeState.QUEUED, is_whole=False, notes=("One was refused.",)
+    )
+    outcome = ended(evidence)
+    assert (outcome.state, outcome.notes) == (OutcomeState.INCOMPLETE, ("One was refused.",))
+
+
+def test_notes_are_told_also_when_the_end_is_not_known() -> None:
+    with pytest.raises(UnknownOutcome, match=r"lost\. Is it\? The throttle stays on\.$"):
+        ended(Evidence(LOST, False, unknown="Is it?", notes=("The throttle stays on.",)))
 
 
 async def test_the_last_look_is_given_when_the_time_is_up() -> None:

@@ -12,16 +12,20 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from itertools import product
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
+from ktui.adapters.changes import endings
+from ktui.adapters.changes import operator as gate
 from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.produce import Produce, Tally
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.operations.set_user import SetUser
 from ktui.adapters.changes.operator import Operator, Paths
-from ktui.adapters.changes.plan import OutcomeState, Plan
+from ktui.adapters.changes.plan import Outcome, OutcomeState, Plan
 from ktui.adapters.changes.reassignments.throttle import CLEAR
 from ktui.adapters.changes.registry import BY_NAME
 from ktui.adapters.changes.topics.configs import ConfigOwner
@@ -56,6 +60,8 @@ class Run:
     sentence: str
     is_done: bool
     is_touched: bool
+    is_judged: bool
+    """Whether it ended through `endings.ended`."""
     faults: Faults
 
 
@@ -77,8 +83,15 @@ async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> R
     faults = Faults(admin, at)
     before = faults.truth()
     faults.begin()
+    judged: list[Evidence] = []
+
+    def judge(evidence: Evidence) -> Outcome:
+        judged.append(evidence)
+        return endings.ended(evidence)
+
     try:
-        outcome = await operator.apply(plan, typed=plan.confirmation.expected)
+        with patch.object(gate, "ended", judge):
+            outcome = await operator.apply(plan, typed=plan.confirmation.expected)
         told, sentence = outcome.state.value, " ".join((outcome.sentence, *outcome.notes))
     except UnknownOutcome as error:
         told, sentence = "unknown", str(error)
@@ -89,13 +102,15 @@ async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> R
     finally:
         faults.end()
     truth = faults.truth()
-    return Run(told, sentence, truth == after, truth != before, faults)
+    return Run(told, sentence, truth == after, truth != before, bool(judged), faults)
 
 
 def wrongs(one: Run) -> Iterator[str]:
     """What is not true of what was told."""
     if one.told == OutcomeState.DONE and not one.is_done:
         yield "told as done"
+    if one.told not in ("refused", "not sent") and not one.is_judged:
+        yield f"told as {one.told} by the operation itself"
     is_owned_up = CLEAR in one.sentence  # How to end a throttle that was left.
     if one.told in ("refused", "not sent") and one.is_touched and not is_owned_up:
         yield f"told as {one.told}, but changed"
