@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from dataclasses import field
 from typing import Protocol, TypeVar
 
+from ktui import old_names_of
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.cluster.model import Mode
@@ -13,6 +13,7 @@ from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.records.writing.new_records import Landed, NewRecord
+from ktui.adapters.requests.change_result import ChangeResult
 from ktui.frozen import frozen
 
 T = TypeVar("T")
@@ -58,21 +59,6 @@ class Defaults:
     """A hint only: in KRaft mode the controllers' configuration decides."""
 
 
-@frozen
-class ChangeAnswer:
-    """What the cluster said to a change: code 0 is yes."""
-
-    code: int = 0
-    code_name: str = "NONE"
-    message: str | None = None
-    throttled_s: float = 0.0
-    topic_id: bytes | None = None
-    partitions: int | None = None
-    replication_factor: int | None = None
-    configs: Mapping[str, str | None] = field(default_factory=dict)
-    """Configuration that the created topic has or would have."""
-
-
 class TopicWriter(Protocol):
     """Writes records to one topic; what it raises and promises: `adapters/records/writing/producer.py`."""
 
@@ -112,8 +98,8 @@ class AdminClient(Protocol):
         """
 
     async def answer_at_controller(
-        self, send: Callable[[Link], Awaitable[ChangeAnswer]], timeout_s: float
-    ) -> ChangeAnswer:
+        self, send: Callable[[Link], Awaitable[ChangeResult]], timeout_s: float
+    ) -> ChangeResult:
         """The same for what is answered with a value, of which NOT_CONTROLLER is one."""
 
     async def at_broker(
@@ -139,10 +125,10 @@ class AdminClient(Protocol):
     async def bytes_on_disk(self, topic: TopicSeen) -> int | None:
         """Bytes of the leaders' replicas; None: not known."""
 
-    async def create(self, spec: CreateTopic, *, validate_only: bool, timeout_s: float) -> ChangeAnswer:
+    async def create(self, spec: CreateTopic, *, validate_only: bool, timeout_s: float) -> ChangeResult:
         """Sent to who may decide it; NOT_CONTROLLER is retried after asking for the controller again."""
 
-    async def delete(self, spec: DeleteTopic, *, timeout_s: float) -> ChangeAnswer:
+    async def delete(self, spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
         """By id when the spec has one, else by name."""
 
     async def writer(self, topic: TopicSeen) -> TopicWriter:
@@ -150,3 +136,6 @@ class AdminClient(Protocol):
 
     async def is_marked_for_deletion(self, name: str) -> bool | None:
         """ZooKeeper mode: whether a deletion waits to be finished; None: cannot be seen. KRaft: always False."""
+
+
+__getattr__ = old_names_of(__name__)

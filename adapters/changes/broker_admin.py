@@ -8,10 +8,11 @@ from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
 from typing import Final, Protocol, TypeVar
 
-from ktui.adapters.changes.admin_client import ChangeAnswer, Defaults, Identity, TopicSeen, TopicWriter
+from ktui.adapters.changes.admin_client import Defaults, Identity, TopicSeen, TopicWriter
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.extras import asked_first, best_effort, or_none
 from ktui.adapters.changes.groups.coordinators import find_group
+from ktui.adapters.changes.operation import SERVER_SHARE
 from ktui.adapters.changes.sentences import (
     NOT_CONTROLLER,
     POLICY_VIOLATION,
@@ -41,6 +42,7 @@ from ktui.adapters.protocol import error_codes
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.requests.api_versions import api_versions
 from ktui.adapters.requests.broker_configs import describe_broker_configs
+from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.requests.create_topics import NewTopic, create_topics
 from ktui.adapters.requests.delete_topics import OldTopic, delete_topics
@@ -53,8 +55,6 @@ from ktui.adapters.requests.topic_configs import describe_topic_configs_all
 
 _RETRY_S: Final = 0.3
 """Between two questions for a controller that is moving."""
-_SERVER_SHARE: Final = 0.6
-"""Of the time for a request, what the server may wait: its answer must come before we give up."""
 _WITNESSES: Final = 8
 """Brokers that are asked whether a change has reached them; they learn of it one after the other."""
 _WITNESS_S: Final = 1.0
@@ -71,7 +71,7 @@ T = TypeVar("T")
 
 
 class _NotController(Refused):
-    def __init__(self, answer: ChangeAnswer) -> None:
+    def __init__(self, answer: ChangeResult) -> None:
         super().__init__(answer.code, answer.code_name, answer.message)
         self.answer = answer
 
@@ -205,34 +205,21 @@ class BrokerAdmin:
         known = [size for size in sizes if size is not None]
         return sum(known) if len(known) == len(sizes) else None
 
-    async def create(self, spec: CreateTopic, *, validate_only: bool, timeout_s: float) -> ChangeAnswer:
-        async def send(link: Link) -> ChangeAnswer:
+    async def create(self, spec: CreateTopic, *, validate_only: bool, timeout_s: float) -> ChangeResult:
+        async def send(link: Link) -> ChangeResult:
             told = await create_topics(
-                link, [_new_topic(spec)], validate_only=validate_only, timeout_s=timeout_s * _SERVER_SHARE
+                link, [_new_topic(spec)], validate_only=validate_only, timeout_s=timeout_s * SERVER_SHARE
             )
-            outcome = told.outcomes[spec.name]
-            return ChangeAnswer(
-                outcome.code,
-                outcome.code_name,
-                outcome.message,
-                throttled_s=told.throttled_s,
-                topic_id=outcome.topic_id,
-                partitions=outcome.partitions,
-                replication_factor=outcome.replication_factor,
-                configs=outcome.configs or {},
-            )
+            return told[spec.name]
 
         return await self.answer_at_controller(send, timeout_s)
 
-    async def delete(self, spec: DeleteTopic, *, timeout_s: float) -> ChangeAnswer:
-        async def send(link: Link) -> ChangeAnswer:
+    async def delete(self, spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
+        async def send(link: Link) -> ChangeResult:
             told = await delete_topics(
-                link, [OldTopic(spec.name, spec.topic_id)], timeout_s=timeout_s * _SERVER_SHARE
+                link, [OldTopic(spec.name, spec.topic_id)], timeout_s=timeout_s * SERVER_SHARE
             )
-            outcome = told.outcomes[0]
-            return ChangeAnswer(
-                outcome.code, outcome.code_name, outcome.message, throttled_s=told.throttled_s
-            )
+            return told[spec.name]
 
         return await self.answer_at_controller(send, timeout_s)
 
@@ -315,9 +302,9 @@ class BrokerAdmin:
             await asyncio.sleep(_RETRY_S)
 
     async def answer_at_controller(
-        self, send: Callable[[Link], Awaitable[ChangeAnswer]], timeout_s: float
-    ) -> ChangeAnswer:
-        async def send_and_raise(link: Link) -> ChangeAnswer:
+        self, send: Callable[[Link], Awaitable[ChangeResult]], timeout_s: float
+    ) -> ChangeResult:
+        async def send_and_raise(link: Link) -> ChangeResult:
             answer = await send(link)
             if answer.code == NOT_CONTROLLER:
                 raise _NotController(answer)

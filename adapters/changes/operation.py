@@ -8,7 +8,7 @@ from dataclasses import field
 from pathlib import Path
 from typing import ClassVar, Final, Generic, TypeVar, cast
 
-from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer, Identity
+from ktui.adapters.changes.admin_client import AdminClient, Identity
 from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.changes.change import (
     NO_CONFIRMATION,
@@ -28,6 +28,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import BadAnswer, ConnectionBroke, NotSupported
 from ktui.adapters.connections.target import Target
 from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.typed.fields import AnyField, Values
 from ktui.frozen import frozen
 
@@ -69,7 +70,7 @@ class ApplyContext:
     def waiting(self, sentence: str) -> None:
         self.report(ChangeProgress(ChangeStage.WAITING, sentence))
 
-    async def answer(self, sending: Awaitable[ChangeAnswer]) -> tuple[ChangeAnswer | None, str | None]:
+    async def answer(self, sending: Awaitable[ChangeResult]) -> tuple[ChangeResult | None, str | None]:
         """The answer, or why there is none although the request was sent."""
         return await self.told(sending)
 
@@ -199,7 +200,7 @@ class Operation(ABC, Generic[C]):
     async def recheck(self, admin: AdminClient, change: C) -> None:
         """The last look before it is sent; Refused when it has become impossible."""
 
-    async def validate(self, admin: AdminClient, change: C, timeout_s: float) -> ChangeAnswer:
+    async def validate(self, admin: AdminClient, change: C, timeout_s: float) -> ChangeResult:
         """A dry run at the controller."""
         raise NotSupported(f"{self.name} cannot be tried without being done.")
 

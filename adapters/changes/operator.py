@@ -9,7 +9,7 @@ from dataclasses import field, replace
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer, Defaults, Identity
+from ktui.adapters.changes.admin_client import AdminClient, Defaults, Identity
 from ktui.adapters.changes.audit import Audit, Intent, default_audit_path, default_state_folder
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.endings import ended, with_sentence
@@ -37,6 +37,7 @@ from ktui.adapters.common.errors import (
     UnknownOutcome,
 )
 from ktui.adapters.connections.target import Target
+from ktui.adapters.requests.change_result import ChangeResult
 from ktui.frozen import frozen
 
 _DELETED_FOLDER: Final = "deleted-topics"
@@ -128,7 +129,7 @@ class Operator:
             definitions=draft.definitions,
         )
 
-    async def validate(self, change: Change) -> ChangeAnswer:
+    async def validate(self, change: Change) -> ChangeResult:
         """A dry run at the controller, where there is one; Refused with its own words."""
         operation = operation_of(change)
         operation.check(change)

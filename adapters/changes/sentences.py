@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.changes.admin_client import ChangeAnswer
 from ktui.adapters.common.errors import NotPermitted, Refused
+from ktui.adapters.requests.change_result import ChangeResult
 
 UNKNOWN_TOPIC: Final = 3
 REQUEST_TIMED_OUT: Final = 7
@@ -30,7 +30,7 @@ LACKS_RIGHT: Final = frozenset(
 )
 
 
-def refusal_error(answer: ChangeAnswer, undone: str, own: str | None = None, *, needs: str = "") -> Refused:
+def refusal_error(answer: ChangeResult, undone: str, own: str | None = None, *, needs: str = "") -> Refused:
     """The error for an answer whose code is not 0.
 
     `undone`: `orders was not created`, without a full stop. `own`: what the kind of change says to this code.
@@ -42,7 +42,7 @@ def refusal_error(answer: ChangeAnswer, undone: str, own: str | None = None, *, 
     return error
 
 
-def _sentence(answer: ChangeAnswer, undone: str, needs: str) -> str:
+def _sentence(answer: ChangeResult, undone: str, needs: str) -> str:
     match answer.code:
         case c if c in LACKS_RIGHT:
             return f"Not permitted: {undone}; needs the right {needs or answer.code_name.lower()}."
@@ -60,10 +60,10 @@ def _sentence(answer: ChangeAnswer, undone: str, needs: str) -> str:
         case c if c == NOT_CONTROLLER:
             return f"{undone}: the controller is moving; try again."
     name = answer.code_name.replace("_", " ").lower()
-    return f"{undone}: {name}{words_of(answer)}"
+    return f"{undone}: {name}{words_of(answer)}" if answer.message else f"{undone}: {answer.sentence}."
 
 
-def words_of(answer: ChangeAnswer) -> str:
+def words_of(answer: ChangeResult) -> str:
     """The cluster's own words as the end of a sentence."""
     words = " ".join((answer.message or "").split()).rstrip(".")
     return f": {words}." if words else "."

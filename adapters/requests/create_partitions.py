@@ -19,11 +19,8 @@ async def create_partitions(
     assignment: Sequence[Sequence[int]] | None = None,
     validate_only: bool,
     timeout_s: float,
-) -> tuple[ChangeResult, float]:
-    """`count`: of all partitions afterwards. `assignment`: the brokers of each new one.
-
-    Gives seconds of throttling too.
-    """
+) -> ChangeResult:
+    """`count`: of all partitions afterwards. `assignment`: the brokers of each new one."""
     rows = None if assignment is None else [{"broker_ids": tuple(row)} for row in assignment]
     request = {
         "topics": [{"name": topic, "count": count, "assignments": rows}],
@@ -33,5 +30,5 @@ async def create_partitions(
     answer = await exchange(link, Api.CREATE_PARTITIONS, request)
     for result in answer.results:
         if result.name == topic:
-            return ChangeResult.by(result), answer.throttle_time.total_seconds()
+            return ChangeResult.by(result, answer)
     raise BadAnswer(f"CreatePartitions: the answer does not tell of topic {topic}")

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from dataclasses import field
+from dataclasses import field, replace
 from datetime import timedelta
 from typing import Any, Final
 
+from ktui import old_names_of
 from ktui.adapters.connections.kio_requests import Api, exchange, id_of
 from ktui.adapters.connections.link import Link
-from ktui.adapters.protocol.error_codes import name_of
+from ktui.adapters.requests.change_result import ChangeResult
 from ktui.frozen import frozen
 
 _FIRST_WITH_DEFAULTS: Final = 4
@@ -29,36 +30,9 @@ class NewTopic:
     """Broker ids by partition index, the preferred leader first; excludes the two numbers."""
 
 
-@frozen
-class CreateOutcome:
-    """What the controller says to one topic; code 0 is yes."""
-
-    name: str
-    code: int
-    code_name: str
-    message: str | None
-    topic_id: bytes | None = None
-    """None for a topic that was only validated: the controllers of KRaft make up an id that is never used."""
-    partitions: int | None = None
-    """What was created or would be, where the server tells (2.4, version 5)."""
-    replication_factor: int | None = None
-    configs: Mapping[str, str | None] | None = None
-    """All values in force; None: not told."""
-    config_error_code: int = 0
-    """Why they were not told."""
-
-
-@frozen
-class CreateAnswer:
-    """The outcomes by topic name."""
-
-    throttled_s: float
-    outcomes: Mapping[str, CreateOutcome]
-
-
 async def create_topics(
     link: Link, topics: Sequence[NewTopic], *, validate_only: bool, timeout_s: float
-) -> CreateAnswer:
+) -> dict[str, ChangeResult]:
     """Ask the controller (in KRaft mode any broker, which forwards). No outcome is raised: read each."""
     has_open_numbers = any(
         t.assignment is None and None in (t.partitions, t.replication_factor) for t in topics
@@ -70,8 +44,7 @@ async def create_topics(
     }
     lowest = _FIRST_WITH_DEFAULTS if has_open_numbers else 0
     answer = await exchange(link, Api.CREATE_TOPICS, request, lowest=lowest)
-    outcomes = (_outcome(result, validate_only=validate_only) for result in answer.topics)
-    return CreateAnswer(answer.throttle_time.total_seconds(), {one.name: one for one in outcomes})
+    return {one.name: _result(one, answer, validate_only=validate_only) for one in answer.topics}
 
 
 def _topic(topic: NewTopic) -> dict[str, object]:
@@ -88,19 +61,16 @@ def _topic(topic: NewTopic) -> dict[str, object]:
     }
 
 
-def _outcome(result: Any, *, validate_only: bool) -> CreateOutcome:
-    partitions = getattr(result, "num_partitions", -1)
-    factor = getattr(result, "replication_factor", -1)
-    configs = None if result.error_code else getattr(result, "configs", None)
-    config_error = getattr(result, "topic_config_error_code", 0)
-    return CreateOutcome(
-        result.name,
-        int(result.error_code),
-        name_of(result.error_code),
-        result.error_message,
-        None if validate_only else id_of(getattr(result, "topic_id", None)),
-        partitions if partitions >= 0 else None,
-        factor if factor >= 0 else None,
-        None if configs is None or config_error else {one.name: one.value for one in configs},
-        config_error,
+def _result(entry: Any, answer: Any, *, validate_only: bool) -> ChangeResult:
+    partitions = getattr(entry, "num_partitions", -1)
+    factor = getattr(entry, "replication_factor", -1)
+    return replace(
+        ChangeResult.by(entry, answer),
+        # For a dry run the controllers of KRaft make up an id that is never used.
+        topic_id=None if validate_only else id_of(getattr(entry, "topic_id", None)),
+        partitions=partitions if partitions >= 0 else None,
+        replication_factor=factor if factor >= 0 else None,
     )
+
+
+__getattr__ = old_names_of(__name__)

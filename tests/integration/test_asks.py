@@ -303,26 +303,25 @@ async def test_creation_and_deletion(cluster: Sandbox, pool: BrokerPool) -> None
     name, client = f"asks-{uuid4().hex[:8]}", Librdkafka(cluster.bootstrap_servers)
     new = NewTopic(name, 3, 2, {"retention.ms": "100000"})
     link = await controller(pool)
-    dry = (await create_topics(link, [new], validate_only=True, timeout_s=TIMEOUT_S)).outcomes[name]
+    dry = (await create_topics(link, [new], validate_only=True, timeout_s=TIMEOUT_S))[name]
     assert (dry.code, dry.topic_id, client.topic(name)) == (0, None, {})
-    made = (await create_topics(link, [new], validate_only=False, timeout_s=TIMEOUT_S)).outcomes[name]
+    made = (await create_topics(link, [new], validate_only=False, timeout_s=TIMEOUT_S))[name]
     assert (made.code, made.partitions, made.replication_factor) == (0, 3, 2)
-    assert (made.configs or {})["retention.ms"] == "100000"
     assert (await until_there(any_broker(pool), name)).id == made.topic_id
     client.wait_for_leaders(name, 3)
     assert client.settings(name) == {"retention.ms": "100000"}
     again = await create_topics(link, [new, NewTopic("a b", 1, 1)], validate_only=False, timeout_s=TIMEOUT_S)
-    assert [again.outcomes[one].code_name for one in (name, "a b")] == [
+    assert [again[one].code_name for one in (name, "a b")] == [
         "TOPIC_ALREADY_EXISTS",
         "INVALID_TOPIC_EXCEPTION",
     ]
     wide = await create_topics(link, [NewTopic(f"{name}-2", 1, 9)], validate_only=True, timeout_s=TIMEOUT_S)
-    assert wide.outcomes[f"{name}-2"].code_name == "INVALID_REPLICATION_FACTOR"
-    assert wide.outcomes[f"{name}-2"].message
-    (gone,) = (await delete_topics(link, [OldTopic(name, made.topic_id)], timeout_s=TIMEOUT_S)).outcomes
+    assert wide[f"{name}-2"].code_name == "INVALID_REPLICATION_FACTOR"
+    assert wide[f"{name}-2"].message
+    (gone,) = (await delete_topics(link, [OldTopic(name, made.topic_id)], timeout_s=TIMEOUT_S)).values()
     assert gone.code == 0
     wait_until(lambda: not client.topic(name), PATIENCE_S, f"{name} is gone")
-    (twice,) = (await delete_topics(link, [OldTopic(name, made.topic_id)], timeout_s=TIMEOUT_S)).outcomes
+    (twice,) = (await delete_topics(link, [OldTopic(name, made.topic_id)], timeout_s=TIMEOUT_S)).values()
     assert twice.code_name in ("UNKNOWN_TOPIC_ID", "UNKNOWN_TOPIC_OR_PARTITION")
 
 

@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import ClassVar, TypeVar
 
-from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer
+from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import Change, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence, Proof, acknowledged
 from ktui.adapters.changes.groups.coordinators import at_coordinator, code_set, part_text
@@ -94,5 +94,4 @@ class OffsetsOperation(Operation[O]):
         why = self.why(key, told)
         on_group, on_topic = self.uses[0].rights
         needs = f"{on_group.operation} on group {change.group} and {on_topic.operation} on topic {key[0]}"
-        answer = ChangeAnswer(told.code, told.code_name, told.sentence)
-        return refusal_error(answer, undone, None if why is None else f"{undone}: {why}.", needs=needs)
+        return refusal_error(told, undone, None if why is None else f"{undone}: {why}.", needs=needs)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer
+from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
@@ -25,6 +25,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused
 from ktui.adapters.connections.link import Link
 from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.create_partitions import create_partitions
 from ktui.adapters.typed.fields import Field, Values, whole_number
 from ktui.frozen import frozen
@@ -123,7 +124,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
     async def recheck(self, admin: AdminClient, change: AddPartitions) -> None:
         await still_the_same(admin, change.topic, change.topic_id)
 
-    async def validate(self, admin: AdminClient, change: AddPartitions, timeout_s: float) -> ChangeAnswer:
+    async def validate(self, admin: AdminClient, change: AddPartitions, timeout_s: float) -> ChangeResult:
         answer = await _ask(admin, change, timeout_s, validate_only=True)
         if answer.code:
             raise _refusal(change, answer)
@@ -161,9 +162,9 @@ def _shape_words(change: AddPartitions) -> tuple[str, ...]:
 
 async def _ask(
     admin: AdminClient, change: AddPartitions, timeout_s: float, *, validate_only: bool
-) -> ChangeAnswer:
-    async def send(link: Link) -> ChangeAnswer:
-        told, throttled_s = await create_partitions(
+) -> ChangeResult:
+    async def send(link: Link) -> ChangeResult:
+        return await create_partitions(
             link,
             change.topic,
             change.count,
@@ -171,11 +172,10 @@ async def _ask(
             validate_only=validate_only,
             timeout_s=timeout_s * SERVER_SHARE,
         )
-        return ChangeAnswer(told.code, told.code_name, told.message, throttled_s=throttled_s)
 
     return await admin.answer_at_controller(send, timeout_s)
 
 
-def _refusal(change: AddPartitions, answer: ChangeAnswer) -> Refused:
+def _refusal(change: AddPartitions, answer: ChangeResult) -> Refused:
     needs = f"Alter on topic {change.topic}"
     return refusal_error(answer, f"{change.topic} was not changed", needs=needs)

@@ -7,7 +7,7 @@ from dataclasses import field, replace
 from decimal import Decimal
 from functools import partial
 
-from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer
+from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
@@ -31,6 +31,7 @@ from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.protocol.topic_settings import BROKER_NAMES
 from ktui.adapters.requests.alter_configs import ConfigStep, alter_configs
+from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.config_values import ConfigSource, ConfigValue, ResourceType
 from ktui.adapters.typed.duration_text import duration_text
 from ktui.frozen import frozen
@@ -128,7 +129,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
         if change.owner.kind is ResourceType.TOPIC:
             await still_the_same(admin, change.owner.name, change.topic_id)
 
-    async def validate(self, admin: AdminClient, change: AlterConfig, timeout_s: float) -> ChangeAnswer:
+    async def validate(self, admin: AdminClient, change: AlterConfig, timeout_s: float) -> ChangeResult:
         answer = await _ask(admin, change, timeout_s, validate_only=True)
         if answer.code:
             raise refusal_of(change, answer)
@@ -198,15 +199,13 @@ def proof_of(admin: AdminClient, change: AlterConfig, *, is_taken: bool) -> Proo
 
 async def _ask(
     admin: AdminClient, change: AlterConfig, timeout_s: float, *, validate_only: bool
-) -> ChangeAnswer:
+) -> ChangeResult:
     owner = change.owner
 
-    async def send(link: Link) -> ChangeAnswer:
+    async def send(link: Link) -> ChangeResult:
         resource = (owner.kind, owner.name)
-        told = (await alter_configs(link, {resource: steps_of(change)}, validate_only=validate_only))[
-            resource
-        ]
-        return ChangeAnswer(told.code, told.code_name, told.message)
+        told = await alter_configs(link, {resource: steps_of(change)}, validate_only=validate_only)
+        return told[resource]
 
     if owner.kind is ResourceType.BROKER and owner.name != ALL_BROKERS:
         return await admin.at_broker(int(owner.name), send, Lane.ADMIN)
@@ -252,7 +251,7 @@ def _refused(change: AlterConfig, why: str) -> Refused:
     return Refused(INVALID_CONFIG, "INVALID_CONFIG", f"{change.owner.subject_text} not changed: {why}.")
 
 
-def refusal_of(change: AlterConfig, answer: ChangeAnswer) -> Refused:
+def refusal_of(change: AlterConfig, answer: ChangeResult) -> Refused:
     undone = f"{change.owner.subject_text} not changed"
     own = f"{undone}: the value is refused{words_of(answer)}" if answer.code == INVALID_CONFIG else None
     is_topic = change.owner.subject.kind is SubjectKind.TOPIC

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator, Mapping, Sequence
 
-from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer
+from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
@@ -37,6 +37,7 @@ from ktui.adapters.connections.link import Link
 from ktui.adapters.connections.target import Target
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.requests.alter_configs import alter_configs
+from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.config_values import ResourceType
 from ktui.frozen import frozen
 
@@ -116,7 +117,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         """All or none: when one has gone or is another one by now, none is changed."""
         await asyncio.gather(*(_ONE.recheck(admin, one) for one in change.topics))
 
-    async def validate(self, admin: AdminClient, change: AlterConfigs, timeout_s: float) -> ChangeAnswer:
+    async def validate(self, admin: AdminClient, change: AlterConfigs, timeout_s: float) -> ChangeResult:
         answers = await _ask(admin, change, timeout_s, validate_only=True)
         refused = _refused(change, answers)
         if refused:
@@ -154,13 +155,13 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
 
 async def _ask(
     admin: AdminClient, change: AlterConfigs, timeout_s: float, *, validate_only: bool
-) -> Sequence[ChangeAnswer]:
+) -> Sequence[ChangeResult]:
     """In the order of the topics."""
     resources = {(one.owner.kind, one.owner.name): steps_of(one) for one in change.topics}
 
-    async def send(link: Link) -> Sequence[ChangeAnswer]:
+    async def send(link: Link) -> Sequence[ChangeResult]:
         told = await alter_configs(link, resources, validate_only=validate_only)
-        answers = [ChangeAnswer(told[one].code, told[one].code_name, told[one].message) for one in resources]
+        answers = [told[one] for one in resources]
         for one, answer in zip(change.topics, answers, strict=True):
             if answer.code == NOT_CONTROLLER:  # So it is for all of them: the next controller is asked.
                 raise refusal_of(one, answer)
@@ -169,7 +170,7 @@ async def _ask(
     return await admin.at_controller(send, timeout_s)
 
 
-def _refused(change: AlterConfigs, answers: Sequence[ChangeAnswer]) -> dict[str, Refused]:
+def _refused(change: AlterConfigs, answers: Sequence[ChangeResult]) -> dict[str, Refused]:
     return {
         one.owner.name: refusal_of(one, answer)
         for one, answer in zip(change.topics, answers, strict=False)

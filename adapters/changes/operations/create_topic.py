@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 
-from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer, Defaults, Identity, TopicSeen
+from ktui.adapters.changes.admin_client import AdminClient, Defaults, Identity, TopicSeen
 from ktui.adapters.changes.change import DocumentedChange, Grant, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import best_effort, or_none
@@ -38,6 +38,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.topic_names import collision_fault
 from ktui.adapters.common.errors import NotPermitted, Refused
 from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.requests.change_result import ChangeResult
 
 
 class CreateTopicOperation(Operation[CreateTopic]):
@@ -102,9 +103,9 @@ class CreateTopicOperation(Operation[CreateTopic]):
                 return
         except NotPermitted:
             return
-        raise _refusal(change, ChangeAnswer(TOPIC_EXISTS, "TOPIC_ALREADY_EXISTS"))
+        raise _refusal(change, ChangeResult(TOPIC_EXISTS))
 
-    async def validate(self, admin: AdminClient, change: CreateTopic, timeout_s: float) -> ChangeAnswer:
+    async def validate(self, admin: AdminClient, change: CreateTopic, timeout_s: float) -> ChangeResult:
         """The answer holds what the topic would have."""
         answer = await admin.create(change, validate_only=True, timeout_s=timeout_s)
         if answer.code:
@@ -182,11 +183,11 @@ def _is_as_asked(topic: TopicSeen, change: CreateTopic) -> bool:
     return change.replication_factor is None or factors == {change.replication_factor}
 
 
-def _refusal(change: CreateTopic, answer: ChangeAnswer) -> Refused:
+def _refusal(change: CreateTopic, answer: ChangeResult) -> Refused:
     return refusal_error(answer, f"{change.name} was not created", _sentence(change, answer))
 
 
-def _sentence(change: CreateTopic, answer: ChangeAnswer) -> str | None:
+def _sentence(change: CreateTopic, answer: ChangeResult) -> str | None:
     name, words = change.name, words_of(answer)
     match answer.code:
         case c if c in LACKS_RIGHT:

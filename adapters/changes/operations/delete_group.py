@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from functools import partial
 
-from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer
+from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.groups.coordinators import (
@@ -139,5 +139,4 @@ def _codes(told: ChangeResult) -> set[int]:
 def _refusal(change: DeleteGroup, told: ChangeResult) -> Refused:
     undone = f"{change.group} was not deleted"
     own = f"{undone}: it has members again." if told.code in LIVE else None
-    answer = ChangeAnswer(told.code, told.code_name, told.sentence)
-    return refusal_error(answer, undone, own, needs=f"Delete on group {change.group}")
+    return refusal_error(told, undone, own, needs=f"Delete on group {change.group}")

@@ -9,7 +9,7 @@ from datetime import UTC, tzinfo
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer, TopicSeen
+from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
 from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
@@ -335,6 +335,5 @@ def _warnings(change: DeleteRecords, bounds: _Bounds) -> Iterator[str]:
 
 
 def _refusal(change: DeleteRecords, told: ChangeResult) -> Refused:
-    answer = ChangeAnswer(told.code, told.code_name, told.sentence)
     needs = f"Delete on topic {change.topic}"
-    return refusal_error(answer, f"{change.topic} was not changed", needs=needs)
+    return refusal_error(told, f"{change.topic} was not changed", needs=needs)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Mapping
 
-from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer, Defaults, TopicSeen
+from ktui.adapters.changes.admin_client import AdminClient, Defaults, TopicSeen
 from ktui.adapters.changes.change import Confirmation, DocumentedChange, Grant, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
@@ -31,6 +31,7 @@ from ktui.adapters.changes.topics.warnings import delete_warnings, replica_broke
 from ktui.adapters.changes.watch import Deleted, watch_deleted
 from ktui.adapters.common.errors import Refused
 from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.requests.change_result import ChangeResult
 
 
 class DeleteTopicOperation(Operation[DeleteTopic]):
@@ -152,7 +153,7 @@ def _evidence(change: DeleteTopic, seen: Deleted, lost: str | None, waited_s: fl
     )
 
 
-async def _refusal(admin: AdminClient, change: DeleteTopic, answer: ChangeAnswer) -> Refused:
+async def _refusal(admin: AdminClient, change: DeleteTopic, answer: ChangeResult) -> Refused:
     """Tells a topic that was deleted and made anew by somebody else from one that is only gone."""
     if answer.code == UNKNOWN_TOPIC_ID:
         other = or_none(await best_effort(admin.topic(change.name)))
@@ -161,7 +162,7 @@ async def _refusal(admin: AdminClient, change: DeleteTopic, answer: ChangeAnswer
     return refusal_error(answer, f"{change.name} was not deleted", _sentence(change, answer))
 
 
-def _sentence(change: DeleteTopic, answer: ChangeAnswer) -> str | None:
+def _sentence(change: DeleteTopic, answer: ChangeResult) -> str | None:
     match answer.code:
         case c if c in LACKS_RIGHT:
             return (

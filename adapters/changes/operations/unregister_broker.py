@@ -7,8 +7,9 @@ registers itself no more until it is restarted.
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from functools import partial
 
-from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer
+from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import best_effort
@@ -19,7 +20,6 @@ from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import Refused
-from ktui.adapters.connections.link import Link
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.protocol.error_codes import Code
 from ktui.adapters.requests.describe_cluster import describe_cluster
@@ -89,11 +89,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
 
     async def apply(self, context: ApplyContext, plan: Plan, change: UnregisterBroker) -> Evidence:
         context.sent(plan)
-
-        async def send(link: Link) -> ChangeAnswer:
-            told = await unregister_broker(link, change.broker)
-            return ChangeAnswer(told.code, told.code_name, told.message)
-
+        send = partial(unregister_broker, broker_id=change.broker)
         answer, lost = await context.answer(context.admin.answer_at_controller(send, context.timeout_s))
         if answer is not None and answer.code:
             raise refusal_error(

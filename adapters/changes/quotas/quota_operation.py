@@ -12,7 +12,7 @@ from ktui.adapters.acls.model import Quota, exact
 from ktui.adapters.acls.quota_limits import BY_KEY, name_of, value_text
 from ktui.adapters.acls.quota_order import ADDRESS, CLIENT, USER, Entity, entity_text, instead, is_for_others
 from ktui.adapters.acls.requests.client_quotas import alter_quota, describe_quotas
-from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer
+from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import Change, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation
@@ -20,7 +20,8 @@ from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.quotas.quota_fields import check_entity
 from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.common.errors import Refused
-from ktui.adapters.connections.link import Lane, Link
+from ktui.adapters.connections.link import Lane
+from ktui.adapters.requests.change_result import ChangeResult
 from ktui.frozen import frozen
 
 _SEEN: Final = 5
@@ -68,7 +69,7 @@ class QuotaOperation(Operation[Q]):
             text = f"{self.undone(change)}: its limits are others by now. Look at it again."
             raise Refused(0, "CHANGED_MEANWHILE", text)
 
-    async def validate(self, admin: AdminClient, change: Q, timeout_s: float) -> ChangeAnswer:
+    async def validate(self, admin: AdminClient, change: Q, timeout_s: float) -> ChangeResult:
         limits = await self.limits(admin, change)
         answer = await _ask(admin, change.entity, limits, timeout_s, validate_only=True)
         if answer.code:
@@ -90,7 +91,7 @@ class QuotaOperation(Operation[Q]):
             unseen=f"The cluster took the change of {who}, but the broker that was asked does not tell of it yet.",
         )
 
-    def _refusal(self, change: Q, answer: ChangeAnswer) -> Refused:
+    def _refusal(self, change: Q, answer: ChangeResult) -> Refused:
         return refusal_error(answer, self.undone(change), needs="AlterConfigs on Cluster")
 
 
@@ -110,11 +111,8 @@ async def _look(admin: AdminClient, change: QuotaChange) -> Limits:
 
 async def _ask(
     admin: AdminClient, entity: Entity, limits: Limits, timeout_s: float, *, validate_only: bool
-) -> ChangeAnswer:
-    async def send(link: Link) -> ChangeAnswer:
-        told = await alter_quota(link, entity, limits, validate_only=validate_only)
-        return ChangeAnswer(told.code, told.code_name, told.message)
-
+) -> ChangeResult:
+    send = partial(alter_quota, entity=entity, limits=limits, validate_only=validate_only)
     return await admin.answer_at_controller(send, timeout_s)
 
 

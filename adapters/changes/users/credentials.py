@@ -8,7 +8,7 @@ from functools import partial
 from typing import ClassVar, Final, TypeVar
 
 from ktui.adapters.acls.requests.scram_users import SHA_256, SHA_512, describe_scram_users
-from ktui.adapters.changes.admin_client import AdminClient, ChangeAnswer
+from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import Change, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation
@@ -123,11 +123,10 @@ class CredentialsOperation(Operation[C]):
             notes=tuple(f"{name}: {error}" for name, error in failed.items()),
         )
 
-    async def _send(self, link: Link, change: C, name: str) -> ChangeAnswer:
+    async def _send(self, link: Link, change: C, name: str) -> ChangeResult:
         told = await self.send(link, change, name)
         # Deleted by whoever was quicker.
-        code = 0 if told.code == Code.RESOURCE_NOT_FOUND else told.code
-        return ChangeAnswer(code, told.code_name, told.message)
+        return ChangeResult() if told.code == Code.RESOURCE_NOT_FOUND else told
 
     async def _is_seen(
         self, context: ApplyContext, change: C, sent: Collection[str], lost: Collection[str]

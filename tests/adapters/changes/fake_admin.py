@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
-from ktui.adapters.changes.admin_client import ChangeAnswer, Defaults, Identity, TopicSeen
+from ktui.adapters.changes.admin_client import Defaults, Identity, TopicSeen
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.cluster.model import Mode
@@ -15,6 +15,7 @@ from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.records.writing.new_records import Landed, NewRecord
+from ktui.adapters.requests.change_result import ChangeResult
 from tests.adapters.changes.answering_link import AnsweringLink
 
 T = TypeVar("T")
@@ -74,7 +75,7 @@ class FakeAdmin:
     configs: dict[str, Mapping[str, str] | None] = field(default_factory=dict)
     broker_defaults: Defaults = field(default_factory=lambda: Defaults(1, 3, 2, True, True))
     size: int | None = 4096
-    answer: ChangeAnswer = field(default_factory=ChangeAnswer)
+    answer: ChangeResult = field(default_factory=ChangeResult)
     error: AdapterError | None = None
     """Raised by a change after it has taken effect."""
     takes_effect: bool = True
@@ -103,8 +104,8 @@ class FakeAdmin:
         return await send(self.link)
 
     async def answer_at_controller(
-        self, send: Callable[[Link], Awaitable[ChangeAnswer]], timeout_s: float
-    ) -> ChangeAnswer:
+        self, send: Callable[[Link], Awaitable[ChangeResult]], timeout_s: float
+    ) -> ChangeResult:
         return await send(self.link)
 
     async def at_broker(
@@ -134,7 +135,7 @@ class FakeAdmin:
     async def bytes_on_disk(self, topic: TopicSeen) -> int | None:
         return self.size
 
-    async def create(self, spec: CreateTopic, *, validate_only: bool, timeout_s: float) -> ChangeAnswer:
+    async def create(self, spec: CreateTopic, *, validate_only: bool, timeout_s: float) -> ChangeResult:
         if validate_only:
             self.dry_runs.append(spec)
             return self.answer
@@ -150,13 +151,13 @@ class FakeAdmin:
             raise self.error
         return replace(self.answer, topic_id=FIRST_ID) if self.answer.code == 0 else self.answer
 
-    async def delete(self, spec: DeleteTopic, *, timeout_s: float) -> ChangeAnswer:
+    async def delete(self, spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
         self.sent.append(spec)
         if self.on_change is not None:
             self.on_change()
         known = self.topics.get(spec.name)
         if known is None or (spec.topic_id is not None and known.id != spec.topic_id):
-            return ChangeAnswer(100, "UNKNOWN_TOPIC_ID")
+            return ChangeResult(100)
         if self.answer.code == 0 and self.takes_effect:
             del self.topics[spec.name]
         if self.error is not None:

@@ -27,9 +27,10 @@ from ktui.adapters.connections.link import Lane
 from ktui.adapters.groups.model import GroupListed, GroupType
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.requests.api_versions import ApiVersions
+from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.requests.create_topics import CreateAnswer, CreateOutcome, NewTopic
-from ktui.adapters.requests.delete_topics import DeleteAnswer, DeleteOutcome, OldTopic
+from ktui.adapters.requests.create_topics import NewTopic
+from ktui.adapters.requests.delete_topics import OldTopic
 from ktui.adapters.requests.describe_cluster import ClusterDescription
 from ktui.adapters.requests.log_dirs import LogDirs
 from ktui.adapters.requests.metadata.header import MetadataBroker, MetadataHeader
@@ -79,16 +80,15 @@ def context(monkeypatch: pytest.MonkeyPatch) -> FakeAnswers:
 
     async def create(
         link: Any, topics: Sequence[NewTopic], *, validate_only: bool, timeout_s: float
-    ) -> CreateAnswer:
+    ) -> dict[str, ChangeResult]:
         made.sent.append((link, validate_only))
         code = made.next_code()
-        outcome = CreateOutcome(topics[0].name, code, f"ERROR_{code}", None, b"i" * 16, 2, 3, {"a": "b"}, 0)
-        return CreateAnswer(1.5, {topics[0].name: outcome})
+        return {topics[0].name: ChangeResult(code, None, 1.5, b"i" * 16, 2, 3)}
 
-    async def delete(link: Any, topics: Sequence[OldTopic], *, timeout_s: float) -> DeleteAnswer:
+    async def delete(link: Any, topics: Sequence[OldTopic], *, timeout_s: float) -> dict[str, ChangeResult]:
         made.sent.append((link, None))
         code = made.next_code()
-        return DeleteAnswer(0.0, [DeleteOutcome(topics[0].name, topics[0].id, code, f"ERROR_{code}", None)])
+        return {topics[0].name: ChangeResult(code)}
 
     async def versions(link: Any) -> ApiVersions:
         return ApiVersions({})
@@ -127,7 +127,7 @@ async def test_a_controller_that_cannot_be_reached_is_asked_for_again(
     context.mode, context.controllers = Mode.ZOOKEEPER, [1, 2]
     create = broker_admin.create_topics
 
-    async def one_is_dead(link: Any, topics: Sequence[NewTopic], **rest: Any) -> CreateAnswer:
+    async def one_is_dead(link: Any, topics: Sequence[NewTopic], **rest: Any) -> dict[str, ChangeResult]:
         if link[0] == 1:
             raise ConnectFailed("host1:9092", ConnectStep.CONNECT, "refused")
         return await create(link, topics, **rest)
@@ -143,7 +143,7 @@ async def test_what_may_have_been_sent_is_never_sent_again(
     context.mode = Mode.ZOOKEEPER
     tried: list[Any] = []
 
-    async def breaks(link: Any, topics: Sequence[NewTopic], **rest: Any) -> CreateAnswer:
+    async def breaks(link: Any, topics: Sequence[NewTopic], **rest: Any) -> dict[str, ChangeResult]:
         tried.append(link)
         raise ConnectionBroke("gone")
 

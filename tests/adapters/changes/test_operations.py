@@ -9,7 +9,6 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.admin_client import ChangeAnswer
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.add_partitions import AddPartitions
 from ktui.adapters.changes.operations.alter_config import AlterConfig
@@ -32,6 +31,7 @@ from ktui.adapters.common.errors import BadSettings, ConnectionBroke, NotPermitt
 from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.connections.target import Target
 from ktui.adapters.protocol.error_codes import Code
+from ktui.adapters.requests.change_result import ChangeResult
 from tests.adapters.changes.audit_lines import audit_lines, phases
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
@@ -340,10 +340,10 @@ async def test_the_definition_of_a_topic_that_may_be_deleted_is_kept_where_anoth
     with_orders(stage.admin)
     plan = await stage.operator.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
 
-    async def delete(spec: DeleteTopic, *, timeout_s: float) -> ChangeAnswer:
+    async def delete(spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
         del timeout_s
         if spec.name == "orders":
-            return ChangeAnswer(Code.POLICY_VIOLATION, "POLICY_VIOLATION", "not this one")
+            return ChangeResult(Code.POLICY_VIOLATION, "not this one")
         stage.admin.look_error = ConnectionBroke("the network is gone")
         raise ConnectionBroke("one:9092 closed the connection")
 

@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from ktui.adapters.changes.admin_client import ChangeAnswer, Defaults
+from ktui.adapters.changes.admin_client import Defaults
 from ktui.adapters.changes.change import ConfirmKind
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operator import Paths
@@ -23,6 +23,7 @@ from ktui.adapters.common.errors import (
     UnknownOutcome,
 )
 from ktui.adapters.connections.target import Target
+from ktui.adapters.requests.change_result import ChangeResult
 from tests.adapters.changes.audit_lines import Make, audit_lines, phases
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
 from tests.tui.builders import topic
@@ -175,34 +176,34 @@ async def test_a_name_taken_between_plan_and_apply(admin: FakeAdmin, operator_of
     ("answer", "part"),
     [
         (
-            ChangeAnswer(17, "INVALID_TOPIC_EXCEPTION", "Topic name is bad"),
+            ChangeResult(17, "Topic name is bad"),
             "does not take the name orders: Topic name",
         ),
-        (ChangeAnswer(29, "TOPIC_AUTHORIZATION_FAILED"), "needs the right Create"),
-        (ChangeAnswer(31, "CLUSTER_AUTHORIZATION_FAILED"), "needs the right Create"),
-        (ChangeAnswer(36, "TOPIC_ALREADY_EXISTS"), "exists already"),
+        (ChangeResult(29), "needs the right Create"),
+        (ChangeResult(31), "needs the right Create"),
+        (ChangeResult(36), "exists already"),
         (
-            ChangeAnswer(36, "TOPIC_ALREADY_EXISTS", "Topic 'x' is marked for deletion."),
+            ChangeResult(36, "Topic 'x' is marked for deletion."),
             "still being deleted",
         ),
-        (ChangeAnswer(37, "INVALID_PARTITIONS"), "number of partitions"),
+        (ChangeResult(37), "number of partitions"),
         (
-            ChangeAnswer(38, "INVALID_REPLICATION_FACTOR", "only 3 brokers"),
+            ChangeResult(38, "only 3 brokers"),
             "factor 5 is refused: only 3 brokers.",
         ),
-        (ChangeAnswer(39, "INVALID_REPLICA_ASSIGNMENT"), "replica assignment"),
+        (ChangeResult(39), "replica assignment"),
         (
-            ChangeAnswer(40, "INVALID_CONFIG", "Unknown topic config name: x"),
+            ChangeResult(40, "Unknown topic config name: x"),
             "refused: Unknown topic config name: x.",
         ),
-        (ChangeAnswer(41, "NOT_CONTROLLER"), "controller is moving"),
-        (ChangeAnswer(44, "POLICY_VIOLATION", "too many"), "a policy of the cluster forbids it: too many."),
-        (ChangeAnswer(89, "THROTTLING_QUOTA_EXCEEDED", throttled_s=7.0), "quota for changes"),
-        (ChangeAnswer(99, "ERROR_99"), "error 99"),
+        (ChangeResult(41), "controller is moving"),
+        (ChangeResult(44, "too many"), "a policy of the cluster forbids it: too many."),
+        (ChangeResult(89, throttled_s=7.0), "quota for changes"),
+        (ChangeResult(99), "error 99"),
     ],
 )
 async def test_each_refusal_of_a_creation_is_its_own_sentence(
-    admin: FakeAdmin, operator_of: Make, paths: Paths, answer: ChangeAnswer, part: str
+    admin: FakeAdmin, operator_of: Make, paths: Paths, answer: ChangeResult, part: str
 ) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 5))
@@ -221,7 +222,7 @@ async def test_each_refusal_of_a_creation_is_its_own_sentence(
 async def test_a_dry_run_changes_nothing_and_tells_what_would_be(
     admin: FakeAdmin, operator_of: Make, paths: Paths
 ) -> None:
-    admin.answer = ChangeAnswer(partitions=6, replication_factor=3)
+    admin.answer = ChangeResult(partitions=6, replication_factor=3)
     answer = await operator_of(Target(is_read_only=True)).validate(CreateTopic("orders"))
     assert (answer.partitions, answer.replication_factor) == (6, 3)
     assert admin.sent == []
@@ -331,16 +332,16 @@ async def test_a_topic_made_anew_right_after_is_told_of(admin: FakeAdmin, operat
 @pytest.mark.parametrize(
     ("answer", "part"),
     [
-        (ChangeAnswer(3, "UNKNOWN_TOPIC_OR_PARTITION"), "no topic orders any more"),
-        (ChangeAnswer(29, "TOPIC_AUTHORIZATION_FAILED"), "needs the rights Delete and Describe"),
-        (ChangeAnswer(42, "INVALID_REQUEST", "Topic deletion is disabled."), "delete.topic.enable=false"),
-        (ChangeAnswer(73, "TOPIC_DELETION_DISABLED"), "delete.topic.enable=false"),
-        (ChangeAnswer(44, "POLICY_VIOLATION"), "was not deleted: a policy"),
-        (ChangeAnswer(89, "THROTTLING_QUOTA_EXCEEDED"), "try again soon"),
+        (ChangeResult(3), "no topic orders any more"),
+        (ChangeResult(29), "needs the rights Delete and Describe"),
+        (ChangeResult(42, "Topic deletion is disabled."), "delete.topic.enable=false"),
+        (ChangeResult(73), "delete.topic.enable=false"),
+        (ChangeResult(44), "was not deleted: a policy"),
+        (ChangeResult(89), "try again soon"),
     ],
 )
 async def test_each_refusal_of_a_deletion_is_its_own_sentence(
-    admin: FakeAdmin, operator_of: Make, paths: Paths, answer: ChangeAnswer, part: str
+    admin: FakeAdmin, operator_of: Make, paths: Paths, answer: ChangeResult, part: str
 ) -> None:
     admin.put("orders", ((1, 2),))
     operator = operator_of()

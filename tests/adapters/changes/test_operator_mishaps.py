@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.admin_client import ChangeAnswer, Identity
+from ktui.adapters.changes.admin_client import Identity
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.operator import Paths
@@ -19,6 +19,7 @@ from ktui.adapters.common.errors import (
     NotPermitted,
     UnknownOutcome,
 )
+from ktui.adapters.requests.change_result import ChangeResult
 from tests.adapters.changes.audit_lines import Make, phases
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
@@ -70,7 +71,7 @@ async def test_connection_lost_while_deleting(admin: FakeAdmin, operator_of: Mak
 async def test_the_controller_being_slow_is_looked_after(admin: FakeAdmin, operator_of: Make) -> None:
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
-    admin.answer = ChangeAnswer(7, "REQUEST_TIMED_OUT")
+    admin.answer = ChangeResult(7)
     admin.on_change = lambda: admin.put("orders", ((1,),))
     outcome = await operator.apply(plan)
     assert outcome.is_done

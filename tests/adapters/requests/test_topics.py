@@ -34,18 +34,17 @@ async def test_each_topic_has_its_own_outcome() -> None:
         NewTopic("c", None, None, {}, {0: [1, 2], 1: [2, 3]}),
     ]
     told = await create_topics(link, topics, validate_only=False, timeout_s=2.5)
-    assert told.throttled_s == 0.25
-    a, b, c = (told.outcomes[name] for name in "abc")
-    assert (a.code, a.topic_id, a.partitions, a.replication_factor, a.configs) == (
+    a, b, c = (told[name] for name in "abc")
+    assert (a.code, a.topic_id, a.partitions, a.replication_factor, a.throttled_s) == (
         0,
         ID.bytes,
         3,
         2,
-        {"k": "v"},
+        0.25,
     )
-    assert (b.code, b.code_name, b.configs) == (36, "TOPIC_ALREADY_EXISTS", None)
+    assert (b.code, b.code_name) == (36, "TOPIC_ALREADY_EXISTS")
     assert b.message == "Topic 'b' already exists."
-    assert (c.code, c.configs, c.config_error_code) == (0, None, 29)
+    assert c.code == 0
     sent = link.sent[0].read()
     assert (sent.timeout, sent.validate_only) == (timedelta(seconds=2.5), False)
     assert [(t.name, t.num_partitions, t.replication_factor) for t in sent.topics] == [
@@ -63,7 +62,7 @@ async def test_each_topic_has_its_own_outcome() -> None:
 async def test_a_dry_run_has_no_id() -> None:
     link = scripted(19, 7, {"topics": [{"name": "a", "topic_id": ID, "configs": []}]})
     told = await create_topics(link, [NewTopic("a", 1, 1)], validate_only=True, timeout_s=1)
-    assert told.outcomes["a"].topic_id is None
+    assert told["a"].topic_id is None
     assert link.sent[0].read().validate_only is True
 
 
@@ -72,7 +71,7 @@ async def test_numbers_left_to_the_cluster_need_a_cluster_that_chooses() -> None
         await create_topics(scripted(19, 3), [NewTopic("a")], validate_only=False, timeout_s=1)
     link = scripted(19, 3, {"topics": [{"name": "a"}]})
     told = await create_topics(link, [NewTopic("a", 1, 1)], validate_only=False, timeout_s=1)
-    assert (told.outcomes["a"].code, told.outcomes["a"].partitions) == (0, None)
+    assert (told["a"].code, told["a"].partitions) == (0, None)
 
 
 async def test_deletion_by_id_and_by_name() -> None:
@@ -85,7 +84,7 @@ async def test_deletion_by_id_and_by_name() -> None:
     link = scripted(20, 6, {"responses": results})
     asked = [OldTopic("a", ID.bytes), OldTopic("b"), OldTopic("c", other.bytes)]
     told = await delete_topics(link, asked, timeout_s=1)
-    assert [(o.name, o.code, o.code_name) for o in told.outcomes] == [
+    assert [(name, o.code, o.code_name) for name, o in told.items()] == [
         ("a", 0, "NONE"),
         ("b", 73, "TOPIC_DELETION_DISABLED"),
         ("c", 100, "UNKNOWN_TOPIC_ID"),
@@ -96,7 +95,7 @@ async def test_deletion_by_id_and_by_name() -> None:
 
 async def test_old_servers_delete_by_name_only() -> None:
     link = scripted(20, 4, {"responses": [{"name": "a"}]})
-    (told,) = (await delete_topics(link, [OldTopic("a")], timeout_s=1)).outcomes
+    (told,) = (await delete_topics(link, [OldTopic("a")], timeout_s=1)).values()
     assert (told.code, told.message) == (0, None)
     assert link.sent[0].read().topic_names == ("a",)
     with pytest.raises(NotSupported):

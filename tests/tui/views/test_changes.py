@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.changes.admin_client import ChangeAnswer, Defaults, Identity
+from ktui.adapters.changes.admin_client import Defaults, Identity
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.watch import Patience
@@ -19,6 +19,7 @@ from ktui.adapters.common.errors import NoAnswer
 from ktui.adapters.connections.target import Target
 from ktui.adapters.polling import topic_details
 from ktui.adapters.polling.topic_details import TopicDetails
+from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.config_values import ConfigSource
 from ktui.tui.views.topics import changes as topic_changes
 from tests.adapters.changes.fake_admin import FIRST_ID, FakeAdmin
@@ -141,7 +142,7 @@ async def test_mistakes_are_told_while_typing_and_nothing_is_sent(cluster: Any, 
 
 
 async def test_the_controllers_own_words_when_it_refuses(cluster: Any, admin: FakeAdmin) -> None:
-    admin.answer = ChangeAnswer(44, "POLICY_VIOLATION", "No topic without an owner.")
+    admin.answer = ChangeResult(44, "No topic without an owner.")
     async with topics(cluster) as ui:
         await opened(ui, "n")
         await ui.type("fresh")

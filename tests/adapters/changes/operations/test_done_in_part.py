@@ -6,7 +6,6 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.changes.admin_client import ChangeAnswer
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.create_acls import CreateAcls
 from ktui.adapters.changes.operations.delete_acls import DeleteAcls
@@ -23,6 +22,7 @@ from ktui.adapters.common.errors import (
     UnknownOutcome,
 )
 from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.requests.change_result import ChangeResult
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
@@ -52,12 +52,12 @@ async def test_topics_of_which_one_was_not_deleted_are_not_called_queued(
     admin.put("others", ((1, 2),), topic_id=SECOND_ID)
     delete = admin.delete
 
-    async def only_orders(spec: DeleteTopic, *, timeout_s: float) -> ChangeAnswer:
+    async def only_orders(spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
         if spec.name == "orders":
             return await delete(spec, timeout_s=timeout_s)
         if error is not None:
             raise error
-        return ChangeAnswer(44, "POLICY_VIOLATION", "the policy says no")
+        return ChangeResult(44, "the policy says no")
 
     admin.delete = only_orders  # type: ignore[method-assign]
     outcome = await run(operator_of, BOTH)

@@ -9,7 +9,6 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, Final
 
-from ktui.adapters.changes.admin_client import ChangeAnswer
 from ktui.adapters.common.errors import (
     AdapterError,
     ConnectFailed,
@@ -21,6 +20,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.records.decoding.registry_client import Declined, Failed, Unanswered
+from ktui.adapters.requests.change_result import ChangeResult
 from tests.adapters.changes.answering_link import QUESTIONS
 from tests.adapters.changes.examples import CONNECT, REGISTRY
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -171,12 +171,12 @@ class Faults:
         self, code: int, perform: Callable[..., Awaitable[Any]], *args: Any, **named: Any
     ) -> Any:
         if code == TIMED_OUT:
-            return ChangeAnswer(code, "REQUEST_TIMED_OUT")
-        self.admin.answer = ChangeAnswer(29, "TOPIC_AUTHORIZATION_FAILED")
+            return ChangeResult(code)
+        self.admin.answer = ChangeResult(29)
         try:
             return await perform(*args, **named)
         finally:
-            self.admin.answer = ChangeAnswer()
+            self.admin.answer = ChangeResult()
 
     def _of_registry(self, own: Callable[..., Any], name: str) -> Callable[..., Any]:
         def step(*args: Any, **named: Any) -> Any:

@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.admin_client import ChangeAnswer, TopicSeen
+from ktui.adapters.changes.admin_client import TopicSeen
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.watch import Patience
@@ -22,6 +22,7 @@ from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
 from ktui.adapters.common.errors import BadSettings, GuardRefused, NoAnswer, Refused
 from ktui.adapters.connections.target import Target
 from ktui.adapters.polling.topic_details import TopicDetails
+from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.config_values import ConfigSource, ConfigValue
 from ktui.tui.cli.topics import changing as topic_changing
 from ktui.tui.cli.topics import reading as topic_reading
@@ -223,7 +224,7 @@ async def test_create(stage: Stage, capsys: pytest.CaptureFixture[str]) -> None:
 
 
 async def test_create_validate_only(stage: Stage, capsys: pytest.CaptureFixture[str]) -> None:
-    stage.admin.answer = ChangeAnswer(partitions=6, replication_factor=3)
+    stage.admin.answer = ChangeResult(partitions=6, replication_factor=3)
     assert await create_topic(stage.target, CreateTopic("new"), is_dry_run=True) == 0
     assert stage.admin.sent == []
     assert "could be created with 6 partitions and replication factor 3; nothing" in capsys.readouterr().out
@@ -269,7 +270,7 @@ async def test_topics_that_were_not_come_to_are_named(two: Stage, capsys: pytest
     two.admin.put("c", ((1, 2),))
     delete = two.admin.delete
 
-    async def only_a(spec: DeleteTopic, *, timeout_s: float) -> ChangeAnswer:
+    async def only_a(spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
         if spec.name == "a":
             return await delete(spec, timeout_s=timeout_s)
         raise NoAnswer("no controller")
