@@ -129,6 +129,8 @@ class Operation(ABC, Generic[C]):
     """What it asks for: options, forms and checks are made from them."""
     intro: ClassVar[str] = ""
     """What to know before a form is filled in."""
+    action: ClassVar[str] = ""
+    """The button of its dialog, where that is not the first word of what it does."""
     typed_again: ClassVar[tuple[str, str]] = ("", "")
     """What `--confirm` takes, and its help; nothing where no name or phrase is asked for."""
     can_be_tried: ClassVar[bool] = False
@@ -203,6 +205,11 @@ class Operation(ABC, Generic[C]):
     async def validate(self, admin: AdminClient, change: C, timeout_s: float) -> ChangeResult:
         """A dry run at the controller."""
         raise NotSupported(f"{self.name} cannot be tried without being done.")
+
+    def tried(self, change: C, answer: ChangeResult) -> str:
+        """What a dry run says when the cluster has no objection."""
+        del answer
+        return f"{self.subject(change).text} could be {self.done}; nothing was changed."
 
     def interrupted(self, change: C, stage: ChangeStage) -> str:
         """What is known of it when ktui is ended before it has seen the outcome."""

@@ -42,17 +42,28 @@ class DeleteTopic(Change):
 
 def check_create(spec: CreateTopic) -> None:
     """BadSettings says which value cannot be used, and why."""
-    fault = name_fault(spec.name) or _number_fault(spec) or _assignment_fault(spec) or _config_fault(spec)
-    if fault is not None:
+    for fault in create_faults(spec).values():
         raise BadSettings(fault)
 
 
-def _number_fault(spec: CreateTopic) -> str | None:
-    if spec.partitions is not None and not 1 <= spec.partitions <= MAX_INT32:
-        return f"The number of partitions must be from 1 to {MAX_INT32:,}, not {spec.partitions:,}."
-    if spec.replication_factor is not None and not 1 <= spec.replication_factor <= MAX_INT16:
-        return f"The replication factor must be from 1 to {MAX_INT16:,}, not {spec.replication_factor:,}."
-    return None
+def create_faults(spec: CreateTopic) -> dict[str, str]:
+    """What is wrong with it on any cluster, by the name of the field."""
+    found = {
+        "name": name_fault(spec.name),
+        "partitions": _number_fault("number of partitions", spec.partitions, MAX_INT32),
+        "replication_factor": _number_fault("replication factor", spec.replication_factor, MAX_INT16),
+        "assignment": _assignment_fault(spec),
+        "configs": _config_fault(spec),
+    }
+    return {name: fault for name, fault in found.items() if fault is not None}
+
+
+def _number_fault(what: str, number: int | None, most: int) -> str | None:
+    return (
+        None
+        if number is None or 1 <= number <= most
+        else f"The {what} must be from 1 to {most:,}, not {number:,}."
+    )
 
 
 def _config_fault(spec: CreateTopic) -> str | None:

@@ -48,6 +48,13 @@ def signed_number(text: str, now: Now) -> int:
     return -number if text.startswith("-") else number
 
 
+def positive_number(text: str, now: Now) -> int:
+    number = signed_number(text, now)
+    if number < 1:
+        raise ValueError("must be at least 1")
+    return number
+
+
 def bytes_a_second(text: str, now: Now) -> int:
     del now
     try:
@@ -97,6 +104,11 @@ def whole_line(text: str) -> Iterator[str]:
         yield text.strip()
 
 
+def each_line(text: str) -> Iterator[str]:
+    """A form gives such a field several lines."""
+    return (line for line in text.split("\n") if line.strip())
+
+
 @frozen
 class Field:
     """One value. In a shell an option, or an argument where it has none; in a form a line."""
@@ -125,6 +137,10 @@ class Field:
     """Typed twice, and nobody can read it; a shell may also take it from a file or a command, never as an argument."""
     is_for_shell: bool = False
     """A form says it by another field."""
+    is_for_form: bool = False
+    """A shell says it by another field."""
+    may_be_blank: bool = False
+    """Whether blanks, or no character at all, are a value too, as of a key."""
     hint: str = ""
     """What a form says in place of the help."""
     emptied: str = ""
@@ -172,7 +188,7 @@ def value_of(field: Field, text: str | Sequence[str] | bool | None, now: Now) ->
     if field.is_many:
         return tuple(_read(field, each, now) for each in (text if isinstance(text, Sequence) else ()))
     typed = "" if text is None else str(text)
-    if field.is_secret and typed:
+    if (field.is_secret and typed) or (field.may_be_blank and text is not None):
         return field.read(typed, now)  # blanks at its ends are a part of it
     typed = typed if typed.strip() else field.first
     if not typed:

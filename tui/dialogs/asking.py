@@ -6,10 +6,9 @@ from collections.abc import Awaitable, Callable
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.common.errors import AdapterError
-from ktui.tui.dialogs.asking_form import Values
 from ktui.tui.dialogs.host import DialogHost, show_change
 from ktui.tui.text.sanitise import safe
-from ktui.widgets.forms.form import FormScreen
+from ktui.widgets.forms.form import FormScreen, Values
 
 
 async def ask_and_show(

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
 from typing import Any, Final
 
@@ -16,7 +16,9 @@ from ktui.adapters.typed.fields import (
     Now,
     OneOf,
     Values,
+    each_line,
     moment,
+    positive_number,
     value_of,
     whole_number,
 )
@@ -66,21 +68,31 @@ class ChangeForm(FormScreen):
 
     def faults(self, typed: Mapping[str, str]) -> Mapping[str, str]:
         """What is wrong, a sentence by field; that of no single field stands below all."""
-        found: dict[str, str] = {}
-        values = dict(self._here)
-        for field in self._asked:
-            try:
-                values[field.name] = read_typed(field, typed, self._now, self._offered)
-            except FieldFault as fault:
-                found[_key(fault, field)] = safe(fault.sentence)
+        values, found = read_all(self._asked, typed, self._now, self._offered)
         if found:
             return found
         try:
-            change = self._operation.asked(values)
+            change = self._operation.asked({**self._here, **values})
             self._operation.check(change)
         except BadSettings as error:
             return {"": safe(str(error))}
         return self._operation.faults(self._snapshot, change)
+
+
+def read_all(
+    fields: Iterable[AnyField],
+    typed: Mapping[str, str],
+    now: Now,
+    offered: Mapping[str, str] = NOTHING_OFFERED,
+) -> tuple[dict[str, Any], dict[str, str]]:
+    """The values that can be read, and a sentence for each line that cannot."""
+    values, faults = {}, {}
+    for field in fields:
+        try:
+            values[field.name] = read_typed(field, typed, now, offered)
+        except FieldFault as fault:
+            faults[_key(fault, field)] = safe(fault.sentence)
+    return values, faults
 
 
 def values_typed(
@@ -184,15 +196,21 @@ def _specs(
         yield FieldSpec(field.name, field.label, kind=FieldKind.SECRET, hint=hint, required=field.is_needed)
         yield FieldSpec(field.name + _AGAIN, f"{field.label} again", kind=FieldKind.SECRET)
         return
+    yield line_of(field, text, hint or _hint(field, now))
+
+
+def line_of(field: Field, text: str = "", hint: str = "") -> FieldSpec:
+    """The line of a form that asks for this field; `text` stands in it at first."""
     choices = (NO, YES) if field.is_flag else field.choices
-    kind = FieldKind.CHOICE if choices else FieldKind.INT if field.read is whole_number else FieldKind.TEXT
-    yield FieldSpec(
+    is_number = field.read in (whole_number, positive_number) and not field.is_many
+    kind = FieldKind.LINES if field.split is each_line else FieldKind.INT if is_number else FieldKind.TEXT
+    return FieldSpec(
         field.name,
         field.label,
-        kind=FieldKind.TEXT if field.is_many and not choices else kind,
+        kind=FieldKind.CHOICE if choices else kind,
         choices=choices,
         value=text or field.first or next(iter(choices), ""),
-        hint=hint or _hint(field, now),
+        hint=hint or field.hint,
         required=field.is_needed,
         when=field.when,
     )

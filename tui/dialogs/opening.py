@@ -58,11 +58,6 @@ async def ask(
         for field in operation.fields
         if field.name in told or (isinstance(field, Field) and field.is_here)
     }
-    if not operation.fields:
-        if chosen.thing is None:
-            app.refuse("There is nothing here that could be changed so.")
-            return
-        here = dict(chosen.thing.values)
     for field in operation.fields:
         if field.name not in told and here.get(field.name, True) in (None, (), ""):
             app.refuse(f"There is no {field.label.lower()} here.")
@@ -91,7 +86,7 @@ async def fill_in(
     `finish` adds to the change what only the cluster can tell.
     """
     title = _title(operation)
-    action = title.partition(" ")[0].capitalize()
+    action = operation.action or title.partition(" ")[0].capitalize()
     if not asked_for(operation, here):
         await show_change(app, operation.asked(here), title, action)
         return

@@ -42,10 +42,9 @@ KIND: Final = Kind(
                 words=("move", "reassign"), operation="reassign", opens="views.partitions.changes.move",
                 is_local=True),
         Command("cancel-move", "X", "cancel", "the moves that are marked or here", HelpGroup.CHANGING,
-                operation="cancel-reassignment", opens="views.partitions.changes.cancel_move", is_local=True),
+                operation="cancel-reassignment", is_local=True),
         Command("clear-throttle", "T", "throttle off", "that a move has left behind", HelpGroup.CHANGING,
-                words=("clear-throttle",), operation="clear-throttle",
-                opens="views.partitions.changes.clear_throttle", is_local=True),
+                words=("clear-throttle",), operation="clear-throttle", is_local=True),
     ),
     _seen,
 )  # fmt: skip

@@ -30,7 +30,8 @@ from ktui.adapters.changes.operations.alter_config import (
 from ktui.adapters.changes.plan import Draft, Impact, Plan
 from ktui.adapters.changes.sentences import NOT_CONTROLLER
 from ktui.adapters.changes.shell import ktui_line
-from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.changes.spec import parse_configs
+from ktui.adapters.changes.topics.configs import SETTING_FIELDS, ConfigOwner, owners_of
 from ktui.adapters.changes.topics.several import MOST, merged_warnings
 from ktui.adapters.common.errors import BadSettings, Refused
 from ktui.adapters.connections.link import Link
@@ -39,6 +40,9 @@ from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.requests.alter_configs import alter_configs
 from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.config_values import ResourceType
+from ktui.adapters.typed.fields import (
+    Values,
+)
 from ktui.frozen import frozen
 
 _ONE = AlterConfigOperation()
@@ -71,6 +75,12 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         ),
     )
     done = "changed"
+    fields = SETTING_FIELDS
+    can_be_tried = True
+
+    def asked(self, values: Values) -> AlterConfig | AlterConfigs:  # type: ignore[override]
+        """These fields also ask for the change of a single topic or broker."""
+        return alter_configs_of(owners_of(*values["whose"]), parse_configs(values["sets"]), values["deletes"])
 
     def check(self, change: AlterConfigs) -> None:
         if not 2 <= len(change.topics) <= MOST:

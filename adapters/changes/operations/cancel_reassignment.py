@@ -19,6 +19,7 @@ from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort, or_none
 from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.operations.elect_leaders import (
+    PARTITIONS,
     PartitionsToElect,
     partition_words,
     partitions_there,
@@ -36,6 +37,10 @@ from ktui.adapters.protocol.error_codes import Code
 from ktui.adapters.requests.alter_reassignments import alter_reassignments
 from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.reassignments import Reassignment
+from ktui.adapters.typed.fields import (
+    Field,
+    Values,
+)
 from ktui.frozen import frozen
 
 
@@ -59,6 +64,14 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
     )
     done = "changed"
     spares_internal = False
+    action = "Stop moving"
+    fields = (
+        PARTITIONS,
+        Field("is_all", "All", "All that are being moved.", option="--all", is_flag=True, is_for_shell=True),
+    )
+
+    def asked(self, values: Values) -> CancelReassignment:
+        return CancelReassignment(dict(values["partitions"]))
 
     def check(self, change: CancelReassignment) -> None:
         if not any(change.partitions.values()):

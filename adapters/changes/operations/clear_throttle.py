@@ -36,7 +36,7 @@ from ktui.frozen import frozen
 
 @frozen
 class ClearThrottle(Change):
-    """What is on these topics and brokers; which brokers is found out while it is planned."""
+    """It asks for nothing: the plan finds the brokers and, unless some are named, the topics."""
 
     topics: tuple[str, ...] = ()
     brokers: tuple[int, ...] = ()
@@ -56,6 +56,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
         ),
     )
     done = "changed"
+    action = "Take off"
 
     def subject(self, change: ClearThrottle) -> Subject:
         return Subject(SubjectKind.CLUSTER)
@@ -67,7 +68,8 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
         return ("partition", "reassignments", "--clear-throttle")
 
     async def plan(self, context: PlanContext, change: ClearThrottle) -> Draft:
-        seen = await look_at(context.admin, change.topics, [broker.id for broker in context.snapshot.brokers])
+        topics = change.topics or tuple(topic.name for topic in context.snapshot.topics)
+        seen = await look_at(context.admin, topics, [broker.id for broker in context.snapshot.brokers])
         unseen = tuple(_unseen(seen))
         if not seen.is_on:
             if seen.missing_right is not None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 
 from ktui.adapters.changes.admin_client import AdminClient, Defaults, Identity, TopicSeen
 from ktui.adapters.changes.change import DocumentedChange, Grant, Subject, SubjectKind
@@ -22,8 +22,14 @@ from ktui.adapters.changes.sentences import (
     words_of,
 )
 from ktui.adapters.changes.shell import create_words, ktui_line, shape_words
-from ktui.adapters.changes.spec import CreateTopic, check_create, format_assignment
+from ktui.adapters.changes.spec import CreateTopic, check_create, create_faults, format_assignment
 from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.changes.topics.create_fields import (
+    CREATE_FIELDS,
+    cluster_faults,
+    collision_in,
+    topic_asked,
+)
 from ktui.adapters.changes.topics.warnings import (
     asked_min_isr,
     asked_replication_factor,
@@ -35,10 +41,12 @@ from ktui.adapters.changes.topics.warnings import (
 from ktui.adapters.changes.watch import Created, watch_created
 from ktui.adapters.cluster.min_isr import is_strict
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
-from ktui.adapters.cluster.topic_names import collision_fault
 from ktui.adapters.common.errors import NotPermitted, Refused
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.requests.change_result import ChangeResult
+from ktui.adapters.typed.fields import (
+    Values,
+)
 
 
 class CreateTopicOperation(Operation[CreateTopic]):
@@ -52,6 +60,14 @@ class CreateTopicOperation(Operation[CreateTopic]):
         ),
     )
     done = "created"
+    fields = CREATE_FIELDS
+    can_be_tried = True
+
+    def asked(self, values: Values) -> CreateTopic:
+        return topic_asked(values)
+
+    def faults(self, snapshot: ClusterSnapshot, change: CreateTopic) -> Mapping[str, str]:
+        return {**dict(cluster_faults(snapshot, change)), **create_faults(change)}
 
     def check(self, change: CreateTopic) -> None:
         check_create(change)
@@ -67,7 +83,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
 
     async def plan(self, context: PlanContext, change: CreateTopic) -> Draft:
         await self.recheck(context.admin, change)
-        collision = collision_fault(change.name, _names_alike(context.snapshot, change.name))
+        collision = collision_in(context.snapshot, change.name)
         if collision is not None:
             raise Refused(INVALID_TOPIC, "INVALID_TOPIC_EXCEPTION", collision)
         _refuse_unknown_brokers(change, context.identity)
@@ -111,6 +127,13 @@ class CreateTopicOperation(Operation[CreateTopic]):
         if answer.code:
             raise _refusal(change, answer)
         return answer
+
+    def tried(self, change: CreateTopic, answer: ChangeResult) -> str:
+        count, factor = answer.partitions, answer.replication_factor
+        shape = (
+            f" with {counted(count, 'partition')} and replication factor {factor}" if count and factor else ""
+        )
+        return f"{change.name} could be created{shape}; nothing was created."
 
     async def apply(self, context: ApplyContext, plan: Plan, change: CreateTopic) -> Evidence:
         context.sent(plan)
@@ -211,8 +234,3 @@ def _sentence(change: CreateTopic, answer: ChangeResult) -> str | None:
         case c if c == INVALID_CONFIG:
             return f"{name} was not created: its configuration is refused{words}"
     return None
-
-
-def _names_alike(snapshot: ClusterSnapshot, name: str) -> Iterator[str]:
-    """Those that could collide with this one."""
-    return (other for chunk in snapshot.topics.chunks for other in chunk.names if len(other) == len(name))

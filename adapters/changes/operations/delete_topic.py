@@ -32,6 +32,9 @@ from ktui.adapters.changes.watch import Deleted, watch_deleted
 from ktui.adapters.common.errors import Refused
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.requests.change_result import ChangeResult
+from ktui.adapters.typed.fields import (
+    Field,
+)
 
 
 class DeleteTopicOperation(Operation[DeleteTopic]):
@@ -46,6 +49,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         ),
     )
     done = "deleted"
+    fields = (Field("name", "Topic", metavar="T", is_needed=True, is_here=True),)
 
     def subject(self, change: DeleteTopic) -> Subject:
         return Subject.topics(change.name)

@@ -20,6 +20,10 @@ from ktui.adapters.changes.topics.definition import topic_id_text
 from ktui.adapters.changes.topics.several import MOST, merged_warnings
 from ktui.adapters.common.errors import AdapterError, BadSettings, Refused
 from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.typed.fields import (
+    Field,
+    Values,
+)
 from ktui.frozen import frozen
 
 _ONE = DeleteTopicOperation()
@@ -42,6 +46,10 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         ),
     )
     done = "deleted"
+    fields = (Field("topics", "Topics", metavar="T...", is_needed=True, is_many=True, is_here=True),)
+
+    def asked(self, values: Values) -> DeleteTopics:
+        return DeleteTopics(tuple(map(DeleteTopic, values["topics"])))
 
     def check(self, change: DeleteTopics) -> None:
         if not 2 <= len(change.topics) <= MOST:

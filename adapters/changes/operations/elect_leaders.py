@@ -27,12 +27,16 @@ from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.protocol.error_codes import Code
 from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.elect_leaders import elect_preferred
+from ktui.adapters.typed.fields import (
+    Field,
+)
 from ktui.frozen import frozen
 
 MOST: Final = 10_000
 _MOST_FACTS: Final = 200
 PartitionsToElect = Mapping[str, tuple[int, ...]]
 """Partition indexes by topic."""
+PARTITIONS: Final = Field("partitions", "Partitions", metavar="[T[:P,P]]...", is_many=True, is_here=True)
 
 
 @frozen
@@ -55,6 +59,11 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
     )
     done = "changed"
     spares_internal = False
+    fields = (
+        PARTITIONS,
+        Field("is_all", "All", "All that another replica leads.", option="--all-topic-partitions", is_flag=True,
+              is_for_shell=True),
+    )  # fmt: skip
 
     def check(self, change: ElectLeaders) -> None:
         count = sum(map(len, change.partitions.values()))

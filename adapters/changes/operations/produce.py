@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterable, Mapping
 from dataclasses import dataclass, field, replace
+from typing import Final
 
 from ktui.adapters.changes.admin_client import AdminClient, TopicSeen, TopicWriter
 from ktui.adapters.changes.change import Change, DocumentedChange, Grant, Subject, SubjectKind
@@ -17,10 +18,52 @@ from ktui.adapters.common.errors import AdapterError, BadSettings, NotPermitted,
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.records.writing.new_records import Landed, NewRecord, at_line
 from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT, RecordTooLarge, SizeLimit, limit_of
+from ktui.adapters.typed.fields import (
+    Field,
+    Now,
+    each_line,
+    positive_number,
+    whole_number,
+)
+from ktui.adapters.typed.sizes import size_bytes
 from ktui.frozen import frozen
 
 Records = AsyncIterable[NewRecord | None]
 """None where no record is waiting: what was taken so far is sent, and its acknowledgement waited for."""
+
+
+def _size(text: str, now: Now) -> int:
+    """`1000000`, `20M` or `1 GiB`."""
+    return positive_number(str(size_bytes(text)) if any(map(str.isalpha, text)) else text, now)
+
+
+KEY: Final = Field("key", "Key", "Key of every record.", option="--key", metavar="K", may_be_blank=True,
+                   hint="empty: none")  # fmt: skip
+HEADERS: Final = Field("headers", "Headers", "Header of every record; again for more.", option="--header",
+                       metavar="K=V", is_many=True, split=each_line, hint="NAME=VALUE, one a line")  # fmt: skip
+PARTITION: Final = Field("partition", "Partition", "Default: by the key, as Java's producer does.",
+                         option="--partition", metavar="P", read=whole_number, hint="empty: by the key")  # fmt: skip
+_OF_LINES: Final = (
+    Field("key_separator", "Separator", r"What stands before the first S of a line is its key; \t is a tab. Blank "
+          "lines are passed over.", option="--key-separator", metavar="S", may_be_blank=True),
+    Field("as_json", "JSON", "Lines as `ktui tail --json` writes them.", option="--json", is_flag=True),
+    Field("keep_partition", "Same partition", "With --json: into the partition that each line names.",
+          option="--keep-partition", is_flag=True),
+    Field("keep_timestamp", "Same timestamp", "With --json: with the timestamp that each line has.",
+          option="--keep-timestamp", is_flag=True),
+    Field("keep_bytes", "Same bytes", "Do not drop a byte-order mark at the start and the carriage returns of "
+          "Windows' line ends.", option="--keep-bytes", is_flag=True),
+    Field("largest_record", "Largest record", "Refuse larger records where the topic's max.message.bytes may not be "
+          f"read.  [default: {JAVA_LIMIT}]", option="--max-record-size", metavar="SIZE", read=_size,
+          first=str(JAVA_LIMIT)),
+    Field("schema_registry", "Registry", "Confluent-compatible: write by its newest schemas.",
+          option="--schema-registry", metavar="URL"),
+    Field("message", "Message", "Of a schema of Protobuf: which message.  [default: the first one]",
+          option="--message", metavar="NAME"),
+    Field("names_in_headers", "Schema in headers", "Name schemas in headers and not before the content, as newer "
+          "serializers can. Needs Confluent 8 or later.", option="--schema-in-headers", is_flag=True),
+)  # fmt: skip
+"""How the shell makes records of its input; the form asks for one record."""
 
 
 @dataclass
@@ -65,6 +108,13 @@ class ProduceOperation(Operation[Produce]):
     change = Produce
     uses = (DocumentedChange("write records", "produce", Grant(AclOperation.WRITE, SubjectKind.TOPIC)),)
     done = "written to"
+    fields = (
+        Field("topic", "Topic", metavar="T", is_needed=True, is_here=True),
+        KEY,
+        HEADERS,
+        PARTITION,
+        *_OF_LINES,
+    )
 
     def subject(self, change: Produce) -> Subject:
         return Subject.topics(change.topic)

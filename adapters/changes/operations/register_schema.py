@@ -3,15 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from functools import partial
+from pathlib import PurePath
+from typing import Final
 
 from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
-from ktui.adapters.common.errors import NothingToDo, Refused
+from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused
+from ktui.adapters.common.text_files import read_text
 from ktui.adapters.schemas.check import Candidate, check
+from ktui.adapters.schemas.references import read_uses
 from ktui.adapters.schemas.subjects import (
     NotInRegistry,
     RegistryDeclined,
@@ -19,7 +24,18 @@ from ktui.adapters.schemas.subjects import (
     Version,
     in_thread,
 )
+from ktui.adapters.typed.fields import (
+    Field,
+    Values,
+)
 from ktui.frozen import frozen
+
+_KINDS: Final = {".avsc": "AVRO", ".json": "JSON", ".proto": "PROTOBUF"}
+
+
+def kind_of(values: Values) -> str | None:
+    """As it was typed, else as the file is called."""
+    return values["kind"] or _KINDS.get(PurePath(values["file"]).suffix.lower())
 
 
 @frozen
@@ -32,6 +48,8 @@ class RegisterSchema(SchemaChange):
     kind: str
     uses: tuple[SchemaReference, ...] | None = None
     """The schemas that it refers to; None: those that the newest version refers to."""
+    references: tuple[str, ...] = ()
+    """The same as they were typed."""
 
 
 class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
@@ -39,6 +57,25 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
     change = RegisterSchema
     uses = (DocumentedChange("register a schema", "schema register"),)
     done = "registered"
+    fields = (
+        Field("subject", "Subject", metavar="SUBJECT", is_needed=True),
+        Field("file", "File", metavar="FILE", is_needed=True, is_file=True),
+        Field("kind", "Type", "Of a new subject. Default: as the file is called (.avsc, .json, .proto).",
+              option="--type", metavar="[avro|json|protobuf]", choices=tuple(_KINDS.values())),
+        Field("references", "References", "A schema that it refers to by this name. Default: those of the newest "
+              "version.", option="--reference", metavar="NAME=SUBJECT[:VERSION]", is_many=True),
+    )  # fmt: skip
+
+    def asked(self, values: Values) -> RegisterSchema:
+        kind = kind_of(values)
+        if kind is None:
+            raise BadSettings("Say with --type what kind of schema this is: AVRO, JSON or PROTOBUF.")
+        return super().asked({**values, "kind": kind, "text": ""})
+
+    def with_files(self, change: RegisterSchema) -> RegisterSchema:
+        return replace(
+            change, text=read_text(change.file), uses=read_uses(change.registry, change.references)
+        )
 
     def words(self, change: RegisterSchema) -> tuple[str, ...]:
         uses = (f"{use.name}={use.subject}:{use.version}" for use in change.uses or ())

@@ -20,6 +20,10 @@ from ktui.adapters.changes.shell import ktui_line
 from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused
 from ktui.adapters.schemas.rules import INHERITED, NO_RULE, RULES
 from ktui.adapters.schemas.subjects import NotInRegistry, RegistryDeclined, in_thread
+from ktui.adapters.typed.fields import (
+    Field,
+    Values,
+)
 from ktui.frozen import frozen
 
 
@@ -47,6 +51,19 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
     change = SetCompatibility
     uses = (DocumentedChange("set the compatibility of schemas", "schema compatibility"),)
     done = "changed"
+    fields = (
+        Field("subject", "Subject", metavar="[SUBJECT]", is_here=True),
+        Field("is_for_all", "For all subjects", is_flag=True, is_for_form=True,
+              hint="yes: for those without a rule of their own"),
+        Field("rule", "Compatibility", f"{', '.join(RULES)}; {INHERITED} is that of the registry.", option="--set",
+              metavar="RULE", choices=(*RULES, INHERITED), hint=f"{INHERITED}: that of the registry"),
+    )  # fmt: skip
+    typed_again = ("TEXT", f"'{ALL_SUBJECTS}', where none is named.")
+
+    def asked(self, values: Values) -> SetCompatibility:
+        return SetCompatibility(
+            values["registry"], None if values["is_for_all"] else values["subject"], values["rule"]
+        )
 
     def check(self, change: SetCompatibility) -> None:
         known = RULES if change.subject is None else (*RULES, INHERITED)

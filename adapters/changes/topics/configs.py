@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import replace
 from decimal import Decimal, InvalidOperation
 from functools import partial
-from typing import Final
+from typing import Any, Final
 
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import Subject, SubjectKind
@@ -17,6 +17,12 @@ from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.requests.broker_configs import describe_broker_configs
 from ktui.adapters.requests.config_values import ConfigSource, ConfigValue, ResourceType
 from ktui.adapters.requests.topic_configs import describe_topic_configs_all
+from ktui.adapters.typed.fields import (
+    Field,
+    OneOf,
+    each_line,
+    whole_number,
+)
 from ktui.frozen import frozen
 
 ALL_BROKERS: Final = ""
@@ -81,6 +87,28 @@ class ConfigOwner:
         if self.kind is ResourceType.TOPIC:
             return ConfigSource.TOPIC
         return ConfigSource.BROKER_DEFAULT if self.name == ALL_BROKERS else ConfigSource.BROKER
+
+
+SETTINGS: Final = Field("sets", "More settings", metavar="K=V...", is_needed=True, is_many=True, split=each_line,
+                        hint="NAME=VALUE, one a line; ctrl+n completes")  # fmt: skip
+SETTING_FIELDS: Final = (
+    SETTINGS,
+    Field("deletes", "Reset", "Take this one away in the same step.", option="--delete-config", metavar="K",
+          is_many=True),
+    OneOf("whose", "For", (
+        Field("topic", "topics", "A topic; again for more.", option="--topic", metavar="T", is_many=True),
+        Field("broker", "a broker", "A broker.", option="--broker", metavar="ID", read=whole_number),
+        Field("broker_defaults", "all brokers", "What is set for all brokers at once.", option="--broker-defaults",
+              is_flag=True),
+    )),
+)  # fmt: skip
+
+
+def owners_of(way: str, value: Any) -> tuple[ConfigOwner, ...]:
+    """Of the field `whose`: several topics, or one of the others."""
+    if way == "topic":
+        return tuple(map(ConfigOwner.topic, dict.fromkeys(value)))
+    return (ConfigOwner.broker(value) if way == "broker" else ConfigOwner.all_brokers(),)
 
 
 async def read_configs(

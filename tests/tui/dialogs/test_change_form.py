@@ -118,10 +118,15 @@ def test_each_field_has_an_option_or_is_an_argument_and_a_line_that_says_what_it
     command = ChangeCommand("x", operation.name, "Does something.")
     names = {parameter.name for parameter in command.get_params(click.Context(command))}
     for field in operation.fields:
-        ways = field.ways if isinstance(field, OneOf) else (field,)
+        ways = field.ways if isinstance(field, OneOf) else () if field.is_for_form else (field,)
         assert {f"{way.name}_file" if way.is_secret else way.name for way in ways} <= names
         assert all(way.option or way.is_needed != way.metavar.startswith("[") for way in ways), (
             "brackets: optional"
         )
         assert all(way.help or way.is_secret for way in ways if way.option)
     assert all(field.label for field in asked_for(operation))
+
+
+def test_every_change_that_asks_for_something_has_fields() -> None:
+    """The fields of `alter-configs` also ask for the settings of one topic or broker."""
+    assert {each.name for each in OPERATIONS if not each.fields} == {"alter-config", "clear-throttle"}

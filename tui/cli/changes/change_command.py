@@ -38,7 +38,7 @@ class ChangeCommand(click.Command):
         text: str,
         *,
         runs: str = "",
-        in_place_of: Mapping[str, click.Parameter] | None = None,
+        in_place_of: Mapping[str, Sequence[click.Parameter]] | None = None,
         besides: Sequence[click.Parameter] = (),
     ) -> None:
         """`runs`: module and function below `ktui.tui.cli` that make it, where that is not just to make it.
@@ -67,17 +67,16 @@ class ChangeCommand(click.Command):
             module, _, name = self._runs.rpartition(".")
             getattr(import_module(f"ktui.tui.cli.{module}"), name)(target, given)
             return
+        from ktui.adapters.changes.registry import operation_of
         from ktui.tui.cli.changes.run_change import change_cluster
 
         confirmed, is_tried = given.pop(CONFIRMED, None), given.pop(_TRIED, False)
         change = operation.asked(values_given(operation, given))
-        operation.check(change)
-        could = f"{operation.subject(change).text} could be {operation.done}" if is_tried else None
-        run_command(lambda: change_cluster(target, change, confirmed=confirmed, could=could))
+        operation_of(change).check(change)
+        run_command(lambda: change_cluster(target, change, confirmed=confirmed, is_tried=is_tried))
 
     def _parameters(self, field: Field) -> Iterable[click.Parameter]:
-        own = self._in_place_of.get(field.name)
-        return _parameters(field) if own is None else (own,)
+        return self._in_place_of.get(field.name, _parameters(field))
 
 
 def _options(operation: Operation[Any]) -> Iterator[Field]:
@@ -86,7 +85,7 @@ def _options(operation: Operation[Any]) -> Iterator[Field]:
     for field in operation.fields:
         if isinstance(field, OneOf):
             yield from field.ways
-        else:
+        elif not field.is_for_form:
             yield field
 
 
@@ -134,14 +133,14 @@ def values_given(operation: Operation[Any], given: Mapping[str, Any]) -> dict[st
         for field in operation.fields:
             if not isinstance(field, OneOf):
                 if not field.is_secret:
-                    values[field.name] = value_of(field, given[field.name], now)
+                    values[field.name] = value_of(field, given.get(field.name), now)
                 continue
             ways = [way for way in field.ways if is_given(given[way.name])]
             if len(ways) > 1 or (field.is_needed and not ways):
                 raise click.UsageError(_one_of(field.ways))
             values[field.name] = next(((way.name, value_of(way, given[way.name], now)) for way in ways), None)
     except FieldFault as fault:
-        raise click.UsageError(f"{_shown(fault.field)}: {fault.sentence}.") from None
+        raise click.UsageError(f"{_shown(fault.field)}: {fault.sentence.rstrip('.')}.") from None
     # Asked for last: nobody types a password for nothing.
     secrets = (field for field in _options(operation) if field.is_secret)
     return {**values, **{field.name: secret_given(field, given) for field in secrets}}
@@ -153,9 +152,13 @@ def _refuse_empty(operation: Operation[Any], given: Mapping[str, Any]) -> None:
 
     for field in _options(operation):
         value = given.get(field.name)
-        if field.option and any(
-            isinstance(each, str) and not each.strip()
-            for each in (value if isinstance(value, tuple) else (value,))
+        if (
+            field.option
+            and not field.may_be_blank
+            and any(
+                isinstance(each, str) and not each.strip()
+                for each in (value if isinstance(value, tuple) else (value,))
+            )
         ):
             raise FieldFault(field, "is empty")
 

@@ -10,6 +10,7 @@ from ktui.adapters.changes.change import Change, ConfirmKind
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operator import Operator
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Outcome, OutcomeState, Plan
+from ktui.adapters.changes.registry import operation_of
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import GuardRefused
 from ktui.adapters.connections.target import Target
@@ -27,20 +28,17 @@ async def change_cluster(
     change: Change,
     *,
     confirmed: str | None = None,
-    could: str | None = None,
-    then: str | None = None,
+    is_tried: bool = False,
     tells: Callable[[str], None] = tell_change,
 ) -> int:
-    """Connect, and make the change; `could`: only have the cluster check it; `then`: only show the plan.
+    """Connect, and make the change; `is_tried`: only have the cluster check it.
 
     `tells` gets the sentence that it is done.
     """
     async with open_cluster(target) as cluster:
         await cluster.snapshot()
-        if could is not None:
-            return await validate(cluster.operator, change, could=could)
-        if then is not None:
-            return await show_plan(cluster.operator, change, then=then)
+        if is_tried:
+            return await validate(cluster.operator, change)
         return await carry_out(cluster.operator, change, confirmed=confirmed, tells=tells)
 
 
@@ -74,15 +72,15 @@ async def show_plan(operator: Operator, change: Change, *, then: str) -> int:
     return Exit.DONE
 
 
-async def validate(operator: Operator, change: Change, *, could: str) -> int:
+async def validate(operator: Operator, change: Change) -> int:
     """A dry run: the difference, and that it could be made."""
     plan = await operator.plan(change)
-    await operator.validate(change)
+    answer = await operator.validate(change)
     for fact in plan.facts:
         say(fact)
     for warning in plan.warnings:
         complain(f"note: {safe(warning)}")
-    say(f"{could}; nothing was changed.")
+    say(operation_of(change).tried(change, answer))
     return Exit.DONE
 
 

@@ -98,7 +98,7 @@ reset = ChangeCommand(
 
     `ktui group reset-offsets` is the same.""",
     runs="groups.changing.reset",
-    in_place_of={"group": click.Argument(["groups"], metavar="G...", nargs=-1, required=True)},
+    in_place_of={"group": (click.Argument(["groups"], metavar="G...", nargs=-1, required=True),)},
     besides=(
         click.Option(
             ["--export", "exports"],

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
+import click
+
 from ktui import old_names_of
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
@@ -23,6 +25,22 @@ from ktui.adapters.live.one_round import open_cluster, with_topics
 from ktui.tui.cli.changes.change_command import values_given
 from ktui.tui.cli.changes.run_change import carry_out, say, show_plan
 from ktui.tui.cli.exits import Exit, complain, note, run_command
+
+
+def elect_as_given(target: Target, given: dict[str, Any]) -> None:
+    named = _named(given, "--all-topic-partitions")
+    run_command(lambda: elect(target, named))
+
+
+def cancel_as_given(target: Target, given: dict[str, Any]) -> None:
+    named = _named(given, "--all")
+    run_command(lambda: cancel(target, named))
+
+
+def _named(given: dict[str, Any], for_all: str) -> tuple[str, ...]:
+    if bool(given["partitions"]) == given["is_all"]:
+        raise click.UsageError(f"Name partitions, or give {for_all}.")
+    return tuple(given["partitions"])
 
 
 async def elect(target: Target, named: Sequence[str]) -> int:
@@ -88,9 +106,8 @@ async def cancel(target: Target, named: Sequence[str]) -> int:
 async def clear_throttle(target: Target) -> int:
     """Of all brokers and topics."""
     async with open_cluster(target) as cluster:
-        snapshot = with_topics(await cluster.snapshot())
-        topics = tuple(topic.name for topic in snapshot.topics)
-        return await carry_out(cluster.operator, ClearThrottle(topics))
+        with_topics(await cluster.snapshot())
+        return await carry_out(cluster.operator, ClearThrottle())
 
 
 def _with_all(asked: ChosenPartitions, rows: Iterable[tuple[PartitionKey, object]]) -> ChosenPartitions:

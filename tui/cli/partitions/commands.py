@@ -15,20 +15,13 @@ def partition() -> None:
     """Preferred leaders, and moves from broker to broker."""
 
 
-@partition.command("elect")
-@click.argument("partitions", metavar="[T[:P,P]]...", nargs=-1)
-@click.option("--all-topic-partitions", "is_all", is_flag=True, help="All that another replica leads.")
-@connection_options
-def elect(target: Target, partitions: tuple[str, ...], *, is_all: bool) -> None:
-    """Give partitions back to their preferred leaders: orders, orders:0,3."""
-    from ktui.tui.cli.partitions.changing import elect
-
-    if bool(partitions) == is_all:
-        raise click.UsageError("Name partitions, or give --all-topic-partitions.")
-    require_address(target)
-    run_command(lambda: elect(target, partitions))
-
-
+elect = ChangeCommand(
+    "elect",
+    "elect-leaders",
+    "Give partitions back to their preferred leaders: orders, orders:0,3.",
+    runs="partitions.changing.elect_as_given",
+)
+partition.add_command(elect)
 reassign = ChangeCommand(
     "reassign",
     "reassign",
@@ -55,15 +48,10 @@ def reassignments(target: Target, *, clear_throttle: bool, as_json: bool) -> Non
     run_command(lambda: clear(target) if clear_throttle else reassignments(target, as_json=as_json))
 
 
-@partition.command("cancel")
-@click.argument("partitions", metavar="[T[:P,P]]...", nargs=-1)
-@click.option("--all", "is_all", is_flag=True, help="All that are being moved.")
-@connection_options
-def cancel(target: Target, partitions: tuple[str, ...], *, is_all: bool) -> None:
-    """Stop moves: the partitions stay on the brokers that they had."""
-    from ktui.tui.cli.partitions.changing import cancel
-
-    if bool(partitions) == is_all:
-        raise click.UsageError("Name partitions, or give --all.")
-    require_address(target)
-    run_command(lambda: cancel(target, partitions))
+cancel = ChangeCommand(
+    "cancel",
+    "cancel-reassignment",
+    "Stop moves: the partitions stay on the brokers that they had.",
+    runs="partitions.changing.cancel_as_given",
+)
+partition.add_command(cancel)

@@ -4,25 +4,22 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import wraps
-from pathlib import PurePath
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import click
 
 from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.connections.target import Target
-from ktui.adapters.schemas.rules import INHERITED, RULES
 from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand, values_given
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.options import connection_options
 
 if TYPE_CHECKING:
-    from ktui.adapters.changes.change import Change
     from ktui.adapters.changes.operation import Operation
     from ktui.adapters.schemas.subjects import SubjectRegistry
+    from ktui.adapters.typed.fields import Values
 
 R = TypeVar("R")
-_KINDS: Final = {".avsc": "AVRO", ".json": "JSON", ".proto": "PROTOBUF"}
 _registry_option: Final = click.option(
     "--schema-registry",
     metavar="URL",
@@ -99,126 +96,66 @@ def diff(registry: SubjectRegistry, subject: str, old: int | None, new: int | No
     run_command(lambda: diff(registry, subject, old, new, as_json=as_json))
 
 
-def _schema_options(command: Callable[..., R]) -> Callable[..., R]:
-    """What is said of the schema in a file."""
-    kind = click.option(
-        "--type",
-        "kind",
-        type=click.Choice(["AVRO", "JSON", "PROTOBUF"], case_sensitive=False),
-        help="Of a new subject. Default: as the file is called (.avsc, .json, .proto).",
-    )
-    references = click.option(
-        "--reference",
-        "references",
-        metavar="NAME=SUBJECT[:VERSION]",
-        multiple=True,
-        help="A schema that it refers to by this name. Default: those of the newest version.",
-    )
-    return kind(references(command))
-
-
-def _kind_of(kind: str | None, file: str) -> str | None:
-    return kind or _KINDS.get(PurePath(file).suffix.lower())
-
-
-@schema.command("check")
-@_subject
-@click.argument("file", metavar="FILE")
-@_schema_options
-@_as_json
-@_registry_options
-def check(
-    registry: SubjectRegistry,
-    subject: str,
-    file: str,
-    *,
-    kind: str | None,
-    references: tuple[str, ...],
-    as_json: bool,
-) -> None:
-    """Whether the schema in FILE may be the next version; exits 1 when it breaks the rule, and says where.
-
-    The registry decides, and nothing is registered. A subject that is not there yet has no rule to break.
-    """
-    from ktui.tui.cli.schemas.checking import check
-
-    known = _kind_of(kind, file)
-    run_command(lambda: check(registry, subject, file, known, references, as_json=as_json))
-
-
-@schema.command("register")
-@_subject
-@click.argument("file", metavar="FILE")
-@_schema_options
-@_registry_option
-@connection_options
-def register(
-    target: Target,
-    schema_registry: str | None,
-    subject: str,
-    file: str,
-    kind: str | None,
-    references: tuple[str, ...],
-) -> None:
-    """Make the schema in FILE the next version, unless it breaks the rule."""
-    from ktui.adapters.changes.operations.register_schema import RegisterSchema
-    from ktui.adapters.common.text_files import read_text
-    from ktui.adapters.schemas.references import read_uses
-    from ktui.adapters.schemas.subjects import in_thread
-    from ktui.tui.cli.changes.change_service import change_service
-
-    registry = _registry(schema_registry, target)
-    known = _kind_of(kind, file)
-    if known is None:
-        raise click.UsageError("Say with --type what kind of schema this is: AVRO, JSON or PROTOBUF.")
-    text = read_text(file)
-
-    async def make() -> int:
-        uses = await in_thread(lambda: read_uses(registry, references))
-        return await change_service(target, RegisterSchema(registry, subject, file, text, known, uses))
-
-    run_command(make)
-
-
-@schema.command("compatibility")
-@click.argument("subject", metavar="[SUBJECT]", required=False)
-@click.option(
-    "--set",
-    "rule",
-    metavar="RULE",
-    type=click.Choice((*RULES, INHERITED), case_sensitive=False),
-    help=f"{', '.join(RULES)}; {INHERITED} is that of the registry.",
-)
-@click.option("--confirm", "confirmed", metavar="TEXT", help="'all subjects', where none is named.")
-@_registry_option
-@connection_options
-def compatibility(
-    target: Target, schema_registry: str | None, subject: str | None, rule: str | None, confirmed: str | None
-) -> None:
-    """The rule that new versions must keep: of SUBJECT, or of all that have none of their own.
-
-    --set changes it.
-    """
-    registry = _registry(schema_registry, target)
-    if rule is None:
-        from ktui.tui.cli.schemas.reading import show_rule
-
-        run_command(lambda: show_rule(registry, subject))
-    from ktui.adapters.changes.operations.set_compatibility import SetCompatibility
-
-    _change(target, SetCompatibility(registry, subject, rule), confirmed=confirmed)
-
-
 class _SchemaChange(ChangeCommand):
     """The registry is asked, so the cluster need not be named."""
 
     def run(self, operation: Operation[Any], target: Target, given: dict[str, Any]) -> None:
-        values = values_given(operation, given)
-        change = operation.asked({**values, "registry": _registry(given["schema_registry"], target)})
-        operation.check(change)
-        _change(target, change, confirmed=given.get(CONFIRMED))
+        values = {**values_given(operation, given), "registry": _registry(given["schema_registry"], target)}
+        run_command(lambda: self.make(operation, target, values, given))
+
+    async def make(self, operation: Operation[Any], target: Target, values: Values, given: Values) -> int:
+        from ktui.adapters.schemas.subjects import in_thread
+        from ktui.tui.cli.changes.change_service import change_service
+
+        asked = operation.asked(values)
+        operation.check(asked)
+        change = await in_thread(lambda: operation.with_files(asked))
+        return await change_service(target, change, confirmed=given.get(CONFIRMED))
 
 
+class _Check(_SchemaChange):
+    """Takes what `register` takes, and only asks."""
+
+    async def make(self, operation: Operation[Any], target: Target, values: Values, given: Values) -> int:
+        from ktui.adapters.changes.operations.register_schema import kind_of
+        from ktui.tui.cli.schemas.checking import check
+
+        registry, subject, file = values["registry"], values["subject"], values["file"]
+        return await check(
+            registry, subject, file, kind_of(values), values["references"], as_json=given["as_json"]
+        )
+
+
+class _Compatibility(_SchemaChange):
+    """Without `--set` it only shows the rule."""
+
+    async def make(self, operation: Operation[Any], target: Target, values: Values, given: Values) -> int:
+        from ktui.tui.cli.schemas.reading import show_rule
+
+        if values["rule"] is None:
+            return await show_rule(values["registry"], values["subject"])
+        return await super().make(operation, target, values, given)
+
+
+check = _Check(
+    "check",
+    "register-schema",
+    """Whether the schema in FILE may be the next version; exits 1 when it breaks the rule, and says where.
+
+    The registry decides, and nothing is registered. A subject that is not there yet has no rule to break.
+    """,
+)
+register = _SchemaChange(
+    "register", "register-schema", "Make the schema in FILE the next version, unless it breaks the rule."
+)
+compatibility = _Compatibility(
+    "compatibility",
+    "set-compatibility",
+    """The rule that new versions must keep: of SUBJECT, or of all that have none of their own.
+
+    --set changes it.
+    """,
+)
 delete = _SchemaChange(
     "delete",
     "delete-schema",
@@ -227,10 +164,5 @@ delete = _SchemaChange(
     Records stay readable, and the same schema can be registered again, unless it is --permanent.
     """,
 )
-schema.add_command(_registry_option(delete))
-
-
-def _change(target: Target, change: Change, *, confirmed: str | None = None) -> None:
-    from ktui.tui.cli.changes.change_service import change_service
-
-    run_command(lambda: change_service(target, change, confirmed=confirmed))
+for _command in (_as_json(check), register, compatibility, delete):
+    schema.add_command(_registry_option(_command))

@@ -1,64 +1,27 @@
-"""What `ktui topic create` and `ktui topic delete` do: through the operator, as the console does."""
+"""What `ktui topic delete` does: each topic is confirmed by its own name, and is a change of its own."""
 
 from __future__ import annotations
 
-import time
 from collections.abc import Mapping, Sequence
-from datetime import UTC
+from typing import Any
 
+from ktui import old_names_of
 from ktui.adapters.changes.guard import GuardName
-from ktui.adapters.changes.operator import Operator
 from ktui.adapters.changes.plan import Plan
-from ktui.adapters.changes.spec import CreateTopic, DeleteTopic, check_create, parse_assignment, parse_configs
+from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.changes.topics.definition import topic_id_text
-from ktui.adapters.common.errors import BadSettings, GuardRefused
+from ktui.adapters.common.errors import GuardRefused
 from ktui.adapters.connections.target import Target
 from ktui.adapters.live.one_round import open_cluster
-from ktui.adapters.typed.moments import read_moment
-from ktui.tui.cli.changes.run_change import is_interactive, report_lost, say, tell, typed_line
-from ktui.tui.cli.exits import Exit, complain
+from ktui.tui.cli.changes.change_command import CONFIRMED
+from ktui.tui.cli.changes.run_change import is_interactive, report_lost, tell, typed_line
+from ktui.tui.cli.exits import complain, run_command
 from ktui.tui.text.formats import counted, number, size_in_words
 from ktui.tui.text.sanitise import safe
 
 
-def spec_of(
-    name: str,
-    *,
-    partitions: int | None,
-    replication_factor: int | None,
-    configs: Sequence[str],
-    replica_assignment: str | None,
-) -> CreateTopic:
-    """The options of `create` as a value; BadSettings says which cannot be used."""
-    assignment = None if replica_assignment is None else parse_assignment(replica_assignment)
-    spec = CreateTopic(name, partitions, replication_factor, parse_configs(configs), assignment)
-    check_create(spec)
-    return spec
-
-
-async def create_topic(target: Target, spec: CreateTopic, *, is_dry_run: bool) -> int:
-    """Create it and say what was created; a dry run says what would be."""
-    async with open_cluster(target) as cluster:
-        await cluster.snapshot()
-        operator = cluster.operator
-        plan = await operator.plan(spec)
-        for warning in plan.warnings:
-            complain(f"note: {safe(warning)}")
-        if is_dry_run:
-            say(await _validated(operator, spec))
-            return Exit.DONE
-        return tell(await operator.apply(plan, report=report_lost))
-
-
-async def _validated(operator: Operator, spec: CreateTopic) -> str:
-    answer = await operator.validate(spec)
-    shape = ""
-    if answer.partitions is not None and answer.replication_factor is not None:
-        shape = (
-            f" with {counted(answer.partitions, 'partition')} and "
-            f"replication factor {answer.replication_factor}"
-        )
-    return f"{spec.name} could be created{shape}; nothing was created."
+def delete_as_given(target: Target, given: dict[str, Any]) -> None:
+    run_command(lambda: delete_topics(target, given["topics"], given[CONFIRMED]))
 
 
 async def delete_topics(target: Target, names: Sequence[str], confirmed: Sequence[str]) -> int:
@@ -124,9 +87,4 @@ def _impact_lines(plan: Plan) -> list[str]:
     return lines + [f"  {safe(warning)}" for warning in plan.warnings]
 
 
-def moment(text: str) -> int:
-    """Milliseconds since the epoch, UTC without a zone; BadSettings says what is wrong with it."""
-    try:
-        return read_moment(text, round(time.time() * 1000), UTC)
-    except ValueError as error:
-        raise BadSettings(f"--before: {error}.") from None
+__getattr__ = old_names_of(__name__)

@@ -8,7 +8,7 @@ import click
 
 from ktui.adapters.connections.target import Target
 from ktui.tui.cli.amounts import Seconds
-from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.options import connection_options, require_address
 
@@ -74,42 +74,25 @@ def list_producers(target: Target, name: str, *, as_json: bool) -> None:
     run_command(lambda: list_producers(target, name, as_json=as_json))
 
 
-@topic.command("create")
-@click.argument("name", metavar="T")
-@click.option("--partitions", type=int, metavar="N", help="Default: as the cluster's configuration says.")
-@click.option(
-    "--replication-factor", type=int, metavar="N", help="Default: as the cluster's configuration says."
+create_topic = ChangeCommand(
+    "create", "create-topic", "Create a topic and wait until every partition has a leader."
 )
-@click.option(
-    "--config", "configs", multiple=True, metavar="K=V", help="Configuration of the topic; again for more."
+topic.add_command(create_topic)
+delete_topics = ChangeCommand(
+    "delete",
+    "delete-topics",
+    "Delete topics, each by its id, after its name was typed or given with --confirm.",
+    runs="topics.changing.delete_as_given",
+    besides=(
+        click.Option(
+            ["--confirm", CONFIRMED],
+            multiple=True,
+            metavar="NAME",
+            help="The name once more, for each topic.",
+        ),
+    ),
 )
-@click.option("--replica-assignment", metavar="ID:ID,ID:ID", help="Brokers by colon, partitions by comma.")
-@click.option("--validate-only", is_flag=True, help="Let the controller check it; nothing is created.")
-@connection_options
-def create_topic(target: Target, **given: Any) -> None:
-    """Create a topic and wait until every partition has a leader."""
-    from ktui.tui.cli.topics.changing import create_topic, spec_of
-
-    require_address(target)
-    is_dry_run = given.pop("validate_only")
-    spec = spec_of(**given)
-    run_command(lambda: create_topic(target, spec, is_dry_run=is_dry_run))
-
-
-@topic.command("delete")
-@click.argument("topics", metavar="T...", nargs=-1, required=True)
-@click.option(
-    "--confirm", "confirmed", multiple=True, metavar="NAME", help="The name once more, for each topic."
-)
-@connection_options
-def delete_topics(target: Target, topics: tuple[str, ...], *, confirmed: tuple[str, ...]) -> None:
-    """Delete topics, each by its id, after its name was typed or given with --confirm."""
-    from ktui.tui.cli.topics.changing import delete_topics
-
-    require_address(target)
-    run_command(lambda: delete_topics(target, topics, confirmed))
-
-
+topic.add_command(delete_topics)
 alter_topic = ChangeCommand(
     "alter",
     "add-partitions",

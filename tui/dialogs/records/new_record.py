@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.changes.operations.produce import Tally
+from ktui.adapters.changes.operations.produce import HEADERS, Tally
 from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.records.writing.lines import parse_header
 from ktui.adapters.records.writing.new_records import Header, NewRecord
@@ -60,4 +60,4 @@ def landed_words(topic: str, tally: Tally) -> str:
 
 
 def _headers(text: str) -> Iterator[Header]:
-    return (parse_header(line) for line in text.split("\n") if line.strip())
+    return map(parse_header, HEADERS.split(text))

@@ -7,7 +7,7 @@ from functools import partial
 from typing import TYPE_CHECKING
 
 from ktui import old_names_of
-from ktui.adapters.changes.operations.produce import Produce
+from ktui.adapters.changes.operations.produce import HEADERS, KEY, PARTITION, Produce
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.schema_file import SchemaFile, file_of
@@ -15,6 +15,7 @@ from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.frozen import frozen
 from ktui.tui.console.asking import on_feed
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.change_form import line_of
 from ktui.tui.dialogs.change_plan import where_line
 from ktui.tui.dialogs.records import new_record
 from ktui.tui.text.sanitise import safe
@@ -91,7 +92,7 @@ def _fields(
     span = "" if partitions is None else f", 0 to {partitions - 1}"
     by = "" if key_schema is None else f"; written by {key_schema}"
     return (
-        FieldSpec("key", "Key", value=key, hint=f"empty: none{by}"),
+        line_of(KEY, key, f"{KEY.hint}{by}"),
         FieldSpec(
             "kind", "Value is", kind=FieldKind.CHOICE, choices=new_record.VALUE_KINDS, value=new_record.TEXT
         ),
@@ -101,8 +102,8 @@ def _fields(
             kind=FieldKind.LINES,
             hint="" if schema is None else f"JSON, written by {schema}",
         ),
-        FieldSpec("headers", "Headers", kind=FieldKind.LINES, hint="NAME=VALUE, one a line"),
-        FieldSpec("partition", "Partition", kind=FieldKind.INT, hint=f"empty: by the key{span}"),
+        line_of(HEADERS),
+        line_of(PARTITION, hint=f"{PARTITION.hint}{span}"),
     )
 
 

@@ -6,8 +6,6 @@ import asyncio
 from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
-from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
 from ktui.adapters.changes.reassignments.partition_selection import (
@@ -73,13 +71,3 @@ async def _running(cluster: Cluster) -> Running:
 def _broker(chosen: Selection) -> int | None:
     found = chosen.one(BrokerHere)
     return None if found is None else found.id
-
-
-async def cancel_move(app: DialogHost, chosen: Selection) -> None:
-    await show_change(app, CancelReassignment(dict(chosen.partitions)), "Cancel moves", "Stop moving")
-
-
-async def clear_throttle(app: DialogHost, chosen: Selection) -> None:
-    del chosen
-    topics = tuple(topic.name for topic in app.state.newest.topics)
-    await show_change(app, ClearThrottle(topics), "Take the throttle off", "Take off")

@@ -9,9 +9,9 @@ from typing import TYPE_CHECKING, Final, TypeVar
 from ktui.adapters.changes.admin_client import Defaults
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.alter_configs import alter_configs_of
-from ktui.adapters.changes.operations.delete_topics import DeleteTopics
+from ktui.adapters.changes.operations.delete_topics import DeleteTopicsOperation
 from ktui.adapters.changes.operator import Paths
-from ktui.adapters.changes.spec import CreateTopic, DeleteTopic, plain_value
+from ktui.adapters.changes.spec import CreateTopic, plain_value
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.changes.topics.definition import newest_definition
 from ktui.adapters.changes.topics.several import MOST
@@ -22,7 +22,6 @@ from ktui.tui.actions.selected import Selection
 from ktui.tui.console.asking import on_feed
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.asking import ask_and_show
-from ktui.tui.dialogs.asking_form import Values
 from ktui.tui.dialogs.change_dialog import ChangeDialog
 from ktui.tui.dialogs.host import PATIENCE_S, DialogHost
 from ktui.tui.dialogs.records.produce_form import ProduceForm
@@ -92,29 +91,21 @@ async def delete(app: DialogHost, chosen: Selection) -> None:
     if not names:
         app.refuse("There is no topic here.")
         return
-    if len(names) > 1:
-        await _delete_several(app, names)
-        return
-    state, (name,) = app.state, names
-    if state.newest.is_loaded and state.newest.topics.get(name) is None:
-        app.refuse(f"There is no topic {name} in this cluster.")
-        return
-    dialog = DeleteTopicDialog(state, name)
-    await app.push_screen_wait(dialog)
-    if dialog.is_done:
-        app.post_message(TopicGone(name))
-
-
-async def _delete_several(app: DialogHost, names: tuple[str, ...]) -> None:
-    change = DeleteTopics(tuple(DeleteTopic(name) for name in names))
     if len(names) > MOST:
         app.refuse(f"{len(names)} topics are marked; at most {MOST} are deleted at once.")
         return
-    dialog = ChangeDialog(app.state, change, f"Delete {len(names)} topics", action="Delete them all")
+    state = app.state
+    if len(names) > 1:
+        change = DeleteTopicsOperation().asked(chosen.values)
+        dialog = ChangeDialog(state, change, f"Delete {len(names)} topics", action="Delete them all")
+    elif state.newest.is_loaded and state.newest.topics.get(names[0]) is None:
+        app.refuse(f"There is no topic {names[0]} in this cluster.")
+        return
+    else:
+        dialog = DeleteTopicDialog(state, names[0])
     await app.push_screen_wait(dialog)
-    if dialog.is_done:
-        for name in names:
-            app.post_message(TopicGone(name))
+    for name in names if dialog.is_done else ():
+        app.post_message(TopicGone(name))
 
 
 async def recreate(app: DialogHost, chosen: Selection) -> None:
@@ -137,7 +128,7 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
         return
     known = await _settings(app.state, owners[0])
 
-    async def change_of(values: Values) -> Change:
+    async def change_of(values: Mapping[str, str]) -> Change:
         key, everyone = values["key"].strip(), ConfigOwner.all_brokers()
         whose = (everyone,) if values.get("whose") == everyone.text else owners
         if values["what"] == RESET:

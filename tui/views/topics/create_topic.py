@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import shlex
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, ClassVar, Final, TypedDict
+from dataclasses import replace
+from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual.binding import Binding, BindingType
 
@@ -12,6 +13,12 @@ from ktui.adapters.changes.admin_client import Defaults
 from ktui.adapters.changes.plan import Outcome
 from ktui.adapters.changes.shell import create_line
 from ktui.adapters.changes.spec import CreateTopic
+from ktui.adapters.changes.topics.create_fields import (
+    CREATE_FIELDS,
+    MIN_ISR,
+    OWN_LINES,
+    POLICIES,
+)
 from ktui.adapters.changes.topics.warnings import create_warnings
 from ktui.adapters.cluster.min_isr import any_strict
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
@@ -23,12 +30,13 @@ from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.console.asking import on_feed
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.dialogs.change_form import line_of
 from ktui.tui.dialogs.settings_help import about
 from ktui.tui.text.formats import UNKNOWN, duration_ms
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.topics import new_topic
 from ktui.widgets.forms.form import FormOutcome, FormScreen
-from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
+from ktui.widgets.forms.form_fields import FieldSpec
 from ktui.widgets.forms.typed_fields import LinesInput
 from ktui.widgets.text.cells import Line, Run, Tone, line
 
@@ -49,11 +57,6 @@ class Model:
     topic: Topic
     overrides: Mapping[str, str] | None = None
     """None: they could not be read."""
-
-
-class _Told(TypedDict, total=False):
-    hint: str
-    origin: str
 
 
 MOST_SHOWN: Final = 280
@@ -182,61 +185,35 @@ class _Offer:
             return _Offer("as that topic has", *shape, defaults.min_isr)
         copies = min(SAFE_COPIES, up)
         if defaults.replication_factor == 1 < copies:
-            settings = {} if copies - 1 == defaults.min_isr else {new_topic.MIN_ISR: str(copies - 1)}
+            settings = {} if copies - 1 == defaults.min_isr else {MIN_ISR: str(copies - 1)}
             return _Offer(_DEFAULT, defaults.partitions, copies, settings, defaults.min_isr, _SAFER)
         return _Offer(_DEFAULT, defaults.partitions, defaults.replication_factor, {}, defaults.min_isr)
 
 
 def _fields(defaults: Defaults, name: str, offer: _Offer, known: tuple[str, ...]) -> tuple[FieldSpec, ...]:
-    overrides = dict(offer.overrides)
-    min_isr = overrides.pop(new_topic.MIN_ISR, None)
-    retention = overrides.pop(new_topic.RETENTION, None)
-    cleanup = overrides.pop(new_topic.CLEANUP, new_topic.BROKERS_DEFAULT)
-    if cleanup not in new_topic.POLICIES:
-        overrides[new_topic.CLEANUP] = cleanup
-        cleanup = new_topic.BROKERS_DEFAULT
-    return (
-        FieldSpec("name", "Name", value=name, required=True, hint="letters, digits, . _ -"),
-        FieldSpec(
-            "partitions", "Partitions", kind=FieldKind.INT,
-            value=_text(offer.partitions), **_told(offer.origin, offer.partitions),
-        ),
-        FieldSpec(
-            "replicas", "Replication factor", kind=FieldKind.INT,
-            value=_text(offer.replicas), **_told(offer.why_so_many or offer.origin, offer.replicas),
-        ),
-        FieldSpec(
-            "min_isr", "Min in-sync", kind=FieldKind.INT,
-            value=min_isr if min_isr is not None else _text(defaults.min_isr),
-            **_told((offer.why_so_many or offer.origin) if min_isr else _DEFAULT, min_isr or defaults.min_isr),
-        ),
-        FieldSpec("cleanup", "Clean-up", value=cleanup, kind=FieldKind.CHOICE, choices=new_topic.POLICIES),
-        FieldSpec(
-            "retention", "Retention", value=_duration(retention),
-            hint="7d, 36h, 90m, forever; empty: the brokers' default",
-        ),
-        FieldSpec(
-            "configs", "More settings", kind=FieldKind.LINES, hint="NAME=VALUE, one a line; ctrl+n completes",
-            value="\n".join(f"{key}={value}" for key, value in sorted(overrides.items())), suggestions=known,
-        ),
-        FieldSpec(
-            "assignment", "Replicas by hand",
-            hint="1:2,2:3: brokers of each partition, in place of both numbers; empty: the cluster chooses",
-        ),
-    )  # fmt: skip
+    more = dict(offer.overrides)
+    texts = {name: more.pop(key, "") for name, key in OWN_LINES.items()}
+    if texts["cleanup"] and texts["cleanup"] not in POLICIES:
+        more[OWN_LINES["cleanup"]] = texts.pop("cleanup")
+    texts["name"], texts["retention"] = name, _duration(texts["retention"])
+    texts["configs"] = "\n".join(f"{key}={value}" for key, value in sorted(more.items()))
+    specs = {field.name: line_of(field, texts.get(field.name, "")) for field in CREATE_FIELDS}
+    specs["configs"] = replace(specs["configs"], suggestions=known)
+    copies = offer.why_so_many or offer.origin
+    for key, number, origin in (
+        ("partitions", offer.partitions, offer.origin),
+        ("replication_factor", offer.replicas, copies),
+        ("min_isr", texts["min_isr"] or defaults.min_isr, copies if texts["min_isr"] else _DEFAULT),
+    ):
+        if number is None:
+            specs[key] = replace(specs[key], hint="empty: the brokers' default, not readable")
+        else:
+            specs[key] = replace(specs[key], value=str(number), origin=origin)
+    return tuple(specs.values())
 
 
-def _text(value: int | None) -> str:
-    return "" if value is None else str(value)
-
-
-def _told(origin: str, value: object) -> _Told:
-    """Under a number: where it comes from, or what an empty field means."""
-    return {"hint": "empty: the brokers' default, not readable"} if value is None else {"origin": origin}
-
-
-def _duration(retention: str | None) -> str:
-    if retention is None or not retention.removeprefix("-").isdigit():
+def _duration(retention: str) -> str:
+    if not retention.removeprefix("-").isdigit():
         return ""
     text = duration_ms(int(retention))
     return "" if text == UNKNOWN else text

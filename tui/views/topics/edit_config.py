@@ -3,16 +3,17 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.changes.spec import parse_configs, plain_value
-from ktui.adapters.changes.topics.configs import ConfigOwner
+from ktui.adapters.changes.topics.configs import SETTINGS, ConfigOwner
 from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.requests.config_values import ConfigType, ConfigValue, ResourceType
-from ktui.tui.dialogs.asking_form import Values
+from ktui.tui.dialogs.change_form import line_of
 from ktui.tui.dialogs.settings_help import about
 from ktui.tui.text.sanitise import safe
-from ktui.widgets.forms.form import FormScreen
+from ktui.widgets.forms.form import FormScreen, Values
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 from ktui.widgets.text.cells import Run, Tone, line
 
@@ -29,11 +30,11 @@ _MEANT_FIRST: Final = frozenset(
 
 def more_settings(values: Values) -> dict[str, str]:
     """Those that are set in the same step. BadSettings."""
-    return parse_configs(pair for pair in values.get("more", "").splitlines() if pair.strip())
+    return parse_configs(SETTINGS.split(values.get(SETTINGS.name, "")))
 
 
 class EditConfigForm(FormScreen):
-    """Its result is what was filled in: `key`, `what`, `value` and `more`; of a broker also `whose`."""
+    """Its result is what was filled in: `key`, `what`, `value` and `sets`; of a broker also `whose`."""
 
     def __init__(
         self,
@@ -55,10 +56,7 @@ class EditConfigForm(FormScreen):
             ),
             FieldSpec("what", "Do", kind=FieldKind.CHOICE, choices=(SET, RESET, SEVERAL), value=SET),
             FieldSpec("value", "Value", value=text),
-            FieldSpec(
-                "more", "More settings", kind=FieldKind.LINES, hint="NAME=VALUE, one a line; ctrl+n completes",
-                suggestions=names, when=("what", frozenset({SEVERAL})),
-            ),
+            replace(line_of(SETTINGS), required=False, suggestions=names, when=("what", frozenset({SEVERAL}))),
         )  # fmt: skip
         if first.kind is ResourceType.BROKER:
             whose = (first.text, ConfigOwner.all_brokers().text)
@@ -83,9 +81,9 @@ class EditConfigForm(FormScreen):
             return {"key": "there is no such setting that can be changed here"}
         try:
             if key in more_settings(values):
-                return {"more": f"{safe(key)} stands above already"}
+                return {SETTINGS.name: f"{safe(key)} stands above already"}
         except BadSettings as error:
-            return {"more": safe(str(error))}
+            return {SETTINGS.name: safe(str(error))}
         if values["what"] == RESET:
             is_typed = values["value"].strip() not in ("", self._offered)
             return {"value": f'goes with "Do: {SET}"; a reset takes none'} if is_typed else {}

@@ -13,7 +13,7 @@ from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import AlterConfigs
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.connections.target import Target
-from ktui.tui.cli.changes import run_change
+from ktui.tui.cli.changes import change_command, run_change
 from ktui.tui.cli.settings import commands
 from ktui.tui.cli.settings import reading as config_reading
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -64,6 +64,6 @@ def test_several_topics_are_one_change(
 ) -> None:
     asked: list[Change] = []
     monkeypatch.setattr(run_change, "change_cluster", lambda target, change, **_: asked.append(change))
-    monkeypatch.setattr(commands, "run_command", lambda work: work())
+    monkeypatch.setattr(change_command, "run_command", lambda work: work())
     ended = CliRunner().invoke(commands.config, [*words.split(), "-b", "h:1"])
     assert (asked, ended.exit_code) == (([], 2) if change is None else ([change], 0))

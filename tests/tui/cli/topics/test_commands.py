@@ -10,9 +10,11 @@ from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
+import click
 import pytest
 
 from ktui.adapters.changes.admin_client import TopicSeen
+from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.watch import Patience
@@ -24,9 +26,12 @@ from ktui.adapters.connections.target import Target
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.config_values import ConfigSource, ConfigValue
+from ktui.tui.cli.changes import run_change
+from ktui.tui.cli.changes.change_command import values_given
 from ktui.tui.cli.topics import changing as topic_changing
 from ktui.tui.cli.topics import reading as topic_reading
-from ktui.tui.cli.topics.changing import create_topic, delete_topics, spec_of
+from ktui.tui.cli.topics.changing import delete_topics
+from ktui.tui.cli.topics.commands import create_topic
 from ktui.tui.cli.topics.reading import ListQuestion, describe_topics, list_topics
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.support.patience import PATIENCE_S
@@ -87,7 +92,7 @@ def stage(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Stage:
             Operator(made.admin, target, paths=paths, patience=patience, snapshot=lambda: SNAPSHOT)
         )
 
-    for module in (topic_changing, topic_reading):
+    for module in (run_change, topic_changing, topic_reading):
         monkeypatch.setattr(module, "open_cluster", open_cluster)
     return made
 
@@ -216,23 +221,29 @@ async def test_describe_for_people_lets_nothing_through_to_the_terminal(
     assert r"There is no topic no\x1b[2Jpe" in told.err
 
 
+async def create(stage: Stage, words: str) -> int:
+    """`ktui topic create` with these words."""
+    operation, given = CreateTopicOperation(), create_topic.make_context("create", words.split()).params
+    change = operation.asked(values_given(operation, given))
+    return await run_change.change_cluster(stage.target, change, is_tried=given["validate_only"])
+
+
 async def test_create(stage: Stage, capsys: pytest.CaptureFixture[str]) -> None:
-    spec = spec_of("new", partitions=2, replication_factor=3, configs=["a=b"], replica_assignment=None)
-    assert await create_topic(stage.target, spec, is_dry_run=False) == 0
+    assert await create(stage, "new --partitions 2 --replication-factor 3 --config a=b") == 0
     assert stage.admin.sent == [CreateTopic("new", 2, 3, {"a": "b"})]
     assert capsys.readouterr().out == "Created new: 2 partitions, replication factor 3.\n"
 
 
 async def test_create_validate_only(stage: Stage, capsys: pytest.CaptureFixture[str]) -> None:
     stage.admin.answer = ChangeResult(partitions=6, replication_factor=3)
-    assert await create_topic(stage.target, CreateTopic("new"), is_dry_run=True) == 0
+    assert await create(stage, "new --validate-only") == 0
     assert stage.admin.sent == []
     assert "could be created with 6 partitions and replication factor 3; nothing" in capsys.readouterr().out
 
 
 async def test_create_checks_collisions_with_the_topics_there_are(stage: Stage) -> None:
     with pytest.raises(Refused, match="collides"):
-        await create_topic(stage.target, CreateTopic("..consumer.offsets"), is_dry_run=False)
+        await create(stage, "..consumer.offsets")
 
 
 async def test_create_with_leaders_missing_is_not_done(
@@ -240,17 +251,19 @@ async def test_create_with_leaders_missing_is_not_done(
 ) -> None:
     stage.admin.takes_effect = False
     stage.admin.on_change = lambda: stage.admin.put("new", ((1,),), leaderless=(0,))
-    assert await create_topic(stage.target, CreateTopic("new", 1, 1), is_dry_run=False) == 4
+    assert await create(stage, "new --partitions 1 --replication-factor 1") == 4
     told = capsys.readouterr()
     assert told.out == ""
     assert "no leader" in told.err
 
 
-def test_bad_options_are_one_sentence() -> None:
+async def test_bad_options_are_one_sentence(stage: Stage) -> None:
     with pytest.raises(BadSettings, match="NAME=VALUE"):
-        spec_of("new", partitions=None, replication_factor=None, configs=["a"], replica_assignment=None)
+        await create(stage, "new --config a")
     with pytest.raises(BadSettings, match="no numbers besides"):
-        spec_of("new", partitions=1, replication_factor=None, configs=[], replica_assignment="1:2")
+        await create(stage, "new --partitions 1 --replica-assignment 1:2")
+    with pytest.raises(click.UsageError, match="--partitions: must be at least 1"):
+        await create(stage, "new --partitions 0")
 
 
 @pytest.fixture

@@ -5,13 +5,14 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.changes.admin_client import Defaults
+from ktui.adapters.changes.topics.create_fields import BROKERS_DEFAULT, parse_duration
 from ktui.adapters.common.errors import BadSettings
 from ktui.tui.views.topics import create_topic
-from ktui.tui.views.topics.new_topic import BROKERS_DEFAULT, check, parse_duration, spec_of
+from ktui.tui.views.topics.new_topic import check, spec_of
 from tests.tui.builders import kraft, small, topic, without_broker_2
 
 GOOD = {
-    "name": "fresh", "partitions": "6", "replicas": "3", "min_isr": "2", "retention": "",
+    "name": "fresh", "partitions": "6", "replication_factor": "3", "min_isr": "2", "retention": "",
     "cleanup": BROKERS_DEFAULT, "configs": "", "assignment": "",
 }  # fmt: skip
 
@@ -46,8 +47,8 @@ def test_what_differs_from_the_defaults_is_sent() -> None:
         ({"name": "orders"}, "name", "already"),
         ({"name": "audit_log"}, "name", "collides with the topic audit.log"),
         ({"partitions": "0"}, "partitions", "at least 1"),
-        ({"replicas": "-1"}, "replicas", "at least 1"),
-        ({"replicas": "4", "min_isr": "1"}, "replicas", "only 3 brokers are up"),
+        ({"replication_factor": "-1"}, "replication_factor", "at least 1"),
+        ({"replication_factor": "4", "min_isr": "1"}, "replication_factor", "only 3 brokers are up"),
         ({"retention": "soon"}, "retention", "write 7d"),
         ({"configs": "nonsense"}, "configs", "NAME=VALUE"),
         ({"configs": "a=1\na=2"}, "configs", "given twice"),
@@ -67,14 +68,17 @@ def test_more_replicas_in_sync_than_there_are_is_a_mistake_before_kafka_3_7(
 ) -> None:
     snapshot = small()
     brokers = tuple(replace(broker, version=release) for broker in snapshot.brokers)
-    found = check({**GOOD, "replicas": "1"}, replace(snapshot, brokers=brokers))
+    found = check({**GOOD, "replication_factor": "1"}, replace(snapshot, brokers=brokers))
     expected = {"min_isr": "above the replication factor 1: acks=all could never write"}
     assert found == (expected if is_refused else {})
 
 
 def test_only_brokers_that_are_up_count() -> None:
-    assert "only 2 brokers are up" in check({**GOOD, "min_isr": ""}, without_broker_2(small()))["replicas"]
-    assert check({**GOOD, "replicas": "9"}, kraft([], brokers_loaded=False)) == {}
+    assert (
+        "only 2 brokers are up"
+        in check({**GOOD, "min_isr": ""}, without_broker_2(small()))["replication_factor"]
+    )
+    assert check({**GOOD, "replication_factor": "9"}, kraft([], brokers_loaded=False)) == {}
 
 
 @pytest.mark.parametrize(

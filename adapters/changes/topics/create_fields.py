@@ -1,0 +1,90 @@
+"""What a new topic is asked for with, in the shell and in the form, and what a cluster will have against it."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import Final
+
+from ktui.adapters.changes.spec import CreateTopic, assignment_of, parse_configs
+from ktui.adapters.cluster.min_isr import any_strict
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.topic_names import collision_fault
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.typed.durations import duration_ms
+from ktui.adapters.typed.fields import Field, Values, each_line, positive_number
+
+BROKERS_DEFAULT: Final = "brokers' default"
+POLICIES: Final = (BROKERS_DEFAULT, "delete", "compact", "compact,delete")
+MIN_ISR: Final = "min.insync.replicas"
+OWN_LINES: Final = {"min_isr": MIN_ISR, "retention": "retention.ms", "cleanup": "cleanup.policy"}
+"""Settings that have a line of their own in the form."""
+_BY_DEFAULT: Final = "Default: as the cluster's configuration says."
+
+
+def parse_duration(text: str) -> str:
+    """`7d`, `36h`, `90m`, `10s`, `500ms` or `forever` as milliseconds; ValueError otherwise."""
+    if text.strip().lower() == "forever":
+        return "-1"
+    try:
+        return str(duration_ms(text))
+    except ValueError as error:
+        raise ValueError(f"{error}, or forever") from None
+
+
+CREATE_FIELDS: Final = (
+    Field("name", "Name", metavar="T", is_needed=True, hint="letters, digits, . _ -"),
+    Field("partitions", "Partitions", _BY_DEFAULT, option="--partitions", metavar="N", read=positive_number),
+    Field("replication_factor", "Replication factor", _BY_DEFAULT, option="--replication-factor", metavar="N",
+          read=positive_number),
+    Field("min_isr", "Min in-sync", read=positive_number, is_for_form=True),
+    Field("cleanup", "Clean-up", choices=POLICIES, is_for_form=True),
+    Field("retention", "Retention", read=lambda text, _: parse_duration(text), is_for_form=True,
+          hint="7d, 36h, 90m, forever; empty: the brokers' default"),
+    Field("configs", "More settings", "Configuration of the topic; again for more.", option="--config", metavar="K=V",
+          is_many=True, split=each_line, hint="NAME=VALUE, one a line; ctrl+n completes"),
+    Field("assignment", "Replicas by hand", "Brokers by colon, partitions by comma.", option="--replica-assignment",
+          metavar="ID:ID,ID:ID", read=assignment_of,
+          hint="1:2,2:3: brokers of each partition, in place of both numbers; empty: the cluster chooses"),
+)  # fmt: skip
+
+
+def topic_asked(values: Values) -> CreateTopic:
+    """A field without a value is left to the cluster. BadSettings is about the settings."""
+    configs = parse_configs(values.get("configs", ()))
+    for name, key in OWN_LINES.items():
+        if values.get(name) not in (None, BROKERS_DEFAULT):
+            if key in configs:
+                raise BadSettings(f"{key} has a field of its own above")
+            configs[key] = str(values[name])
+    numbers = values.get("partitions"), values.get("replication_factor")
+    return CreateTopic(values.get("name", ""), *numbers, configs, values.get("assignment"))
+
+
+def cluster_faults(snapshot: ClusterSnapshot, topic: CreateTopic) -> Iterator[tuple[str, str]]:
+    """The name of a field and a sentence, as far as the snapshot shows it."""
+    if snapshot.topics.get(topic.name) is not None:
+        yield "name", "There is a topic of this name already."
+    elif collision := collision_in(snapshot, topic.name):
+        yield "name", collision
+    if not snapshot.brokers_loaded:
+        return
+    factor, min_isr = topic.replication_factor or 0, topic.configs.get(MIN_ISR, "")
+    up = sum(broker.state is BrokerState.UP for broker in snapshot.brokers)
+    if factor > up:
+        yield "replication_factor", f"only {up} {'broker is' if up == 1 else 'brokers are'} up"
+    if (
+        min_isr.isdecimal()
+        and 0 < factor < int(min_isr)
+        and any_strict(broker.version for broker in snapshot.brokers)
+    ):
+        yield "min_isr", f"above the replication factor {factor}: acks=all could never write"
+    if unknown := [
+        broker for row in topic.assignment or () for broker in row if snapshot.broker(broker) is None
+    ]:
+        yield "assignment", f"there is no broker {min(unknown)}"
+
+
+def collision_in(snapshot: ClusterSnapshot, name: str) -> str | None:
+    """Kafka takes `.` and `_` for the same; only names of equal length can collide."""
+    alike = (other for chunk in snapshot.topics.chunks for other in chunk.names if len(other) == len(name))
+    return collision_fault(name, alike)
