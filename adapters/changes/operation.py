@@ -135,6 +135,8 @@ class Operation(ABC, Generic[C]):
     """What `--confirm` takes, and its help; nothing where no name or phrase is asked for."""
     can_be_tried: ClassVar[bool] = False
     """Whether the cluster can check it without doing it."""
+    reads_snapshot: ClassVar[bool] = False
+    """Whether its plan looks at `PlanContext.snapshot`: only then does a shell wait for the whole cluster."""
 
     def hints(self, snapshot: ClusterSnapshot, here: Values) -> Mapping[str, str]:
         """What a form says of a field besides, by what is known of the cluster."""

@@ -119,11 +119,18 @@ class OpenCluster:
         """What happens while it is open."""
         return self._pictures.reducer.timeline
 
-    async def connected(self) -> ClusterSnapshot:
+    async def reached(self) -> None:
+        """Wait until a broker of the right cluster has answered, but not for the topics. Errors as for `snapshot`."""
+        if self._cluster.zookeeper is not None or self.target.bootstrap_controllers:
+            await self.snapshot()  # They too must turn out to be of this cluster.
+        else:
+            await self.connected(with_names=False)
+
+    async def connected(self, *, with_names: bool = True) -> ClusterSnapshot:
         """The first picture with brokers and topics; without topics when time is up. Errors as for `snapshot`."""
         try:
             async with asyncio.timeout(self.target.timeout_s + GRACE_S):
-                while not self._knows_all_names():
+                while not self._knows_enough(with_names=with_names):
                     self._raise_if_hopeless()
                     await asyncio.sleep(LOOK_S)
         except TimeoutError:
@@ -143,10 +150,10 @@ class OpenCluster:
         await asyncio.wait([self._running], timeout=0.5)
         await self._cluster.close()
 
-    def _knows_all_names(self) -> bool:
+    def _knows_enough(self, *, with_names: bool) -> bool:
         self._pictures.flush()
         snapshot = self._pictures.snapshot()
-        return snapshot.brokers_loaded and snapshot.is_loaded
+        return snapshot.brokers_loaded and (snapshot.is_loaded or not with_names)
 
     def _is_whole(self) -> bool:
         self._pictures.flush()

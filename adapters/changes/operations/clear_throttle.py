@@ -56,6 +56,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
         ),
     )
     done = "changed"
+    reads_snapshot = True
     action = "Take off"
 
     def subject(self, change: ClearThrottle) -> Subject:

@@ -60,6 +60,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
         ),
     )
     done = "created"
+    reads_snapshot = True
     fields = CREATE_FIELDS
     can_be_tried = True
 

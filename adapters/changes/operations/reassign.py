@@ -85,6 +85,7 @@ class ReassignOperation(Operation[Reassign]):
         ),
     )
     done = "moved"
+    reads_snapshot = True
     spares_internal = False
     fields = MOVE_FIELDS
     intro = "Brokers are chosen by rack, then by load; you see the plan first."

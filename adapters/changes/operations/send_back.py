@@ -71,6 +71,7 @@ class SendBackOperation(Operation[SendBack]):
         ),
     )
     done = "written to"
+    reads_snapshot = True
     fields = (
         Field("topic", "Topic", metavar="TOPIC", is_needed=True, is_here=True),
         Field("causes", "Causes", "Only this cause, by its id in `ktui dlq causes`; may be repeated.", option="--cause",

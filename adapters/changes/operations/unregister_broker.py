@@ -46,6 +46,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
     fields = (Field("broker", "Broker", metavar="ID", read=whole_number, is_needed=True, is_here=True),)
     typed_again = ("ID", "The id once more.")
     done = "unregistered"
+    reads_snapshot = True
 
     def subject(self, change: UnregisterBroker) -> Subject:
         return Subject(SubjectKind.BROKER, (str(change.broker),))

@@ -36,7 +36,7 @@ async def change_cluster(
     `tells` gets the sentence that it is done.
     """
     async with open_cluster(target) as cluster:
-        await cluster.snapshot()
+        await (cluster.snapshot() if operation_of(change).reads_snapshot else cluster.reached())
         if is_tried:
             return await validate(cluster.operator, change)
         return await carry_out(cluster.operator, change, confirmed=confirmed, tells=tells)

@@ -56,7 +56,7 @@ async def reset_groups(
 ) -> int:
     """One after the other; none when one of them would be refused."""
     async with open_cluster(target) as cluster:
-        await cluster.snapshot()
+        await cluster.reached()
         operator = cluster.operator
         plans = [await operator.plan(change) for change in changes] if exports or len(changes) > 1 else []
         if exports:
@@ -105,7 +105,7 @@ async def export_offsets(target: Target, groups: Sequence[str], topics: Sequence
     only = [parse_only(text) for text in topics]
     named = {topic for topic, _ in only}
     async with open_cluster(target) as cluster:
-        await cluster.snapshot()
+        await cluster.reached()
         found = {}
         code = Exit.DONE
         admin = cluster.operator.admin

@@ -19,6 +19,7 @@ from ktui.adapters.changes.reassignments.partition_selection import (
 from ktui.adapters.changes.reassignments.planner import PartitionKey
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.wanted import ChosenPartitions, WantedMoves, parse_partitions
+from ktui.adapters.changes.topic_checks import topic_there
 from ktui.adapters.common.errors import NothingToDo
 from ktui.adapters.connections.target import Target
 from ktui.adapters.live.one_round import open_cluster, with_topics
@@ -48,7 +49,7 @@ async def elect(target: Target, named: Sequence[str]) -> int:
     asked = parse_partitions(named)
     async with open_cluster(target) as cluster:
         snapshot = with_topics(await cluster.snapshot())
-        chosen = _with_all(asked, rows_of(snapshot, tuple(asked))) if asked else not_preferred(snapshot)
+        chosen = _with_all(asked, dict(rows_of(snapshot, tuple(asked)))) if asked else not_preferred(snapshot)
         if not chosen and snapshot.sees_no_topic:
             complain("needs Describe on Topic")
             return Exit.REFUSED
@@ -93,10 +94,11 @@ async def cancel(target: Target, named: Sequence[str]) -> int:
     """Those named, or all that are running when none is."""
     asked = parse_partitions(named)
     async with open_cluster(target) as cluster:
-        snapshot = with_topics(await cluster.snapshot())
+        await cluster.reached()
+        for name in asked:
+            await topic_there(cluster.operator.admin, name)
         running = await running_moves(cluster.operator.admin, target.timeout_s)
-        there = [(key, row) for key, row in rows_of(snapshot, tuple(asked)) if key in running]
-        chosen = _with_all(asked, there if asked else sorted(running.items()))
+        chosen = _with_all(asked, (key for key in sorted(running) if not asked or key[0] in asked))
         if not chosen:
             say("No partition is being moved.")
             return Exit.DONE
@@ -110,10 +112,10 @@ async def clear_throttle(target: Target) -> int:
         return await carry_out(cluster.operator, ClearThrottle())
 
 
-def _with_all(asked: ChosenPartitions, rows: Iterable[tuple[PartitionKey, object]]) -> ChosenPartitions:
+def _with_all(asked: ChosenPartitions, keys: Iterable[PartitionKey]) -> ChosenPartitions:
     """A topic without indexes stands for all of its partitions among these."""
     chosen = {topic: indexes for topic, indexes in asked.items() if indexes}
-    for (topic, index), _ in rows:
+    for topic, index in keys:
         if not asked.get(topic):
             chosen[topic] = (*chosen.get(topic, ()), index)
     return chosen

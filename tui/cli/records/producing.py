@@ -37,7 +37,7 @@ async def produce_lines(
     if by is not None or target.schema_files:
         lines = replace(lines, encoders=await in_thread(partial(_encoders, target, topic, by)))
     async with open_cluster(target) as cluster:
-        await cluster.snapshot()
+        await cluster.reached()
         tally = Tally()
         records = InputRecords(lines, tally=tally)
         change = Produce(topic, records, tally, largest_record=largest_record)

@@ -29,7 +29,7 @@ async def delete_topics(target: Target, names: Sequence[str], confirmed: Sequenc
     asked = list(dict.fromkeys(names))
     _check_confirmed(asked, confirmed)
     async with open_cluster(target) as cluster:
-        await cluster.snapshot()
+        await cluster.reached()
         operator = cluster.operator
         plans = [await operator.plan(DeleteTopic(name)) for name in asked]
         typed = {plan.name: await _typed_name(plan, confirmed) for plan in plans}

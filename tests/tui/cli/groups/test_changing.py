@@ -41,12 +41,12 @@ def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleGroups:
     paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     operator = Operator(admin, Target(), paths=paths, patience=Patience(0.02, 0.005))
 
-    async def snapshot() -> None:
+    async def reached() -> None:
         return None
 
     @asynccontextmanager
     async def open_cluster(target: Target) -> AsyncIterator[Any]:
-        yield SimpleNamespace(operator=operator, snapshot=snapshot)
+        yield SimpleNamespace(operator=operator, reached=reached)
 
     monkeypatch.setattr(changing, "open_cluster", open_cluster)
     return made

@@ -38,7 +38,7 @@ def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LittleCluster:
 
     @asynccontextmanager
     async def open_cluster(_target: Target) -> AsyncIterator[SimpleNamespace]:
-        yield SimpleNamespace(operator=operator, snapshot=snapshot)
+        yield SimpleNamespace(operator=operator, snapshot=snapshot, reached=snapshot)
 
     monkeypatch.setattr(partition_changing, "open_cluster", open_cluster)
     return LittleCluster(admin)

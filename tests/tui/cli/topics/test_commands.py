@@ -73,6 +73,9 @@ class FakeCluster:
         self.snapshots += 1
         return SNAPSHOT
 
+    async def reached(self) -> None:
+        """A broker has answered."""
+
 
 @dataclass
 class Stage:

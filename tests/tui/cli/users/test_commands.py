@@ -34,12 +34,12 @@ def users(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleUsers:
     paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     operator = Operator(admin, Target(), paths=paths, patience=Patience(0.02, 0.005))
 
-    async def snapshot() -> None:
+    async def reached() -> None:
         return None
 
     @asynccontextmanager
     async def open_cluster(target: Target) -> AsyncIterator[Any]:
-        yield SimpleNamespace(operator=operator, snapshot=snapshot)
+        yield SimpleNamespace(operator=operator, reached=reached)
 
     monkeypatch.setattr(run_change, "open_cluster", open_cluster)
     monkeypatch.setattr(change_command, "run_command", lambda work: asyncio.run(work()))

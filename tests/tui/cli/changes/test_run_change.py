@@ -1,0 +1,45 @@
+"""A change in the shell waits for the whole cluster only where its plan looks at it."""
+
+from __future__ import annotations
+
+import asyncio
+import inspect
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from ktui.adapters.changes.operation import Operation
+from ktui.adapters.changes.registry import OPERATIONS
+from ktui.adapters.common.errors import WrongCluster
+from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.polling.topics import TopicsPoller
+from tests.support.clusters.foreign import Foreign
+from tests.support.live import target
+from tests.support.patience import PATIENCE_S
+
+
+@pytest.mark.parametrize("operation", OPERATIONS, ids=lambda each: each.name)
+def test_an_operation_says_whether_it_reads_the_snapshot(operation: Operation[Any]) -> None:
+    modules = {inspect.getmodule(base) for base in type(operation).__mro__ if issubclass(base, Operation)}
+    sources = (inspect.getsource(module) for module in modules if module is not None)
+    assert operation.reads_snapshot == any("context.snapshot" in source for source in sources)
+
+
+async def test_brokers_are_reached_while_the_topics_are_still_being_read(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(TopicsPoller, "ask", lambda self: asyncio.Event().wait())
+    with Foreign() as brokers:
+        async with open_cluster(replace(target(str(brokers.address)), timeout_s=2 * PATIENCE_S)) as cluster:
+            await asyncio.wait_for(cluster.reached(), PATIENCE_S)
+            assert (cluster.newest().brokers_loaded, cluster.newest().is_loaded) == (True, False)
+
+
+async def test_another_cluster_than_the_expected_one_is_refused() -> None:
+    with Foreign() as brokers:
+        async with open_cluster(
+            replace(target(str(brokers.address)), expect_cluster_id="another")
+        ) as cluster:
+            with pytest.raises(WrongCluster):
+                await cluster.reached()
