@@ -41,8 +41,11 @@ async def listed_offsets(
     for topic, index in keys:
         by_leader.setdefault(leaders[topic, index], {}).setdefault(topic, []).append(index)
     found: dict[PartKey, int] = {}
-    for leader, parts in by_leader.items():
-        told = await admin.at_broker(leader, partial(list_offsets, partitions=parts, at=at), Lane.READ)
+    asking = (
+        admin.at_broker(leader, partial(list_offsets, partitions=parts, at=at), Lane.READ)
+        for leader, parts in by_leader.items()
+    )
+    for told in await asyncio.gather(*asking):
         for topic, answers in told.items():
             for index, offset in answers.items():
                 if isinstance(offset, Refused):

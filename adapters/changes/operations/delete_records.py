@@ -6,14 +6,13 @@ import asyncio
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import field, replace
 from datetime import UTC, tzinfo
-from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
 from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
-from ktui.adapters.changes.groups.partition_reads import refuse_without_times
+from ktui.adapters.changes.groups.partition_reads import listed_offsets, refuse_without_times
 from ktui.adapters.changes.mistaken_moments import refuse_moment
 from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import Draft, Impact, Plan
@@ -26,12 +25,12 @@ from ktui.adapters.common.errors import (
     NothingToDo,
     Refused,
 )
-from ktui.adapters.connections.link import Lane
+from ktui.adapters.groups.model import PartKey
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.protocol.error_codes import Code, is_retriable
 from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.delete_records import DeletedRecords, delete_records
-from ktui.adapters.requests.list_offsets import At, list_offsets
+from ktui.adapters.requests.list_offsets import At
 from ktui.adapters.typed.fields import Field, OneOf, Values, moment, whole_number
 from ktui.adapters.typed.moments import iso_utc, remark_of_future, written
 from ktui.frozen import frozen
@@ -200,27 +199,24 @@ _Bounds = dict[int, tuple[int, int, int]]
 """By partition: the first offset now, the first that stays, the end."""
 
 
-def _leaders(topic: TopicSeen, change: DeleteRecords) -> dict[int, list[int]]:
-    """Partitions by the broker that leads them; Refused where one has no leader or does not exist."""
+def _leaders(topic: TopicSeen, change: DeleteRecords) -> dict[PartKey, int]:
+    """The leader of each partition; Refused where one has no leader or does not exist."""
     by_index = {partition.index: partition for partition in topic.partitions}
     wanted = by_index if change.partitions is None else change.partitions
-    by_leader: dict[int, list[int]] = {}
     for index in wanted:
         if index not in by_index:
             text = f"{change.topic} has no partition {index}; nothing was deleted."
             raise Refused(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
-        leader = by_index[index].leader
-        if leader < 0:
+        if by_index[index].leader < 0:
             text = f"{change.topic} was not changed: partition {index} has no leader now."
             raise Refused(Code.LEADER_NOT_AVAILABLE, "LEADER_NOT_AVAILABLE", text)
-        by_leader.setdefault(leader, []).append(index)
-    return by_leader
+    return {(topic.name, index): by_index[index].leader for index in wanted}
 
 
-async def _bounds(admin: AdminClient, change: DeleteRecords, leaders: Mapping[int, list[int]]) -> _Bounds:
-    first = await _offsets(admin, change.topic, leaders, At.EARLIEST)
-    end = await _offsets(admin, change.topic, leaders, At.LATEST)
-    found = {} if change.time_ms is None else await _offsets(admin, change.topic, leaders, change.time_ms)
+async def _bounds(admin: AdminClient, change: DeleteRecords, leaders: Mapping[PartKey, int]) -> _Bounds:
+    first = await _offsets(admin, leaders, At.EARLIEST)
+    end = await _offsets(admin, leaders, At.LATEST)
+    found = {} if change.time_ms is None else await _offsets(admin, leaders, change.time_ms)
     bounds: _Bounds = {}
     for index in sorted(first):
         cut = change.offset if change.offset is not None else found[index]
@@ -230,18 +226,9 @@ async def _bounds(admin: AdminClient, change: DeleteRecords, leaders: Mapping[in
     return bounds
 
 
-async def _offsets(
-    admin: AdminClient, topic: str, leaders: Mapping[int, list[int]], at: At | int
-) -> dict[int, int]:
-    found: dict[int, int] = {}
-    for leader, indexes in leaders.items():
-        wanted = {topic: indexes}
-        told = await admin.at_broker(leader, partial(list_offsets, partitions=wanted, at=at), Lane.READ)
-        for index, offset in told.get(topic, {}).items():
-            if isinstance(offset, Refused):
-                raise offset
-            found[index] = offset
-    return found
+async def _offsets(admin: AdminClient, leaders: Mapping[PartKey, int], at: At | int) -> dict[int, int]:
+    found = await listed_offsets(admin, list(leaders), leaders, at)
+    return {index: offset for (_, index), offset in found.items()}
 
 
 async def _cut_everywhere(context: ApplyContext, change: DeleteRecords) -> _Told:
@@ -285,7 +272,7 @@ async def _found_cut(
     """Those of the partitions that begin where they should by now."""
     topic = await topic_there(admin, change.topic, change.topic_id)
     leaders = _leaders(topic, replace(change, partitions=tuple(wanted)))
-    first = await _offsets(admin, change.topic, leaders, At.EARLIEST)
+    first = await _offsets(admin, leaders, At.EARLIEST)
     return {
         index: DeletedRecords(ChangeResult(0), at)
         for index, at in first.items()
