@@ -22,6 +22,7 @@ from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangeStage, Draft, OutcomeState, Plan
 from ktui.adapters.changes.reassignments.arrival import watch_moves, why_left
+from ktui.adapters.changes.reassignments.copies import copy_warnings
 from ktui.adapters.changes.reassignments.hidden import Hidden, hidden_on
 from ktui.adapters.changes.reassignments.move_throttle import MoveThrottle, brokers_of
 from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
@@ -164,6 +165,7 @@ class ReassignOperation(Operation[Reassign]):
             facts=tuple(_facts(change, now)),
             warnings=(
                 *(() if hidden is None else (hidden.sentence,)),
+                *await copy_warnings(context.admin, now, change.moves, context.identity.brokers),
                 *_warnings(change, now, running),
                 *_down_warnings(change, down),
                 *_throttle_warnings(change, _involved(change, now), throttled, busy),

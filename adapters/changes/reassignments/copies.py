@@ -1,0 +1,76 @@
+"""How many bytes a move copies, to which brokers, and whether they have room for them."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import Counter
+from collections.abc import Collection, Mapping
+from functools import partial
+from typing import Final
+
+from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.extras import UNKNOWN, best_effort
+from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
+from ktui.adapters.connections.link import Lane
+from ktui.adapters.requests.log_dirs import LogDirs, describe_log_dirs
+
+_MOST_BROKERS: Final = 5
+_UNITS: Final = ("bytes", "KiB", "MiB", "GiB", "TiB")
+Placement = Mapping[PartitionKey, Replicas]
+
+
+async def copy_warnings(
+    admin: AdminClient, now: Placement, moves: Placement, up: Collection[int]
+) -> tuple[str, ...]:
+    """Asks the brokers that hold these partitions or will; nothing where no replica is copied."""
+    copied = {key: new for key, new in moves.items() if set(new) - set(now[key])}
+    wanted: dict[str, list[int]] = {}
+    for topic, index in copied:
+        wanted.setdefault(topic, []).append(index)
+    brokers = sorted({broker for key, new in copied.items() for broker in (*now[key], *new) if broker in up})
+    ask = partial(describe_log_dirs, partitions=wanted)
+    answers = await asyncio.gather(
+        *(best_effort(admin.at_broker(broker, ask, Lane.BULK)) for broker in brokers)
+    )
+    disks = {broker: told for broker, told in zip(brokers, answers, strict=True) if told is not UNKNOWN}
+    return copy_sentences(now, copied, disks) if copied else ()
+
+
+def copy_sentences(now: Placement, moves: Placement, disks: Mapping[int, LogDirs]) -> tuple[str, ...]:
+    """A partition counts with its largest replica: the others may lag behind."""
+    gets = Counter[int]()
+    for (topic, index), new in moves.items():
+        held = (disks[broker].replica_bytes.get(topic, {}) for broker in now[topic, index] if broker in disks)
+        size = max((sizes[index] for sizes in held if index in sizes), default=None)
+        if size is None:
+            return (
+                f"How many bytes will be copied is not known: no broker tells the size of {topic}-{index}.",
+            )
+        gets.update(dict.fromkeys(sorted(set(new) - set(now[topic, index])), size))
+    if not gets.total():
+        return ()
+    free = {broker: room for broker in gets if (room := _free(disks.get(broker))) is not None}
+    parts = [
+        f"{_size(size)} to broker {broker}{f' ({_size(free[broker])} free)' if broker in free else ''}"
+        for broker, size in gets.most_common(_MOST_BROKERS)
+    ]
+    more = ", …" if len(gets) > _MOST_BROKERS else "."
+    total = f"{_size(gets.total())} in all: " if len(gets) > 1 else ""
+    return (
+        f"It copies {total}{', '.join(parts)}{more}",
+        *(
+            f"Broker {broker} does not have room for that."
+            for broker, room in free.items()
+            if gets[broker] > room
+        ),
+    )
+
+
+def _free(disks: LogDirs | None) -> int | None:
+    """Only of a broker with one directory: several may share a volume, and the broker chooses among them."""
+    return disks.directories[0].usable_bytes if disks is not None and len(disks.directories) == 1 else None
+
+
+def _size(count: int) -> str:
+    power = min(max(count.bit_length() - 1, 0) // 10, len(_UNITS) - 1)
+    return f"{count / 1024**power:,.{1 if power else 0}f} {_UNITS[power]}"

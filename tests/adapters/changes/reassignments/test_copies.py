@@ -1,0 +1,34 @@
+"""The plan of a move says how many bytes go where."""
+
+from __future__ import annotations
+
+from ktui.adapters.changes.reassignments.copies import copy_sentences
+from ktui.adapters.cluster.model import DirectoryUse
+from ktui.adapters.requests.log_dirs import LogDirs
+
+GIB = 1 << 30
+NOW = {("orders", 0): (1, 2), ("orders", 1): (1, 2)}
+
+
+def disk(free: int | None, *sizes: int) -> LogDirs:
+    return LogDirs((DirectoryUse("/data", None, None, free),), {"orders": dict(enumerate(sizes))})
+
+
+def test_each_new_replica_counts_with_the_largest_of_now() -> None:
+    disks = {1: disk(None, GIB, 100), 2: disk(None, 5, GIB // 2), 3: disk(20 * GIB), 4: disk(None)}
+    assert copy_sentences(NOW, {("orders", 0): (3, 2), ("orders", 1): (3, 4)}, disks) == (
+        "It copies 2.0 GiB in all: 1.5 GiB to broker 3 (20.0 GiB free), 512.0 MiB to broker 4.",
+    )
+
+
+def test_a_disk_that_is_too_small_is_named() -> None:
+    assert copy_sentences(NOW, {("orders", 0): (3, 2)}, {1: disk(None, 2048), 3: disk(900)}) == (
+        "It copies 2.0 KiB to broker 3 (900 bytes free).",
+        "Broker 3 does not have room for that.",
+    )
+
+
+def test_a_size_that_nobody_tells_is_not_zero() -> None:
+    assert copy_sentences(NOW, {("orders", 1): (3, 2)}, {1: disk(None, 2048), 3: disk(GIB)}) == (
+        "How many bytes will be copied is not known: no broker tells the size of orders-1.",
+    )
