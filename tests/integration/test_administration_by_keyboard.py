@@ -73,7 +73,7 @@ def test_a_topic_is_administered_by_keyboard(real: Real) -> None:
         terminal.type("retention.ms")
         terminal.wait_for("retention.ms is", PATIENCE_S)
         ask(terminal, "Settings of", "tab", "tab", "5000000")
-        answer(terminal, "→ 5000000", "yes", "Changed keyed")
+        answer(terminal, "→ 5000s", "yes", "Changed keyed")
         real.client.wait_for_settings(name, {"retention.ms": "5000000"})
 
         terminal.press(":")

@@ -206,7 +206,7 @@ def change_topics(hands: Hands, real: Real) -> None:
     hands.name("retention.ms")
     hands.press("tab", "tab", until="retention.ms is")
     hands.type("14d")
-    hands.press("ctrl+s", until="→ 1209600000")
+    hands.press("ctrl+s", until="→ 14d")
     hands.confirm("Type yes", "Changed fresh")
 
     hands.begin("delete it")

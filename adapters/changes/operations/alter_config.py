@@ -25,7 +25,15 @@ from ktui.adapters.changes.plan import Draft, Impact, Plan
 from ktui.adapters.changes.reassignments.throttle import RATES
 from ktui.adapters.changes.sentences import INVALID_CONFIG, refusal_error, words_of
 from ktui.adapters.changes.topic_checks import still_the_same, topic_there
-from ktui.adapters.changes.topics.configs import ALL_BROKERS, ConfigOwner, hidden, plain, read_configs, shown
+from ktui.adapters.changes.topics.configs import (
+    ALL_BROKERS,
+    ConfigOwner,
+    for_people,
+    hidden,
+    plain,
+    read_configs,
+    shown,
+)
 from ktui.adapters.common.errors import BadSettings, Refused
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.protocol.acl_operation import AclOperation
@@ -261,7 +269,7 @@ def refusal_of(change: AlterConfig, answer: ChangeResult) -> Refused:
 
 def _differences(change: AlterConfig, now: Mapping[str, ConfigValue]) -> Iterator[str]:
     for key, value in _shown(change).items():
-        yield f"{key}   {_before(change, now.get(key))} → {value}"
+        yield f"{key}   {_before(change, now.get(key))} → {for_people(key, value)}"
     for key in change.deletes:
         inherited = "what each has" if change.owner.name == ALL_BROKERS else "what it inherits"
         yield f"{key}   {_before(change, now.get(key))} → {inherited}"

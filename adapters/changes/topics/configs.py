@@ -17,6 +17,7 @@ from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.requests.broker_configs import describe_broker_configs
 from ktui.adapters.requests.config_values import ConfigSource, ConfigValue, ResourceType
 from ktui.adapters.requests.topic_configs import describe_topic_configs_all
+from ktui.adapters.typed.duration_text import duration_text
 from ktui.adapters.typed.fields import (
     Field,
     OneOf,
@@ -171,7 +172,13 @@ def shown(value: ConfigValue | None) -> str:
     if value is None:
         return "not known"
     text = SECRET if value.is_sensitive else "(none)" if value.value is None else value.value
-    return f"{text} ({value.source.value})"
+    return f"{for_people(value.name, text)} ({value.source.value})"
+
+
+def for_people(key: str, value: str) -> str:
+    """`7d` for 604800000 ms. It is exact, and can be typed again; what is not whole seconds stays a number."""
+    is_time = key.endswith(".ms") and value.isascii() and value.isdigit() and value.endswith("000")
+    return duration_text(int(value)) if is_time else value
 
 
 def hidden(key: str, value: str, secret_keys: Collection[str]) -> str:

@@ -84,7 +84,7 @@ async def test_a_setting_is_shown_with_its_documentation_and_its_difference(stag
         await ui.press("tab", "tab")
         await ui.type("5000")
         await ui.press("ctrl+s")
-        await ui.until(lambda: "retention.ms   1000 (topic) → 5000" in ui.text)
+        await ui.until(lambda: "retention.ms   1s (topic) → 5s" in ui.text)
         assert stage.sent(Api.INCREMENTAL_ALTER_CONFIGS) == []
         await ui.type("no")
         await ui.press("enter")
@@ -112,7 +112,7 @@ async def test_keys_behind_a_confirmation_are_for_the_screen_below(
         await ui.press("tab", "tab")
         await ui.type("5000")
         await ui.press("ctrl+s")
-        await ui.until(lambda: "→ 5000" in ui.text)
+        await ui.until(lambda: "→ 5s" in ui.text)
         for key in ("y", "e", "s", "enter", "/", "o", "r", "d", "enter", "ctrl+d"):
             ui.app.post_message(events.Key("slash" if key == "/" else key, key if len(key) == 1 else None))
         await ui.until(lambda: "Its definition will be saved" in ui.text)
@@ -291,8 +291,8 @@ async def test_a_setting_of_marked_topics_is_one_change(stage: Stage) -> None:
         await ui.press("tab", "tab")
         await ui.type("5s")
         await ui.press("ctrl+s")
-        await ui.until(lambda: "payments   retention.ms   1000 (topic) → 5000" in ui.text)
-        assert "orders   retention.ms   604800000 (default) → 5000" in ui.text
+        await ui.until(lambda: "payments   retention.ms   1s (topic) → 5s" in ui.text)
+        assert "orders   retention.ms   7d (default) → 5s" in ui.text
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Changed 2 topics: retention.ms=5000." in ui.text)

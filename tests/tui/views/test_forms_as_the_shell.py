@@ -34,7 +34,7 @@ async def test_several_settings_are_one_change(tmp_path: Path) -> None:
         ui.app.post_message(events.Paste("cleanup.policy=compact"))
         await ui.until(lambda: "policy=compact" in ui.text)
         await ui.press("ctrl+s")
-        await ui.until(lambda: "→ compact" in ui.text and "→ 5000" in ui.text)
+        await ui.until(lambda: "→ compact" in ui.text and "→ 5s" in ui.text)
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Changed " in ui.text)

@@ -37,9 +37,9 @@ async def test_one_request_and_each_gets_its_own_value_back(
 ) -> None:
     plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
     assert plan.facts == (
-        "orders   retention.ms   1000 (topic) → 86400000",
-        "payments   retention.ms   1000 (topic) → 86400000",
-        "refunds   retention.ms   604800000 (default) → 86400000",
+        "orders   retention.ms   1s (topic) → 1d",
+        "payments   retention.ms   1s (topic) → 1d",
+        "refunds   retention.ms   7d (default) → 1d",
     )
     assert plan.warnings == ("retention.ms: Records older than 1d are deleted, for good.",)
     assert plan.undo == (
