@@ -143,6 +143,8 @@ class Field:
     """Whether blanks, or no character at all, are a value too, as of a key."""
     hint: str = ""
     """What a form says in place of the help."""
+    value_label: str = ""
+    """Of a way of a `OneOf`: the line in which its value is typed. Ways with the same one share that line."""
     emptied: str = ""
     """What it is when somebody empties the line of a form in which a value stood. One that was left as it stood is
     not asked for."""
@@ -157,7 +159,6 @@ class OneOf:
     name: str
     label: str
     ways: tuple[Field, ...]
-    value_label: str = "Which"
     help: str = ""
     is_needed: bool = True
     unset: str = "none"

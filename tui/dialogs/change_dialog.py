@@ -4,8 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, ClassVar, Final
 
+from textual.binding import Binding, BindingType
 from textual.message import Message
 
 from ktui.adapters.changes.change import Change, ConfirmKind
@@ -31,7 +32,7 @@ _WANTED: Final = {ConfirmKind.YES: "yes", ConfirmKind.NAME: "the full name", Con
 
 
 LINE_S: Final = 3.0
-"""So long a line of what was done can be read."""
+"""How long each line of what was done stays on the screen."""
 UNREAD_S: Final = 60.0
 """What went wrong stands for longer: nobody may have looked."""
 
@@ -41,6 +42,10 @@ class ChangeDialog(ConfirmName):
 
     It closes by itself when all went well. What did not stays until it was read.
     """
+
+    BINDINGS: ClassVar[list[BindingType]] = [
+        Binding("ctrl+y", "copy_command", "Copy the command", show=False, priority=True, id="form.copy")
+    ]
 
     class Progressed(Message):
         def __init__(self, sentence: str) -> None:
@@ -76,6 +81,7 @@ class ChangeDialog(ConfirmName):
         self._typed_text = asked.expected
         self.is_done = False
         self._planning: asyncio.Task[Plan] | None = None
+        self._command = ""
         self._refused: tuple[Line, ...] = ()
 
     def on_mount(self) -> None:
@@ -106,9 +112,16 @@ class ChangeDialog(ConfirmName):
             self.set_body((where, (Run(f"✕ {safe(str(error))}", Tone.BAD),)))
             self.refuse()
             return
+        self._command = safe(plan.command)
+        self.query_one("#box").border_subtitle = "ctrl+y copies the command"
         self.set_body(self.lines_of(plan))
         if plan.refusals:
             self.refuse()
+
+    def action_copy_command(self) -> None:
+        if self._command:
+            self.app.copy_to_clipboard(self._command)
+            self.notify("The command is copied.", markup=False)
 
     def confirmed(self) -> None:
         # The application runs it: the change is watched to its end also when this dialog is closed.

@@ -33,10 +33,8 @@ YES: Final = "yes"
 NO: Final = "no"
 NOTHING_OFFERED: Final[Mapping[str, str]] = {}
 NOTHING_KNOWN: Final[Values] = {}
-_VALUE: Final = " value"
-"""Behind the name of a choice: what goes with it. No field has a blank in its name."""
 _AGAIN: Final = " again"
-"""Behind the name of a secret: the same once more."""
+"""Behind the name of a secret: the same once more. No field has a blank in its name."""
 
 
 class ChangeForm(FormScreen):
@@ -91,7 +89,7 @@ def read_all(
         try:
             values[field.name] = read_typed(field, typed, now, offered)
         except FieldFault as fault:
-            faults[_key(fault, field)] = safe(fault.sentence)
+            faults[fault.field.name] = safe(fault.sentence)
     return values, faults
 
 
@@ -133,14 +131,13 @@ def read_typed(
         if not field.is_needed and text == field.unset:
             return None
         way = next(way for way in field.ways if way.label == text)
-        beside = typed.get(field.name + _VALUE, "").strip()
         if way.is_flag:
-            if beside:
-                raise FieldFault(field, f'leave it empty: "{way.label}" needs nothing more')
             return way.name, True
+        way_name, way = way.name, replace(way, name=_key(field, way))
+        beside = typed.get(way.name, "").strip()
         if not beside:
-            raise FieldFault(field, "is needed")
-        return way.name, value_of(way, _many(way, beside) if way.is_many else beside, now)
+            raise FieldFault(way, "is needed")
+        return way_name, value_of(way, _many(way, beside) if way.is_many else beside, now)
     if field.is_flag:
         return text == YES
     if field.is_secret:
@@ -163,9 +160,29 @@ def _many(field: Field, text: str) -> list[str]:
     return names
 
 
-def _key(fault: FieldFault, field: AnyField) -> str:
-    """Where the sentence stands: of a choice it is about what goes with it."""
-    return field.name + _VALUE if isinstance(field, OneOf) else fault.field.name
+def _key(choice: OneOf, way: Field) -> str:
+    """Of the line in which the value of this way is typed."""
+    return f"{choice.name} {way.value_label.lower()}"
+
+
+def _choice(field: OneOf, offered: Mapping[str, str], hint: str, now: Now) -> Iterator[FieldSpec]:
+    """The choice, the offered one first, and below it the line that goes with what is chosen."""
+    ways = [way for way in field.ways if not _is_elsewhere(way)]
+    labels = (*(() if field.is_needed else (field.unset,)), *(way.label for way in ways))
+    first = labels.index(offered[field.name]) if offered.get(field.name) in labels else 0
+    labels = labels[first:] + labels[:first]
+    yield FieldSpec(
+        field.name, field.label, kind=FieldKind.CHOICE, choices=labels, value=labels[0], hint=hint or field.help,
+        lists_choices=not (hint or field.help),
+    )  # fmt: skip
+    lines: dict[str, list[Field]] = {}
+    for way in ways:
+        if not way.is_flag:
+            lines.setdefault(_key(field, way), []).append(way)
+    for key, alike in lines.items():
+        when = field.name, frozenset(way.label for way in alike)
+        text, told = offered.get(key, ""), _hint(alike[0], now)
+        yield FieldSpec(key, alike[0].value_label, value=text, hint=told, when=when, required=True)
 
 
 def _specs(
@@ -173,23 +190,7 @@ def _specs(
 ) -> Iterator[FieldSpec]:
     text, hint = offered.get(field.name, ""), hints.get(field.name, "")
     if isinstance(field, OneOf):
-        offered_ways = [way for way in field.ways if not _is_elsewhere(way)]
-        ways = (*(() if field.is_needed else (field.unset,)), *(way.label for way in offered_ways))
-        with_value = frozenset(way.label for way in offered_ways if not way.is_flag)
-        beside = "; ".join(filter(None, (_hint(way, now) for way in offered_ways if not way.is_flag)))
-        yield FieldSpec(
-            field.name,
-            field.label,
-            kind=FieldKind.CHOICE,
-            choices=ways,
-            value=text or ways[0],
-            hint=hint or field.help,
-        )
-        value = offered.get(field.name + _VALUE, "")
-        when = None if with_value == {*ways} else (field.name, with_value)
-        yield FieldSpec(
-            field.name + _VALUE, field.value_label, value=value, hint=beside, when=when, required=True
-        )
+        yield from _choice(field, offered, hint, now)
         return
     if field.is_secret:
         hint = hint or _hint(field, now)

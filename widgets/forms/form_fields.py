@@ -49,6 +49,8 @@ class FieldSpec:
     kind: FieldKind = FieldKind.TEXT
     required: bool = False
     choices: tuple[str, ...] = ()
+    lists_choices: bool = False
+    """Whether all choices stand below it, in place of a hint."""
     when: tuple[str, frozenset[str]] | None = None
     """It is asked for only while the field with this key, if the form has it, has one of these values."""
     suggestions: tuple[str, ...] = ()
@@ -129,6 +131,9 @@ class FieldRow(Vertical):
     def show_error(self, sentence: str) -> None:
         if sentence:
             self._remark.show((line(Run(f"! {sentence}", Tone.BAD)),))
+        elif self.spec.lists_choices:
+            runs = (Run(each, Tone.KEY if each == self.value else Tone.MUTED) for each in self.spec.choices)
+            self._remark.show((tuple(part for run in runs for part in (Run(", ", Tone.MUTED), run))[1:],))
         else:
             is_offered = bool(self.spec.origin) and self.value == self.spec.value
             remark = self.spec.origin if is_offered else self.spec.hint

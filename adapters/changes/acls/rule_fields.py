@@ -62,10 +62,10 @@ def _operation(text: str, now: Now) -> str:
 RULE_FIELDS: Final = (
     OneOf("who", "Rule", (
         Field("allow_principal", "Allow", "Whom it allows: User:alice, or User:* for everybody.",
-              option="--allow-principal", metavar="P", hint="User:alice"),
+              option="--allow-principal", metavar="P", hint="User:alice", value_label="Principal"),
         Field("deny_principal", "Deny", "Whom it denies.", option="--deny-principal", metavar="P",
-              hint="User:* is everybody"),
-    ), value_label="Principal"),
+              hint="User:* is everybody", value_label="Principal"),
+    )),
     Field("operations", "Operations", "Read, Write, …, All.", option="--operation", metavar="OP", read=_operation,
           is_many=True, hint="Read, Write, Describe, …, All; or one of the next"),
     Field("consumer", "Consumer", "All that a consumer needs: Read and Describe on its topics, Read on its group.",

@@ -70,9 +70,9 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         Field("topic", "Topic", metavar="T", is_needed=True, is_here=True),
         OneOf("until", "Up to", (
             Field("offset", "an offset", "Records below this offset.", option="--before-offset", metavar="N",
-                  read=whole_number, hint="an offset, which stays"),
+                  read=whole_number, value_label="Offset", hint="the first one that stays"),
             Field("time", "a time", "Records older than this: 2026-01-31T12:00, yesterday 12:00, 7d (ago), now. "
-                  "UTC without a zone.", option="--before", metavar="TIME", read=moment),
+                  "UTC without a zone.", option="--before", metavar="TIME", read=moment, value_label="Time"),
         )),
         Field("partitions", "Partitions", "Only this one; again for more.", option="--partition", metavar="P",
               read=whole_number, is_many=True, hint="0,3; empty: all of them"),

@@ -34,7 +34,13 @@ def _whose(kind: str, label: str, option: str, metavar: str, text: str, *, hint:
         label,
         (
             Field(
-                f"{option}_name", NAMED, f"For this {text}.", option=f"--{option}", metavar=metavar, hint=hint
+                f"{option}_name",
+                NAMED,
+                f"For this {text}.",
+                option=f"--{option}",
+                metavar=metavar,
+                hint=hint,
+                value_label="Name" if kind != ADDRESS else "IP address",
             ),
             Field(
                 f"{option}_default",
@@ -44,7 +50,6 @@ def _whose(kind: str, label: str, option: str, metavar: str, text: str, *, hint:
                 is_flag=True,
             ),
         ),
-        value_label="Name" if kind != ADDRESS else "IP address",
         is_needed=False,
         unset=ANY,
     )

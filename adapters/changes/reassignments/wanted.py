@@ -25,13 +25,13 @@ OFF_BROKER: Final = "off a broker"
 MOVE_FIELDS: Final = (
     OneOf("how", "Move", (
         Field("factor", "other replication factor", "Give each partition N replicas.", option="--replication-factor",
-              metavar="N", read=whole_number, hint="a factor"),
+              metavar="N", read=whole_number, value_label="Replication factor", hint="replicas of each partition"),
         Field("from_broker", OFF_BROKER, "Move everything off this broker.", option="--from-broker", metavar="ID",
-              read=whole_number, hint="a broker's id"),
+              read=whole_number, value_label="Broker", hint="its id"),
         Field("moves", "one by one", "One partition, to these brokers.", option="--move", metavar="T:P=ID:ID",
-              is_many=True, hint="orders:0=1:2"),
+              is_many=True, value_label="Moves", hint="orders:0=1:2"),
         Field("file", "as a file says", "Moves as kafka-reassign-partitions reads them.",
-              option="--reassignment-json-file", metavar="FILE", is_file=True, hint="a file"),
+              option="--reassignment-json-file", metavar="FILE", is_file=True, value_label="File"),
     )),
     Field("topics", "Topics", "Only partitions of this topic; again for more.", option="--topic", metavar="T",
           is_many=True, hint="empty: all topics; another factor needs one"),

@@ -97,8 +97,10 @@ SETTING_FIELDS: Final = (
     Field("deletes", "Reset", "Take this one away in the same step.", option="--delete-config", metavar="K",
           is_many=True),
     OneOf("whose", "For", (
-        Field("topic", "topics", "A topic; again for more.", option="--topic", metavar="T", is_many=True),
-        Field("broker", "a broker", "A broker.", option="--broker", metavar="ID", read=whole_number),
+        Field("topic", "topics", "A topic; again for more.", option="--topic", metavar="T", is_many=True,
+              value_label="Topics"),
+        Field("broker", "a broker", "A broker.", option="--broker", metavar="ID", read=whole_number,
+              value_label="Broker"),
         Field("broker_defaults", "all brokers", "What is set for all brokers at once.", option="--broker-defaults",
               is_flag=True),
     )),

@@ -19,7 +19,9 @@ NOW = Now(lambda: 0)
 
 def move_faults(how: str, value: str, topics: str) -> dict[str, str]:
     form = ChangeForm(MOVE, "", {}, NOW, ClusterSnapshot())
-    return dict(form.faults({"how": how, "how value": value, "topics": topics}))
+    return dict(
+        form.faults({"how": how, "how broker": value, "how replication factor": value, "topics": topics})
+    )
 
 
 @pytest.mark.parametrize("signs", [",", " ,, ", ";"])
@@ -41,7 +43,7 @@ def test_the_shell_and_the_form_ask_for_the_same_moves() -> None:
         "moves": moves,
         "topics": ("orders", "clicks"),
     }
-    typed = {"how": "one by one", "how value": " ".join(moves), "topics": "orders; clicks", "throttle": "20M"}
+    typed = {"how": "one by one", "how moves": " ".join(moves), "topics": "orders; clicks", "throttle": "20M"}
     change = MOVE.asked(values_typed(MOVE, typed, NOW))
     assert change == MOVE.asked(values_given(MOVE, {**given, "throttle": "20M"}))
     assert change.wanted.told(pytest.fail) == {("orders", 0): (1, 2), ("clicks", 3): (2, 3)}

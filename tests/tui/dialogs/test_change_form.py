@@ -27,58 +27,60 @@ def form(operation: Operation[Any] = RECORDS) -> ChangeForm:
 
 
 def typed(**texts: str) -> dict[str, str]:
-    return {"until": "an offset", "until value": "", "partitions": "", **texts}
+    return {"until": "an offset", "until offset": "", "partitions": "", **texts}
 
 
 def test_what_is_typed_becomes_the_change() -> None:
-    texts = {**typed(partitions="0, 3"), "until value": "500"}
+    texts = {**typed(partitions="0, 3"), "until offset": "500"}
     assert form().faults(texts) == {}
     change = RECORDS.asked({**HERE, **values_typed(RECORDS, texts, NOW)})
     assert change == DeleteRecords("orders", 500, partitions=(0, 3))
 
 
 def test_a_time_means_the_zone_that_is_shown() -> None:
-    texts = {**typed(until="a time"), "until value": "2h"}
+    texts = {**typed(until="a time"), "until time": "2h"}
     change = RECORDS.asked({**HERE, **values_typed(RECORDS, texts, NOW)})
     assert (change.time_ms, change.zone) == (NOW.ms() - 7_200_000, UTC)
 
 
 def test_what_is_wrong_stands_at_its_field() -> None:
-    assert form().faults(typed()) == {"until value": "is needed"}
-    wrong = {**typed(partitions="0, all"), "until value": "5"}
+    assert form().faults(typed()) == {"until offset": "is needed"}
+    wrong = {**typed(partitions="0, all"), "until offset": "5"}
     assert form().faults(wrong) == {"partitions": "must be a whole number"}
-    assert "write a time as" in form().faults({**typed(until="a time"), "until value": "soon"})["until value"]
+    assert "write a time as" in form().faults({**typed(until="a time"), "until time": "soon"})["until time"]
 
 
-@pytest.mark.parametrize("text", ["2026-12-23 01:27", "7"])
-def test_what_is_typed_beside_a_choice_that_takes_nothing_is_not_left_out(text: str) -> None:
+def test_each_choice_has_a_line_that_is_named_after_it_and_the_offered_one_stands_first() -> None:
     reset = BY_NAME["reset-offsets"]
-    (to,) = (field for field in reset.fields if isinstance(field, OneOf))
-    plain = [way.label for way in to.ways if way.is_flag]
-    assert "the first record" in plain
-    for label in plain:
-        found = form(reset).faults({to.name: label, f"{to.name} value": text})
-        assert found[f"{to.name} value"] == f'leave it empty: "{label}" needs nothing more'
+    asked = ChangeForm(reset, "", {"group": "g"}, NOW, ClusterSnapshot(), offered={"aim": "skip one record"})
+    to, *lines, _ = asked._specs
+    assert (to.choices[0], len(to.choices), to.lists_choices) == ("skip one record", 7, True)
+    assert {spec.label: spec.when for spec in lines} == {
+        label: ("aim", {choice})
+        for label, choice in (
+            ("Offset", "an offset"), ("Time", "a time"), ("Records", "go on by N records"), ("File", "as in a file")
+        )
+    }  # fmt: skip
 
 
 def test_a_rule_on_the_cluster_drops_no_name_that_was_typed() -> None:
     rules = BY_NAME["create-acls"]
-    texts = {"who": "Allow", "who value": "User:a", "operations": "Describe", "cluster": "yes"}
+    texts = {"who": "Allow", "who principal": "User:a", "operations": "Describe", "cluster": "yes"}
     change = rules.asked(values_typed(rules, {**texts, "topic": "payments"}, NOW))
     assert [entry.name for entry in change.entries] == ["payments", "kafka-cluster"]
 
 
 def test_signs_alone_do_not_mean_all() -> None:
     for signs in (",", " , ", ";"):
-        assert form().faults({**typed(partitions=signs), "until value": "5"}) == {
+        assert form().faults({**typed(partitions=signs), "until offset": "5"}) == {
             "partitions": "names nothing"
         }
-    assert form().faults({**typed(partitions=" "), "until value": "5"}) == {}
+    assert form().faults({**typed(partitions=" "), "until offset": "5"}) == {}
 
 
 def test_the_shell_and_the_form_make_the_same_change() -> None:
     given = {"topic": "orders", "offset": "500", "time": None, "partitions": ("0", "3")}
-    texts = {**typed(partitions="0;3"), "until value": "500"}
+    texts = {**typed(partitions="0;3"), "until offset": "500"}
     by_form = RECORDS.asked({**HERE, **values_typed(RECORDS, texts, NOW)})
     assert RECORDS.asked(values_given(RECORDS, given)) == by_form
 

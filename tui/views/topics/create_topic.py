@@ -59,8 +59,8 @@ class Model:
     """None: they could not be read."""
 
 
-MOST_SHOWN: Final = 280
-"""Characters of the command: the fields need room too."""
+MOST_SHOWN: Final = 120
+"""Characters of the command, two lines: the fields need room too, and ctrl+y copies all of it."""
 
 
 class CreateTopicForm(FormScreen):
