@@ -31,7 +31,7 @@ class Lock:
         return left if 0 < left < math.inf else None
 
     def unlock(self, for_s: float) -> None:
-        """Open it for so long; an earlier end is forgotten."""
+        """Open it for this long; an earlier end is forgotten."""
         self._open_until = self._monotonic() + for_s
 
     def lock(self) -> None:

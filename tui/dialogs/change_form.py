@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import replace
+from datetime import tzinfo
 from typing import Any, Final
 
 from ktui.adapters.changes.operation import Operation
@@ -22,7 +23,7 @@ from ktui.adapters.typed.fields import (
     value_of,
     whole_number,
 )
-from ktui.tui.dialogs.moment import moment_hint
+from ktui.adapters.typed.moments import written
 from ktui.tui.text.sanitise import safe
 from ktui.tui.tty.terminal import is_served
 from ktui.widgets.forms.form import FormScreen
@@ -225,3 +226,8 @@ def _is_elsewhere(field: Field) -> bool:
 def _hint(field: Field, now: Now) -> str:
     """With the zone that is meant where none is typed."""
     return moment_hint(now.ms(), now.zone) if field.read is moment else field.hint or field.help
+
+
+def moment_hint(now_ms: int, zone: tzinfo | None) -> str:
+    name = written(now_ms, zone).rpartition(" ")[2]
+    return f"2026-01-31 12:00 ({name}), 12:00 or 2h ago"

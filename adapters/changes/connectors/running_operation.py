@@ -17,7 +17,7 @@ from ktui.adapters.connectors.model import BETWEEN, RUNNING, Connector
 
 C = TypeVar("C", bound=ConnectorChange)
 _HOLDS: Final = 0.2
-"""Of the time that one looks: only what stays so for so long counts. A record that cannot be read fails a task anew."""
+"""A state counts when it has lasted this share of the wait: a record that cannot be read fails a task again."""
 
 
 class RunningOperation(ConnectorOperation[C]):

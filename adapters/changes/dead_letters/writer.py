@@ -26,7 +26,7 @@ from ktui.adapters.records.writing.new_records import NewRecord
 
 T = TypeVar("T")
 TRANSACTION_TIMEOUT: Final = timedelta(seconds=30)
-"""So long readers of committed records wait behind the batch of a ktui that was killed."""
+"""How long readers of committed records wait behind the batch of a ktui that was killed."""
 _AT_ONCE: Final = 4
 """Partitions: requests to one broker wait for each other, and their time runs meanwhile."""
 

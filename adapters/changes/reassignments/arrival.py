@@ -20,7 +20,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.requests.reassignments import Reassignment
 
 _SELDOM: Final = 5
-"""A move takes its time: it is looked at so much less often than what is done at once."""
+"""A move takes its time: the pause between two looks is this many times the usual one."""
 _BLIND: Final = 20
 """While nobody tells whether anything moves, we wait this many times as long as for other changes."""
 Misplaced = Mapping[PartitionKey, Replicas | None]
