@@ -13,12 +13,7 @@ from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.extras import asked_first, best_effort, or_none
 from ktui.adapters.changes.groups.coordinators import find_group
 from ktui.adapters.changes.operation import SERVER_SHARE
-from ktui.adapters.changes.sentences import (
-    NOT_CONTROLLER,
-    POLICY_VIOLATION,
-    TOPIC_EXISTS,
-    UNKNOWN_TOPIC,
-)
+from ktui.adapters.changes.sentences import NOT_CONTROLLER, POLICY_VIOLATION, TOPIC_EXISTS, UNKNOWN_TOPIC
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.model import Mode

@@ -31,7 +31,7 @@ class Evidence:
     """What an operation found out after it sent its change, with a sentence for each end that this may mean."""
 
     lost: str | None
-    """Why no answer came; None: the server accepted the change."""
+    """Why the answer is missing that would settle it; None: the server accepted the change."""
     is_seen: bool
     """Whether it is known to be carried out: by a `Proof`, or by an answer that only comes afterwards."""
     _: KW_ONLY

@@ -15,12 +15,7 @@ from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.endings import ended, with_sentence
 from ktui.adapters.changes.guard import Guard, GuardedChange, GuardName, Refusal, check_cluster, check_typed
 from ktui.adapters.changes.lock import Lock
-from ktui.adapters.changes.operation import (
-    ApplyContext,
-    Operation,
-    PlanContext,
-    ReportProgress,
-)
+from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext, ReportProgress
 from ktui.adapters.changes.permissions import missing_rights
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Draft, Outcome, Plan
 from ktui.adapters.changes.registry import BY_NAME, operation_of

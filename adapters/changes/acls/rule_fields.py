@@ -6,15 +6,7 @@ import contextlib
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any, Final
 
-from ktui.adapters.acls.model import (
-    ALL,
-    ANY_HOST,
-    CLUSTER_NAME,
-    AclEntry,
-    Pattern,
-    Permission,
-    ResourceKind,
-)
+from ktui.adapters.acls.model import ALL, ANY_HOST, CLUSTER_NAME, AclEntry, Pattern, Permission, ResourceKind
 from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.typed.fields import Field, Now, OneOf, Values, whole_line

@@ -40,9 +40,7 @@ from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.requests.alter_configs import alter_configs
 from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.config_values import ResourceType
-from ktui.adapters.typed.fields import (
-    Values,
-)
+from ktui.adapters.typed.fields import Values
 from ktui.frozen import frozen
 
 _ONE = AlterConfigOperation()

@@ -37,10 +37,7 @@ from ktui.adapters.protocol.error_codes import Code
 from ktui.adapters.requests.alter_reassignments import alter_reassignments
 from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.reassignments import Reassignment
-from ktui.adapters.typed.fields import (
-    Field,
-    Values,
-)
+from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen
 
 

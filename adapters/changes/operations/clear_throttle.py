@@ -23,13 +23,7 @@ from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.throttle import Throttled, look_at, take_off
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.changes.topics.configs import ConfigOwner
-from ktui.adapters.common.errors import (
-    BadAnswer,
-    ConnectionBroke,
-    NoAnswer,
-    NothingToDo,
-    Refused,
-)
+from ktui.adapters.common.errors import BadAnswer, ConnectionBroke, NoAnswer, NothingToDo, Refused
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.frozen import frozen
 

@@ -44,9 +44,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.errors import NotPermitted, Refused
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.typed.fields import (
-    Values,
-)
+from ktui.adapters.typed.fields import Values
 
 
 class CreateTopicOperation(Operation[CreateTopic]):

@@ -18,13 +18,7 @@ from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operatio
 from ktui.adapters.changes.plan import Draft, Impact, Plan
 from ktui.adapters.changes.sentences import POLICY_VIOLATION, REQUEST_TIMED_OUT, UNKNOWN_TOPIC, refusal_error
 from ktui.adapters.changes.topic_checks import counted, still_the_same, topic_there
-from ktui.adapters.common.errors import (
-    AdapterError,
-    BadSettings,
-    NoAnswer,
-    NothingToDo,
-    Refused,
-)
+from ktui.adapters.common.errors import AdapterError, BadSettings, NoAnswer, NothingToDo, Refused
 from ktui.adapters.groups.model import PartKey
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.protocol.error_codes import Code, is_retriable

@@ -17,11 +17,7 @@ from ktui.adapters.changes.endings import Evidence, Proof, acknowledged
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
-from ktui.adapters.changes.schemas.schema_operation import (
-    SchemaChange,
-    SchemaOperation,
-    changed_meanwhile,
-)
+from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation, changed_meanwhile
 from ktui.adapters.common.errors import AdapterError, BadSettings, NothingToDo, Refused
 from ktui.adapters.records.decoding.registry_client import Absent, NoSuchPath
 from ktui.adapters.schemas.subjects import (

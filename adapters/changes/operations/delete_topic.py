@@ -32,9 +32,7 @@ from ktui.adapters.changes.watch import Deleted, watch_deleted
 from ktui.adapters.common.errors import Refused
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.typed.fields import (
-    Field,
-)
+from ktui.adapters.typed.fields import Field
 
 
 class DeleteTopicOperation(Operation[DeleteTopic]):

@@ -9,10 +9,7 @@ from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
-from ktui.adapters.changes.operations.delete_topic import (
-    DeleteTopicOperation,
-    send_deletion,
-)
+from ktui.adapters.changes.operations.delete_topic import DeleteTopicOperation, send_deletion
 from ktui.adapters.changes.plan import Draft, Impact, OutcomeState, Plan
 from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.changes.topic_checks import counted, topic_there
@@ -20,10 +17,7 @@ from ktui.adapters.changes.topics.definition import topic_id_text
 from ktui.adapters.changes.topics.several import MOST, merged_warnings
 from ktui.adapters.common.errors import AdapterError, BadSettings, Refused
 from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.typed.fields import (
-    Field,
-    Values,
-)
+from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen
 
 _ONE = DeleteTopicOperation()

@@ -27,9 +27,7 @@ from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.protocol.error_codes import Code
 from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.requests.elect_leaders import elect_preferred
-from ktui.adapters.typed.fields import (
-    Field,
-)
+from ktui.adapters.typed.fields import Field
 from ktui.frozen import frozen
 
 MOST: Final = 10_000

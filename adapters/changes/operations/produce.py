@@ -18,13 +18,7 @@ from ktui.adapters.common.errors import AdapterError, BadSettings, NotPermitted,
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.records.writing.new_records import Landed, NewRecord, at_line
 from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT, RecordTooLarge, SizeLimit, limit_of
-from ktui.adapters.typed.fields import (
-    Field,
-    Now,
-    each_line,
-    positive_number,
-    whole_number,
-)
+from ktui.adapters.typed.fields import Field, Now, each_line, positive_number, whole_number
 from ktui.adapters.typed.sizes import size_bytes
 from ktui.frozen import frozen
 

@@ -248,7 +248,7 @@ async def _arrival(
     ended = await throttle.take_off()
     if left is UNKNOWN:
         text = "Nothing is being moved any more, but where the partitions are now cannot be seen."
-        return Evidence(lost, False, unknown=text, unseen=text, notes=ended.notes)
+        return Evidence(text, False, notes=ended.notes)  # An accepted move may have been cancelled since.
     hidden, moved = None, {topic for topic, _ in change.moves}
     if change.drained is not None:
         hidden = await hidden_on(context.admin, change.drained, moved.__contains__)

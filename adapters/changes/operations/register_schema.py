@@ -24,10 +24,7 @@ from ktui.adapters.schemas.subjects import (
     Version,
     in_thread,
 )
-from ktui.adapters.typed.fields import (
-    Field,
-    Values,
-)
+from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen
 
 _KINDS: Final = {".avsc": "AVRO", ".json": "JSON", ".proto": "PROTOBUF"}

@@ -20,10 +20,7 @@ from ktui.adapters.changes.shell import ktui_line
 from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused
 from ktui.adapters.schemas.rules import INHERITED, NO_RULE, RULES
 from ktui.adapters.schemas.subjects import NotInRegistry, RegistryDeclined, in_thread
-from ktui.adapters.typed.fields import (
-    Field,
-    Values,
-)
+from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen
 
 

@@ -14,9 +14,7 @@ from ktui.adapters.changes.reassignments.move_throttle import MoveThrottle
 from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.common.errors import (
-    NoAnswer,
-)
+from ktui.adapters.common.errors import NoAnswer
 from ktui.adapters.requests.reassignments import Reassignment
 
 _SELDOM: Final = 5

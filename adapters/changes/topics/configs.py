@@ -18,12 +18,7 @@ from ktui.adapters.requests.broker_configs import describe_broker_configs
 from ktui.adapters.requests.config_values import ConfigSource, ConfigValue, ResourceType
 from ktui.adapters.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.typed.duration_text import duration_text
-from ktui.adapters.typed.fields import (
-    Field,
-    OneOf,
-    each_line,
-    whole_number,
-)
+from ktui.adapters.typed.fields import Field, OneOf, each_line, whole_number
 from ktui.frozen import frozen
 
 ALL_BROKERS: Final = ""

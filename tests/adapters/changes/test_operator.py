@@ -199,7 +199,7 @@ async def test_a_name_taken_between_plan_and_apply(admin: FakeAdmin, operator_of
         (ChangeResult(41), "controller is moving"),
         (ChangeResult(44, "too many"), "a policy of the cluster forbids it: too many."),
         (ChangeResult(89, throttled_s=7.0), "quota for changes"),
-        (ChangeResult(99), "error 99"),
+        (ChangeResult(9999), "error 9999"),
     ],
 )
 async def test_each_refusal_of_a_creation_is_its_own_sentence(

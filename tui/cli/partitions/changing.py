@@ -12,10 +12,7 @@ from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignm
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
-from ktui.adapters.changes.reassignments.partition_selection import (
-    not_preferred,
-    rows_of,
-)
+from ktui.adapters.changes.reassignments.partition_selection import not_preferred, rows_of
 from ktui.adapters.changes.reassignments.planner import PartitionKey
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.wanted import ChosenPartitions, WantedMoves, parse_partitions

@@ -8,10 +8,7 @@ from typing import TYPE_CHECKING
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
-from ktui.adapters.changes.reassignments.partition_selection import (
-    Running,
-    not_preferred,
-)
+from ktui.adapters.changes.reassignments.partition_selection import Running, not_preferred
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.wanted import OFF_BROKER
 from ktui.tui.actions.selected import Selection

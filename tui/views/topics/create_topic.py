@@ -13,12 +13,7 @@ from ktui.adapters.changes.admin_client import Defaults
 from ktui.adapters.changes.plan import Outcome
 from ktui.adapters.changes.shell import create_line
 from ktui.adapters.changes.spec import CreateTopic
-from ktui.adapters.changes.topics.create_fields import (
-    CREATE_FIELDS,
-    MIN_ISR,
-    OWN_LINES,
-    POLICIES,
-)
+from ktui.adapters.changes.topics.create_fields import CREATE_FIELDS, MIN_ISR, OWN_LINES, POLICIES
 from ktui.adapters.changes.topics.warnings import create_warnings
 from ktui.adapters.cluster.min_isr import any_strict
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot

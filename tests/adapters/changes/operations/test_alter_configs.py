@@ -86,7 +86,7 @@ async def test_a_lost_answer_is_looked_up_for_each(
     little.refusing = {"payments": 29}
     with pytest.raises(UnknownOutcome) as caught:
         await operator_of().apply(plan, typed="yes")
-    assert str(caught.value).startswith("Changed 2 of 3 topics: ")
+    assert str(caught.value).endswith("Changed 2 of 3 topics: retention.ms=86400000.")
     assert "What became of payments is not known" in str(caught.value)
     little.refusing = {}
     plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
@@ -112,7 +112,7 @@ async def test_a_check_that_was_not_finished_in_time_has_shown_nothing(
     operator_of: Make, little: LittleCluster
 ) -> None:
     little.errors[Api.INCREMENTAL_ALTER_CONFIGS] = (7, None)
-    with pytest.raises(Refused, match="orders was not changed: request timed out"):
+    with pytest.raises(Refused, match="orders was not changed: the cluster did not finish in the time"):
         await operator_of().validate(alter_configs_of(OWNERS, DAY))
 
 

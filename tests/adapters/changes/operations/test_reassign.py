@@ -9,12 +9,12 @@ from typing import Any
 import pytest
 
 from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.operations import reassign
 from ktui.adapters.changes.operations.cancel_reassignment import CancelReassignment
 from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Outcome, OutcomeState
+from ktui.adapters.changes.reassignments import arrival
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE
 from ktui.adapters.common.errors import NoAnswer, NothingToDo, Refused, UnknownOutcome
 from ktui.adapters.connections.kio_requests import Api
@@ -116,7 +116,7 @@ async def test_moves_outlast_controllers_that_do_not_answer(
     cluster.arrive(*ORDERS)
     assert (await task).is_done
 
-    monkeypatch.setattr(reassign, "_BLIND", 0)
+    monkeypatch.setattr(arrival, "_BLIND", 0)
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (1, 2)}, throttle=RATE))
     admin.link.answer(Api.LIST_PARTITION_REASSIGNMENTS, silent)
     with pytest.raises(UnknownOutcome, match=r"does not tell of its moves.*throttle stays on"):
