@@ -54,7 +54,7 @@ def test_the_shell_and_the_form_ask_for_the_same_moves() -> None:
 )
 def test_more_settings_are_checked_while_they_are_typed(more: str, fault: str) -> None:
     form = EditConfigForm((ConfigOwner.topic("payments"),), {}, None)
-    assert fault in form.faults({"key": "retention.ms", "what": SEVERAL, "value": "5", "more": more})["more"]
+    assert fault in form.faults({"key": "retention.ms", "what": SEVERAL, "value": "5", "sets": more})["sets"]
 
 
 def test_a_reset_takes_no_value() -> None:
