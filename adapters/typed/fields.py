@@ -205,7 +205,7 @@ def _read(field: Field, text: str, now: Now) -> Any:
     if field.choices:
         found = next((choice for choice in field.choices if choice.lower() == text.lower()), None)
         if found is None:
-            raise FieldFault(field, f"must be one of {', '.join(field.choices)}")
+            raise FieldFault(field, f"must be one of {', '.join(field.choices)}, not {text!r}")
         return found
     try:
         return field.read(text, now)

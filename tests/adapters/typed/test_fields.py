@@ -54,7 +54,7 @@ def test_a_name_keeps_the_blanks_at_its_ends() -> None:
 def test_a_choice_in_any_letter_case() -> None:
     field = Field("pattern", "Pattern", choices=("literal", "prefixed"))
     assert value_of(field, "Prefixed", NOW) == "prefixed"
-    assert fault(field, "all") == "must be one of literal, prefixed"
+    assert fault(field, "all") == "must be one of literal, prefixed, not 'all'"
 
 
 def test_a_moment_keeps_its_zone_for_what_is_written_of_it() -> None:

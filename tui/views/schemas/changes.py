@@ -24,7 +24,7 @@ async def set_compatibility(app: DialogHost, chosen: Selection) -> None:
     registry, subject = _here(app, chosen)
     rule = await in_thread(lambda: registry.own_rule(subject)) or INHERITED
     here = {"registry": registry, "subject": subject}
-    about = f"What a new version of {safe(subject)} must keep"
+    about = f"What a new version must keep: {safe(subject)}"
     await fill_in(app, SetCompatibilityOperation(), here, about, offered={"rule": rule})
 
 
