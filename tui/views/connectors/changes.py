@@ -22,7 +22,6 @@ from ktui.adapters.connectors.worker import Worker
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.asking import on_feed
 from ktui.tui.dialogs.asking import ask_and_show
-from ktui.tui.dialogs.asking_form import Values
 from ktui.tui.dialogs.host import DialogHost, show_change
 from ktui.tui.kinds.connectors import ConnectorHere
 from ktui.tui.text.sanitise import safe
@@ -36,7 +35,7 @@ from ktui.tui.views.connectors.forms import (
     short_names,
     values_of,
 )
-from ktui.widgets.forms.form import FormScreen
+from ktui.widgets.forms.form import FormScreen, Values
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import Cluster
