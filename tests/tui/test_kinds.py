@@ -4,13 +4,16 @@ from __future__ import annotations
 
 import ast
 import re
+from functools import cache
 from importlib import import_module
 from pathlib import Path
 
 import pytest
 
 from ktui.tui.actions.commands import BY_NAME, BY_WORD, COMMANDS, Command
+from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.kinds import KINDS, meant
+from ktui.tui.kinds import FILES, ScreenName
 from ktui.tui.kinds.acls import RuleHere
 from ktui.tui.kinds.connectors import ConnectorHere
 from ktui.tui.kinds.groups import GroupHere
@@ -18,31 +21,67 @@ from ktui.tui.kinds.groups import GroupHere
 TUI = Path(__file__).resolve().parents[2] / "tui"
 CENTRE = sorted(
     path
-    for folder in ("application/*.py", "actions/*.py", "dialogs/*.py", "views/*.py")
-    for path in TUI.glob(folder)
-    if path.name not in ("page_stack.py", "permissions.py")  # names of screens; the page of the manual
+    for folder in ("application", "actions", "console", "dialogs", "views")
+    for path in (TUI / folder).glob("*.py")
 )
 KIND = re.compile(r"connector|subject_registry|quota|scram|acls?\b|consumer", re.IGNORECASE)
+OF_ALL = {"kinds.cluster", "kinds.topics", "overview", "problems", "events", "topic", "topics"}
+"""What all kinds have in common: the cluster as a whole, and the topic under the cursor."""
+LISTS = {"actions/permissions.py", "views/keys.py"}
+"""The page of the manual; the order in which keys of all kinds get room in the last line."""
+KNOWN = {
+    "actions/selected.py": {"partitions", ".tail_here", ".schema_here"},
+    "views/view.py": {"chart", "tail", ".tail_here", ".schema_here"},
+    "views/help_page.py": {"chart", "tail-here"},
+    "views/breadcrumbs.py": {"broker"},
+    "console/state.py": {".connectors", ".ConnectorsView"},
+}
+"""What a file names all the same."""
 
 
 def names_in(path: Path) -> set[str]:
-    """Identifiers and texts, without what is only said in docstrings."""
+    """Texts, screens, imported modules, and identifiers with a dot before them; nothing of docstrings."""
     tree = ast.parse(path.read_text())
-    told = {
-        id(node.value)
-        for node in ast.walk(tree)
-        if isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant)
+    docstrings = {id(node.value) for node in ast.walk(tree) if isinstance(node, ast.Expr)}
+    found = set()
+    for node in ast.walk(tree):
+        match node:
+            case ast.Constant(str(text)) if id(node) not in docstrings:
+                found.add(text)
+            case ast.Attribute(ast.Name("ScreenName"), member):
+                found.add(ScreenName[member].value)
+            case ast.ImportFrom(str(module)) if module.startswith("ktui.tui."):
+                found.add(module.removeprefix("ktui.tui."))
+            case ast.Name(name) | ast.Attribute(_, name) | ast.FunctionDef(name):
+                found.add(f".{name}")
+    return found
+
+
+@cache
+def named_in_centre() -> dict[str, set[str]]:
+    found = {f"{path.parent.name}/{path.name}": names_in(path) for path in CENTRE}
+    return {
+        file: names - OF_ALL - KNOWN.get(file, set()) for file, names in found.items() if file not in LISTS
     }
-    found = {node.value for node in ast.walk(tree) if isinstance(node, ast.Constant) and id(node) not in told}
-    names = {node.id for node in ast.walk(tree) if isinstance(node, ast.Name)}
-    attributes = {node.attr for node in ast.walk(tree) if isinstance(node, ast.Attribute)}
-    return {str(name) for name in (*found, *names, *attributes)}
 
 
-@pytest.mark.parametrize("path", CENTRE, ids=lambda path: f"{path.parent.name}/{path.name}")
-def test_the_centre_knows_no_kind_by_name(path: Path) -> None:
-    allowed = {"connectors", "acls", "quotas"} if path.name == "kinds.py" else set()
-    assert {name for name in names_in(path) if KIND.search(name)} <= allowed
+@pytest.mark.parametrize(("file", "kind"), list(zip(FILES, KINDS, strict=True)), ids=FILES)
+def test_the_centre_knows_no_screen_and_no_command_of_a_kind(file: str, kind: Kind) -> None:
+    own = {f"kinds.{file}", *(each.name for each in (*kind.screens, *kind.commands))}
+    own |= {
+        f".{command.name.replace('-', '_')}"
+        for command in kind.commands
+        if command.leads and "-" in command.name
+    }
+    assert {path: names & own for path, names in named_in_centre().items() if names & own} == {}
+
+
+def test_the_centre_has_no_word_of_a_kind() -> None:
+    assert [name for names in named_in_centre().values() for name in names if KIND.search(name)] == []
+
+
+def test_every_name_of_a_screen_has_its_screen() -> None:
+    assert set(ScreenName) <= {screen.name for kind in KINDS for screen in kind.screens}
 
 
 def test_a_general_key_does_what_the_kind_under_the_cursor_says() -> None:

@@ -59,8 +59,6 @@ class Argument:
 NOTHING: Final = Argument()
 FILTER: Final = Argument("[filter]")
 MOMENT: Final = Argument("MOMENT", "a moment: 14:02:11, -5m, +30s, 50%, start, end, a date")
-START: Final = Argument("WHERE")
-BUDGET: Final = Argument("MB/s")
 
 
 @frozen
@@ -87,6 +85,8 @@ class Command:
     """Whether it asks for all of it, whatever is under the cursor."""
     leads: Callable[[Shown], Place | None] | None = None
     """To which place it leads from what is here; None: there is none."""
+    starts_over: bool = False
+    """Whether there is no way back from where it leads, as from a numbered screen."""
     helps: bool = False
     """Whether it is offered where such a thing is in trouble."""
     is_local: bool = False

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui.tui.actions.command_kinds import BUDGET, MOMENT, START, Argument, Command, HelpGroup
+from ktui.tui.actions.command_kinds import MOMENT, Argument, Command, HelpGroup
 from ktui.tui.actions.kinds import KINDS
 from ktui.tui.actions.screens import SCREEN_COMMANDS
 
@@ -13,16 +13,9 @@ __all__ = ("BY_NAME", "BY_WORD", "COMMANDS", "TABLE_KEYS", "Argument", "Command"
 
 COMMANDS: Final = (
     *SCREEN_COMMANDS,
-    Command("busiest", "", "busiest", "topics by messages a second", HelpGroup.SCREENS, words=("busiest",)),
-    Command("stopped", "", "stopped", "topics that have just stopped", HelpGroup.SCREENS, words=("stopped",)),
-    Command("began", "", "began", "topics that have just begun to move", HelpGroup.SCREENS, words=("began",)),
     Command("earlier", "", "earlier", "what was recorded before; 02:14, -3h", HelpGroup.SCREENS,
             words=("earlier",), argument=Argument("[moment]"), in_replay=False),
     Command("open", "", "open", "the row under the cursor, closer", HelpGroup.MOVING, shown="enter", is_local=True),
-    Command("describe", "d", "describe", "configuration of the topic under the cursor", HelpGroup.MOVING,
-            is_local=True),
-    Command("tail-here", "t", "tail", "what is in the topic under the cursor", HelpGroup.MOVING,
-            needs_topic=True, in_replay=False),
     Command("history", "h", "history", "what happened to the topic, broker, group", HelpGroup.MOVING,
             is_local=True),
     Command("next-tab", "tab", "next tab", "of a topic or group; bytes for messages", HelpGroup.MOVING,
@@ -30,30 +23,14 @@ COMMANDS: Final = (
     Command("back", "escape", "back", "clears the filter first, then goes back", HelpGroup.MOVING, shown="esc"),
     Command("filter", "slash", "filter", "by name; !part all others, ~expression", HelpGroup.SHOWING,
             shown="/", is_local=True),
-    Command("follow", "f", "follow", "the newest records, or stand still", HelpGroup.SHOWING, is_local=True),
-    Command("all-partitions", "w", "all partitions", "for an exact key; or only the one it is in", HelpGroup.SHOWING,
-            is_local=True),
-    Command("from", "b", "from", "earliest, latest, -100, +offset, -5m, a time", HelpGroup.SHOWING,
-            words=("from",), argument=START, is_local=True),
-    Command("budget", "", "budget", "of the tail: 20, or none; < > halve, double", HelpGroup.SHOWING,
-            words=("budget",), argument=BUDGET, is_local=True),
     Command("sort", "s", "sort", "by the next column", HelpGroup.SHOWING, is_local=True),
     Command("reverse", "S", "reverse", "the order of the rows", HelpGroup.SHOWING, is_local=True),
     Command("problems-only", "z", "problems only", "rows that are not well, or all again", HelpGroup.SHOWING,
             is_local=True),
     Command("put-off", "x", "not now", "the problem here, until it heals or is worse", HelpGroup.SHOWING,
             is_local=True, in_replay=False),
-    Command("internal", "i", "internal", "hides or shows Kafka's internal topics", HelpGroup.SHOWING, is_local=True),
-    Command("leaders-only", "l", "leaders only", "what this broker leads, or all again", HelpGroup.SHOWING,
-            is_local=True),
-    Command("out-of-sync", "o", "out of sync", "replicas out of sync here, or all again", HelpGroup.SHOWING,
-            is_local=True),
     Command("scale", "equals_sign", "own scales", "each sparkline its own scale, or one for all", HelpGroup.SHOWING,
             shown="=", words=("scale",)),
-    Command("shorter", "left_square_bracket", "shorter", "less time on the chart: 1 day, 1 h, 5 min", HelpGroup.SHOWING,
-            shown="[", is_local=True),
-    Command("longer", "right_square_bracket", "longer", "more time on the chart", HelpGroup.SHOWING,
-            shown="]", is_local=True),
     Command("export", "ctrl+e", "export", "what is shown, into files of this folder", HelpGroup.SHOWING, shown="^e"),
     Command("pause", "p", "pause", "holds the picture still, or plays it on", HelpGroup.SHOWING, words=("pause",)),
     Command("utc", "U", "local/UTC", "how times are written", HelpGroup.SHOWING, words=("utc",)),

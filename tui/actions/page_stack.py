@@ -2,38 +2,10 @@
 
 from __future__ import annotations
 
-from enum import StrEnum
-
 from ktui.frozen import frozen
+from ktui.tui.kinds import ScreenName
 
-
-class ScreenName(StrEnum):
-    """Those that lead to each other; `screens.py` has all."""
-
-    OVERVIEW = "overview"
-    BROKERS = "brokers"
-    QUORUM = "quorum"
-    TOPICS = "topics"
-    PARTITIONS = "partitions"
-    PROBLEMS = "problems"
-    GROUPS = "groups"
-    EVENTS = "events"
-    TOPIC = "topic"
-    BROKER = "broker"
-    CHART = "chart"
-    MOVES = "moves"
-    BROKER_SETTINGS = "broker-settings"
-    MAY_STOP = "may-stop"
-    GROUP = "group"
-    WHY = "why"
-    GROUP_HISTORY = "group-history"
-    ACLS = "acls"
-    USERS = "users"
-    QUOTAS = "quotas"
-    TAIL = "tail"
-    CONNECTORS = "connectors"
-    CONNECTOR = "connector"
-    SCHEMAS = "schemas"
+__all__ = ("PageStack", "Place", "ScreenName")
 
 
 @frozen
@@ -43,7 +15,7 @@ class Place:
     screen: str
     subject: str | int | None = None
     aspect: str | None = None
-    """Which part of it, such as a tab."""
+    """Which part of it: a tab of a topic, an order of a list, the filter of a tail, the id of a schema."""
     start: str = ""
     """Where a tail begins, as `:from` takes it: its first record is shown then, and not the newest."""
 

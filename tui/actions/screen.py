@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, NamedTuple
 
 from ktui.adapters.problems.model import Kind as ProblemKind
 from ktui.tui.actions.command_kinds import FILTER, NOTHING, Argument, Command, HelpGroup
+from ktui.tui.actions.page_stack import Place
 
 if TYPE_CHECKING:
     from ktui.adapters.live.picture import ClusterPicture
-    from ktui.tui.actions.page_stack import Place
     from ktui.tui.actions.selected import Shown
 
 
@@ -48,7 +48,17 @@ class Screen(NamedTuple):
     is_recorded: Callable[[ClusterPicture], bool] = _always
     """Whether this picture of a replay has what it shows."""
     leads: Callable[[Shown], Place | None] | None = None
-    """What its key and its word show from here, where that hangs on what is under the cursor."""
+    """What its key and its word show from here, where that depends on what is under the cursor."""
+    named: Callable[[str], Place] | None = None
+    """What its word shows with a text behind it, where that text is more than a name."""
+    pins: Callable[[Place], Iterable[str]] | None = None
+    """The topics that keep their history as long as one can go back to it."""
+    begins_anew: bool = False
+    """Whether its view gets the command `begin` when it is asked for again, to drop what was typed there."""
+
+    def place_of(self, text: str) -> Place:
+        """What its word shows with this text behind it."""
+        return Place(self.name, self.argument.read(text)) if self.named is None else self.named(text)
 
     @property
     def is_whole(self) -> bool:
@@ -66,5 +76,6 @@ class Screen(NamedTuple):
             words=(self.name, *self.words),
             argument=self.argument,
             leads=self.leads,
+            starts_over=self.key.isdigit(),
             in_replay=self.in_replay,
         )

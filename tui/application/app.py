@@ -19,7 +19,7 @@ from textual.worker import Worker, WorkerState
 
 from ktui.adapters.cluster.model import is_same_but_quorum
 from ktui.tui.actions.command_kinds import NotUnderstood
-from ktui.tui.actions.page_stack import PageStack, Place, ScreenName
+from ktui.tui.actions.page_stack import PageStack, Place
 from ktui.tui.application import first_picture
 from ktui.tui.application.bindings import bindings, palette
 from ktui.tui.application.command_line import completions, parse
@@ -35,6 +35,7 @@ from ktui.tui.console.feed import FeedPort, PlayerPort
 from ktui.tui.console.newest_picture import NewestPicture, PictureGap
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.console.state import Clock, ConsoleState
+from ktui.tui.kinds.topics import topic_page
 from ktui.tui.look.themed_app import ThemedApp
 from ktui.tui.text.header import segments
 from ktui.tui.tty import terminal, unexpected_errors
@@ -259,7 +260,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
     @on(TopicGone)
     async def _topic_gone(self, event: TopicGone) -> None:
         before = self.page_stack.here
-        self.page_stack.forget(Place(ScreenName.TOPIC, event.name))
+        self.page_stack.forget(topic_page(event.name))
         if self.page_stack.here != before:
             await self.show_place(self.page_stack.here)
 

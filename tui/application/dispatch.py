@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Awaitable, Callable
 from typing import Protocol
 
@@ -12,7 +11,7 @@ from ktui import old_names_of
 from ktui.tui.actions.command_kinds import NotUnderstood
 from ktui.tui.actions.commands import BY_NAME, Command
 from ktui.tui.actions.kinds import meant
-from ktui.tui.actions.page_stack import PageStack, Place, ScreenName
+from ktui.tui.actions.page_stack import PageStack, Place
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.actions.selected import Selection
 from ktui.tui.application.command_line import ParsedCommand
@@ -65,12 +64,13 @@ class Host(Protocol):
 class Dispatch:
     def __init__(self, host: Host) -> None:
         self._host = host
-        self._last_tail: Place | None = None
+        self._last: dict[str, Place] = {}
+        """What each screen with a choice has shown last."""
         self._handlers: dict[str, Callable[[], Awaitable[None] | None]] = {
             "back": self._back,
             "quit": self._quit,
             "filter": host.open_filter,
-            "command": self._command,
+            "command": lambda: self._type(""),
             "help": host.show_help,
             "clusters": host.leave_for_another,
             "suspend": host.action_suspend_process,
@@ -80,20 +80,13 @@ class Dispatch:
             "slower": lambda: self._pace(PACE_STEP),
             "faster": lambda: self._pace(1 / PACE_STEP),
             "scale": self._scale,
-            "chart": lambda: self.go(host.pages.view.charted()),
             "history": lambda: self.go(host.pages.view.history_here() or host.page_stack.here),
-            "busiest": lambda: self._start(Place(ScreenName.TOPICS, aspect="busiest")),
-            "stopped": lambda: self._start(Place(ScreenName.TOPICS, aspect="stopped")),
-            "began": lambda: self._start(Place(ScreenName.TOPICS, aspect="began")),
             "copy": self._copy,
             "put-off": self._put_off,
             "export": self._export,
             **replay_handlers(lambda: host.state),
             "earlier": self._earlier,
             "lock": host.turn_lock,
-            "tail": self._tail,
-            "tail-here": lambda: self._show_tail(host.pages.view.tail_here()),
-            "from": lambda: self._type("from "),
             "theme": lambda: host.wear(next_theme(host.theme)),
         }
 
@@ -117,25 +110,27 @@ class Dispatch:
             self._host.refuse(str(error))
 
     async def _do(self, name: str) -> None:
-        screen = SCREENS.get(name)
-        if screen is not None and screen.is_whole:
-            await (self._start if screen.key else self.go)(Place(name))
-            return
         command = BY_NAME[name]
         if command.changes_cluster:
             self._change(command)
-            return
-        if (place := leads_to(self._host, command)) is not None:
-            await self.go(place)
-            return
-        handler = self._handlers.get(name)
-        if handler is None:
+        elif (place := leads_to(self._host, command) or self._place_of(name)) is not None:
+            await (self._start if command.starts_over else self._ask_for)(place)
+        elif name in self._handlers:
+            if (waiting := self._handlers[name]()) is not None:
+                await waiting
+        elif command.argument.is_asked_for:
+            self._type(f"{command.words[0]} ")
+        else:
             self._host.pages.view.run_command(name)
             self._host.show_keys()
-            return
-        waiting = handler()
-        if waiting is not None:
-            await waiting
+
+    def _place_of(self, name: str) -> Place | None:
+        """A screen with a choice shows what it has shown last; where that is shown already, the choice."""
+        if name not in SCREENS:
+            return None
+        here = self._host.page_stack.here
+        is_shown = here.screen == name and here.subject is not None
+        return Place(name) if is_shown else self._last.get(name, Place(name))
 
     def starter(self, name: str) -> Callable[[], Awaitable[None]]:
         """To be called later, for what is chosen now."""
@@ -168,8 +163,8 @@ class Dispatch:
         match command.name:
             case "quit":
                 self._host.leave(0)
-            case name if argument and name in SCREENS and not SCREENS[name].is_whole and name != "tail":
-                await self.go(Place(name, command.argument.read(argument)))
+            case name if argument and name in SCREENS and not SCREENS[name].is_whole:
+                await self._ask_for(SCREENS[name].place_of(argument))
             case "theme" if argument:
                 self._host.wear(theme_named(argument))
             case "seek":
@@ -178,10 +173,7 @@ class Dispatch:
                 await self._earlier(argument)
             case _ if command.changes_cluster:
                 self._change(command, argument)
-            case "tail" if argument:
-                topic, _, rest = argument.partition(" ")
-                await self._show_tail(Place(ScreenName.TAIL, topic, tail_filter(rest) or None))
-            case "from" | "budget":
+            case _ if command.is_local and command.argument.is_asked_for:
                 self._host.remark(self._host.pages.view.run_typed(command.name, argument))
             case _:
                 await self._do(command.name)
@@ -194,15 +186,16 @@ class Dispatch:
 
     async def go(self, place: Place) -> None:
         """Show it; the way back leads here."""
-        if place.screen == ScreenName.TAIL and place.subject is not None:
-            self._last_tail = place
+        if SCREENS[place.screen].choice and place.subject is not None:
+            self._last[place.screen] = place
         self._host.page_stack.go(place)
         await self._host.show_place(place)
 
     async def _back(self) -> None:
         view, here = self._host.pages.view, self._host.page_stack.here
-        came_for_it = here.start and view.filter_text == here.aspect
-        if view.filter_text and not came_for_it:
+        # Whoever was led to one record has not typed the filter that shows it.
+        is_filter_of_place = here.start and view.filter_text == here.aspect
+        if view.filter_text and not is_filter_of_place:
             view.set_filter("")
             self._host.show_keys()
         elif self._host.page_stack.has_way_back:
@@ -220,23 +213,14 @@ class Dispatch:
         await open_past(self._host.state, moment)
         self._host.leave_for_another()
 
-    async def _tail(self) -> None:
-        """The tail that was shown last; without one, and where one is shown, the topics to choose from."""
-        here = self._host.page_stack.here
-        is_read = here.screen == ScreenName.TAIL and here.subject is not None
-        await self._start((not is_read and self._last_tail) or Place(ScreenName.TAIL))
-
-    async def _show_tail(self, place: Place) -> None:
+    async def _ask_for(self, place: Place) -> None:
         await self.go(place)
-        self._host.pages.view.run_command("begin")
+        if SCREENS[place.screen].begins_anew:
+            self._host.pages.view.run_command("begin")
 
     def _type(self, text: str) -> None:
         """Begin a command for the user, who types the rest."""
         self._host.command_bar.open(text)
-        self._host.show_keys()
-
-    def _command(self) -> None:
-        self._host.command_bar.open()
         self._host.show_keys()
 
     def _pause(self) -> None:
@@ -312,13 +296,6 @@ class Dispatch:
             chosen = view.chosen()
             return Selection(topics=(topic,)) if meant(command, chosen.thing) is command else chosen
         return view.chosen() if command.is_local else Selection()
-
-
-def tail_filter(text: str) -> str:
-    """One plain word behind the topic is a key; anything else is a filter as `/` takes it."""
-    bare = text.strip()
-    is_plain = re.fullmatch(r"[^\s=~*^!<>\"'.(:][^\s=~*^!<>\"'(]*", bare) is not None
-    return f"key={bare}" if is_plain and bare != "tombstone" else bare
 
 
 def next_theme(worn: str) -> str:

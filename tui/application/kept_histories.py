@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.text.chart_data import names_of
 from ktui.tui.text.rates_help import left_out_words
 
 
@@ -20,9 +20,7 @@ class KeptHistories:
 
     def follow(self, way: Iterable[Place], marked: Iterable[str]) -> str | None:
         """Charts that one can go back to come before marks. A sentence, once, when not all of it fits."""
-        charts = (
-            name for place in way if place.screen == ScreenName.CHART for name in names_of(place.subject)
-        )
+        charts = (name for place in way if (pins := SCREENS[place.screen].pins) for name in pins(place))
         pinned = tuple(dict.fromkeys([*charts, *marked]))
         if pinned != self._pinned:
             self._pinned = pinned

@@ -12,9 +12,8 @@ from textual.content import Content
 
 from ktui import old_names_of
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.kinds.topics import names_from
+from ktui.tui.kinds.topics import names_from, topic_page
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.messages import Go
 
@@ -32,7 +31,7 @@ class TopicsInPalette(Provider):
     async def search(self, query: str) -> AsyncIterator[Hit]:
         snapshot = cast("HasState", self.app).state.snapshot
         for rank, name in enumerate(topics_with(snapshot, query)):
-            go = partial(self.app.post_message, Go(Place(ScreenName.TOPIC, name)))
+            go = partial(self.app.post_message, Go(topic_page(name)))
             # Below the commands that match as well.
             yield Hit(0.5 - rank / (2 * MOST), Content(safe(name)), go, text=name, help="topic")
 

@@ -5,17 +5,13 @@ from __future__ import annotations
 from typing import Final, Protocol
 
 from ktui.tui.actions.commands import COMMANDS, Command
-from ktui.tui.actions.page_stack import PageStack, Place, ScreenName
+from ktui.tui.actions.page_stack import PageStack, Place
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.tty import terminal
 from ktui.tui.views.view import View
 
 READ_ONLY: Final = "This console is read-only."
-_SHOWN: Final = frozenset(
-    {("chart", ScreenName.CHART), ("tail-here", ScreenName.TAIL), ("may-stop", ScreenName.MAY_STOP)}
-)
-"""Commands where they would lead."""
 
 
 class HasView(Protocol):
@@ -97,9 +93,14 @@ def _why_forbidden(shown: Shown, command: Command) -> str | None:
 def _why_not_here(shown: Shown, command: Command, offers: frozenset[str]) -> str | None:
     """What it needs is not under the cursor or shown."""
     is_missing = (
-        (command.name, shown.page_stack.here.screen) in _SHOWN
-        or (command.is_local and command.name not in offers)
+        (command.is_local and command.name not in offers)
         or (command.needs_topic and shown.pages.view.topic_here() is None)
-        or (command.leads is not None and leads_to(shown, command) is None)
+        or (command.leads is not None and not _leads_away(shown, command))
     )
     return f"There is nothing here for {command.spoken}." if is_missing else None
+
+
+def _leads_away(shown: Shown, command: Command) -> bool:
+    """To another screen than this one; a list may also be shown in another order."""
+    place = leads_to(shown, command)
+    return place is not None and (command.starts_over or place.screen != shown.page_stack.here.screen)

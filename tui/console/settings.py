@@ -11,8 +11,9 @@ from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.routes.route import Route
 from ktui.frozen import frozen
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.kinds.topics import topic_page
 from ktui.tui.tty.charset import Charset
 
 
@@ -39,7 +40,7 @@ class ConsoleSettings:
     is_read_only: bool = False
     lock: Lock = field(default_factory=lambda: Lock(is_locked=False))
     """Of the changes to this cluster; the feed obeys the same one."""
-    first_screen: str = ScreenName.OVERVIEW.value
+    first_screen: str = "overview"
     first_topic: str | None = None
     uses_utc: bool = False
     connection_words: tuple[str, ...] = ()
@@ -72,8 +73,6 @@ class ConsoleSettings:
         """ValueError for a screen that does not exist."""
         if self.first_screen not in SCREENS:
             raise ValueError(f"there is no screen {self.first_screen!r}")
-        if self.first_screen == ScreenName.TAIL:
-            return Place(ScreenName.TAIL, self.first_topic)
-        if self.first_topic is not None:
-            return Place(ScreenName.TOPIC, self.first_topic)
-        return Place(self.first_screen)
+        if self.first_topic is None or SCREENS[self.first_screen].choice:
+            return Place(self.first_screen, self.first_topic)
+        return topic_page(self.first_topic)

@@ -9,9 +9,10 @@ from ktui.adapters.problems.model import Kind as ProblemKind
 from ktui.frozen import frozen
 from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup
 from ktui.tui.actions.kind import Kind
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selected import Selection, Shown, Thing
+from ktui.tui.kinds import ScreenName
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
@@ -96,6 +97,10 @@ KIND: Final = Kind(
                short="settings", under="brokers"),
     ),
     (
+        Command("leaders-only", "l", "leaders only", "what this broker leads, or all again", HelpGroup.SHOWING,
+                is_local=True),
+        Command("out-of-sync", "o", "out of sync", "replicas out of sync here, or all again", HelpGroup.SHOWING,
+                is_local=True),
         Command("tell-me", "m", "tell me", "rings when the next broker may stop", HelpGroup.SHOWING,
                 is_local=True, in_replay=False),
         Command("unregister", "", "unregister", "a broker that is gone for good (KRaft)", HelpGroup.CHANGING,

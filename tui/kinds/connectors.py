@@ -9,9 +9,10 @@ from ktui.adapters.problems.model import Kind as ProblemKind
 from ktui.frozen import frozen
 from ktui.tui.actions.command_kinds import FILTER, Argument, Command, HelpGroup
 from ktui.tui.actions.kind import Kind
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selected import Shown, Thing
+from ktui.tui.kinds import ScreenName
 from ktui.tui.kinds.groups import GroupHere
 
 if TYPE_CHECKING:

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import Command, HelpGroup
+from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup
 from ktui.tui.actions.kind import Kind
+from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selected import Thing
-from ktui.tui.kinds.topics import TAIL
+from ktui.tui.kinds import ScreenName
+from ktui.tui.kinds.topics import names_from
 
 if TYPE_CHECKING:
     from ktui.adapters.records.record import Record
@@ -29,6 +32,18 @@ class RecordHere(Thing):
         return {"topic": self.record.topic}
 
 
+def tail_filter(text: str) -> str:
+    """One plain word behind the topic is a key; anything else is a filter as `/` takes it."""
+    bare = text.strip()
+    is_plain = re.fullmatch(r"[^\s=~*^!<>\"'.(:][^\s=~*^!<>\"'(]*", bare) is not None
+    return f"key={bare}" if is_plain and bare != "tombstone" else bare
+
+
+def _tail_of(text: str) -> Place:
+    topic, _, rest = text.partition(" ")
+    return Place(ScreenName.TAIL, topic, tail_filter(rest) or None)
+
+
 def _seen() -> tuple[Seen, ...]:
     from ktui.tui.actions.rights import READ_TOPIC, THE_SCREEN_SAYS_IT, Seen
 
@@ -39,10 +54,19 @@ KIND: Final = Kind(
     "record",
     (
         Screen("tail", "tail.view.TailView", "8", "what is in a topic, for a key, now", ("records",),
-               argument=TAIL, in_replay=False, choice="tail.choice.TopicChoice", tab=("Records", "Read"),
-               short="records"),
+               argument=Argument("[TOPIC [KEY]]", names=names_from), in_replay=False, choice="tail.choice.TopicChoice",
+               tab=("Records", "Read"), short="records", named=_tail_of, begins_anew=True),
     ),
     (
+        Command("tail-here", "t", "tail", "what is in the topic under the cursor", HelpGroup.MOVING,
+                leads=lambda view: view.tail_here(), needs_topic=True, in_replay=False),
+        Command("follow", "f", "follow", "the newest records, or stand still", HelpGroup.SHOWING, is_local=True),
+        Command("all-partitions", "w", "all partitions", "for an exact key; or only the one it is in",
+                HelpGroup.SHOWING, is_local=True),
+        Command("from", "b", "from", "earliest, latest, -100, +offset, -5m, a time", HelpGroup.SHOWING,
+                words=("from",), argument=Argument("WHERE"), is_local=True),
+        Command("budget", "", "budget", "of the tail: 20, or none; < > halve, double", HelpGroup.SHOWING,
+                words=("budget",), argument=Argument("MB/s"), is_local=True),
         Command("find-elsewhere", "F", "where else", "the key or trace here, in other topics",
                 HelpGroup.MOVING, is_local=True, in_replay=False),
         Command("stop-reading", "ctrl+x", "stop", "a search; what it has found stays", HelpGroup.SHOWING, shown="^x",

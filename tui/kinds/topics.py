@@ -7,9 +7,10 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup
 from ktui.tui.actions.kind import Kind
-from ktui.tui.actions.page_stack import ScreenName
+from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selected import Selection
+from ktui.tui.kinds import ScreenName
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
@@ -39,11 +40,28 @@ def _of_topic(name: str) -> Selection:
     return Selection(topics=(name,))
 
 
+def topic_page(name: str) -> Place:
+    return Place(ScreenName.TOPIC, name)
+
+
+def _in_chart(place: Place) -> tuple[str, ...]:
+    from ktui.tui.text.chart_data import names_of
+
+    return names_of(place.subject)
+
+
+def _order(name: str, what: str) -> Command:
+    """Shows the list of topics in this order."""
+    place = Place(ScreenName.TOPICS, aspect=name)
+    return Command(
+        name, "", name, what, HelpGroup.SCREENS, words=(name,), leads=lambda _: place, starts_over=True
+    )
+
+
 TOPIC: Final = Argument("TOPIC", "a topic's name", about=_of_topic, names=names_from)
 NEW_TOPIC: Final = Argument("[name]", about=_of_topic)
 TOPICS: Final = Argument("[TOPIC...]", names=last_names_from)
 TOPICS_FILTER: Final = Argument("[filter]", names=names_from)
-TAIL: Final = Argument("[TOPIC [KEY]]", names=names_from)
 
 
 def _seen() -> tuple[Seen, ...]:
@@ -71,9 +89,20 @@ KIND: Final = Kind(
         Screen("topic", "topic.view.TopicView", "", "everything about one topic", ("topics", "topic-settings"),
                argument=TOPIC, under="topics"),
         Screen("chart", "chart.view.ChartView", "c", "throughput over time, marked rows or here", ("topics",),
-               argument=TOPICS),
+               argument=TOPICS, leads=lambda view: view.charted(), pins=_in_chart),
     ),
     (
+        _order("busiest", "topics by messages a second"),
+        _order("stopped", "topics that have just stopped"),
+        _order("began", "topics that have just begun to move"),
+        Command("describe", "d", "describe", "configuration of the topic under the cursor", HelpGroup.MOVING,
+                is_local=True),
+        Command("internal", "i", "internal", "hides or shows Kafka's internal topics", HelpGroup.SHOWING,
+                is_local=True),
+        Command("shorter", "left_square_bracket", "shorter", "less time on the chart: 1 day, 1 h, 5 min",
+                HelpGroup.SHOWING, shown="[", is_local=True),
+        Command("longer", "right_square_bracket", "longer", "more time on the chart", HelpGroup.SHOWING,
+                shown="]", is_local=True),
         Command("create", "n", "new", "topic: opens the form", HelpGroup.CHANGING, words=("create",),
                 argument=NEW_TOPIC, operation="create-topic", opens="views.topics.changes.create"),
         Command("create-like", "N", "new like this", "the form, filled from the topic here", HelpGroup.CHANGING,

@@ -130,14 +130,14 @@ async def test_t_on_a_topic(tails: Tails) -> None:
 async def test_t_begins_afresh_after_a_search(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         screen = ui.app.dispatch
-        await screen._show_tail(Place(ScreenName.TAIL, "orders"))
+        await screen._ask_for(Place(ScreenName.TAIL, "orders"))
         await ui.until(lambda: tails.count == 2)
         assert (tails.last.spec.filter.text, tails.last.spec.start) == ("", Back(FIRST_BACK))
         screen_of(ui).set_filter("key=c7")
         assert tails.last.asked == ["key=c7", Back(SEARCH_BACK)]
         await ui.press("1", "8")
         assert (tails.count, screen_of(ui).filter_text) == (2, "key=c7")
-        await screen._show_tail(Place(ScreenName.TAIL, "orders"))
+        await screen._ask_for(Place(ScreenName.TAIL, "orders"))
         await ui.until(lambda: tails.count == 3)
         assert tails.last.spec.filter.takes_all
 
