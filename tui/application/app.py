@@ -22,6 +22,7 @@ from ktui.tui.actions.command_kinds import NotUnderstood
 from ktui.tui.actions.page_stack import PageStack, Place
 from ktui.tui.application import first_picture
 from ktui.tui.application.bindings import bindings, palette
+from ktui.tui.application.browser_tab import BrowserTab
 from ktui.tui.application.command_line import completions, parse
 from ktui.tui.application.dispatch import Dispatch
 from ktui.tui.application.drawn_seconds import DrawnSeconds
@@ -108,6 +109,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         self._seconds = DrawnSeconds(self.state.monotonic)
         self._sight = VisibleTopics(self.state)
         self._pins = KeptHistories(self.state)
+        self._tab = BrowserTab(self.open_url) if terminal.is_served() else None
         self.header = StatusLine(id="header")
         self.tab_bar = ScreenTabs()
         self.pages = Pages(self.state, self.page_stack.here)
@@ -194,7 +196,10 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         self.look()
 
     def show_header(self, *, with_tabs: bool = True) -> None:
-        self.header.show(segments(self.state.snapshot, self.state.surroundings()))
+        around = self.state.surroundings()
+        self.header.show(segments(self.state.snapshot, around))
+        if self._tab is not None:
+            self._tab.follow(around, self.page_stack.here)
         if with_tabs:
             self.tab_bar.follow(self.state, self.dispatch.offered(), self.page_stack.places)
 

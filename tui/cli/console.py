@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NoReturn
 
@@ -148,6 +149,7 @@ def _asking(target: Target, name: str, config: Config, *, has_topics: bool) -> F
 
 def _settings_of(target: Target, called: str, config: Config, lock: Lock) -> ConsoleSettings:
     """What the target and the configuration say, wherever the console begins."""
+    from ktui.tui.actions import paths
     from ktui.tui.console.settings import ConsoleSettings
     from ktui.tui.look.themes import look_of
 
@@ -157,6 +159,7 @@ def _settings_of(target: Target, called: str, config: Config, lock: Lock) -> Con
         color=target.color,
         is_read_only=target.is_read_only,
         lock=lock,
+        linked=paths.place_at(os.environ.get(paths.VARIABLE, "")) if terminal.is_served() else None,
         connection_words=_words_of(target),
         keymap=config.keymap,
         mask_rules=target.mask_rules,

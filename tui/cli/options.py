@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Callable
-from functools import wraps
+from functools import reduce, wraps
 from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import click
@@ -12,6 +12,7 @@ from click.core import ParameterSource
 
 from ktui.adapters.common.errors import BadSettings
 from ktui.tui.cli.amounts import Seconds
+from ktui.tui.cli.connect_option import connect_option
 from ktui.tui.cli.log_options import LOG_OPTIONS
 from ktui.tui.tty.charset import ASCII_VARIABLE
 
@@ -120,6 +121,18 @@ _OPTIONS = (
     *LOG_OPTIONS,
 )
 
+VIEWING_OPTIONS: Final = (
+    click.option(
+        "--schema-registry",
+        metavar="URL",
+        envvar="KTUI_SCHEMA_REGISTRY",
+        help="Confluent-compatible schema registry for keys and values.",
+    ),
+    connect_option,
+    click.option("--utc", is_flag=True, help="Show times in UTC; the key U switches."),
+)
+"""Of the console, in a terminal and in a browser."""
+
 
 def _say_ascii(context: click.Context, option: click.Parameter, value: bool | None) -> None:
     if value is not None:
@@ -164,9 +177,12 @@ def connection_options(command: Callable[..., R]) -> Callable[..., R]:
 
 def add_connection_options(command: Callable[..., R]) -> Callable[..., R]:
     """Add the options as they are."""
-    for option in reversed(_OPTIONS):
-        command = option(command)
-    return command
+    return with_options(*_OPTIONS)(command)
+
+
+def with_options(*options: Callable[[Any], Any]) -> Callable[[Callable[..., R]], Callable[..., R]]:
+    """Several options as one decorator; the help lists them in this order."""
+    return lambda command: reduce(lambda inner, option: option(inner), reversed(options), command)
 
 
 def take_target(given: dict[str, Any]) -> Target:

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 import ipaddress
 import os
+import shlex
 from contextvars import ContextVar
+from copy import copy
 from importlib.metadata import version
 from pathlib import Path
 from typing import Any, Final, cast
@@ -16,6 +18,9 @@ from textual_serve.server import Server
 
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import BadSettings
+from ktui.tui.actions import paths
+from ktui.tui.actions.page_stack import Place
+from ktui.tui.cli.screens import SCREENS
 from ktui.tui.tty.charset import ASCII_VARIABLE
 
 _LARGEST: Final = {"width": 1000, "height": 300}
@@ -56,6 +61,8 @@ class Page(Server):
     async def _make_app(self) -> web.Application:
         app = await super()._make_app()
         app.middlewares.append(self._for_its_own_names)
+        app.router.add_get("/ws/{place:.*}", self.handle_websocket)
+        app.router.add_get("/{place:.+}", self.handle_index)
         return app
 
     @web.middleware
@@ -75,6 +82,9 @@ class Page(Server):
         return answer
 
     async def handle_index(self, request: web.Request) -> Any:
+        if "screen" in request.query:
+            raise web.HTTPFound(paths.path_of(_place_at(request.query["screen"])))
+        _place_at(request.rel_url.raw_path)
         self.public_url = f"{request.scheme}://{request.host}"
         answer = await super().handle_index(request)
         sockets = f"ws://{request.host} wss://{request.host}"
@@ -87,10 +97,26 @@ class Page(Server):
         if not _was_looked_at.get() or (origin is not None and urlsplit(origin).netloc != request.host):
             raise web.HTTPForbidden
         size = {name: str(cells(name, request.query.get(name))) for name in _USUAL}
-        return await super().handle_websocket(request.clone(rel_url=request.rel_url.update_query(size)))
+        path = request.rel_url.raw_path.removeprefix("/ws")
+        _place_at(path)
+        for_visitor = copy(self)  # others come before this console has started
+        for_visitor.command = f"export {paths.VARIABLE}={shlex.quote(path)}; exec {self.command}"
+        return await Server.handle_websocket(
+            for_visitor, request.clone(rel_url=request.rel_url.update_query(size))
+        )
 
     async def _process_messages(self, websocket: web.WebSocketResponse, app_service: AppService) -> None:
         await super()._process_messages(websocket, cast(AppService, _Bounded(app_service)))
+
+
+def _place_at(path: str) -> Place:
+    place = paths.place_at(path)
+    if place is None:
+        known = ", ".join(f"/{name}" for name in SCREENS)
+        raise web.HTTPNotFound(
+            text=f"There is no such page. Try /topics/NAME, /groups/NAME, or one of {known}.\n"
+        )
+    return place
 
 
 class _Bounded:

@@ -16,22 +16,14 @@ from click.core import ParameterSource
 from ktui import __version__
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.garbage import collect_in_short_steps
-from ktui.tui.cli.connect_option import connect_option
 from ktui.tui.cli.exits import complain, exit_code_of, failed_unexpectedly, leave
-from ktui.tui.cli.options import add_connection_options, ascii_option
+from ktui.tui.cli.options import VIEWING_OPTIONS, add_connection_options, ascii_option, with_options
 from ktui.tui.cli.screens import SCREENS
 
 _CONSOLE_OPTIONS: Final = (
     click.option("--screen", type=click.Choice(SCREENS), help="Open the console on this screen."),
     click.option("--topic", metavar="T", help="Open the console on this topic."),
-    click.option(
-        "--schema-registry",
-        metavar="URL",
-        envvar="KTUI_SCHEMA_REGISTRY",
-        help="Confluent-compatible schema registry for keys and values.",
-    ),
-    connect_option,
-    click.option("--utc", is_flag=True, help="Show times in UTC; the key U switches."),
+    *VIEWING_OPTIONS,
     ascii_option,
 )
 
@@ -153,10 +145,7 @@ def _console() -> Callable[..., int | None]:
 
         return console(given)
 
-    callback = add_connection_options(run_console)
-    for option in reversed(_CONSOLE_OPTIONS):
-        callback = option(callback)
-    return callback
+    return with_options(*_CONSOLE_OPTIONS)(add_connection_options(run_console))
 
 
 def _handed_on(context: click.Context, command: click.Command, rest: list[str]) -> list[str]:

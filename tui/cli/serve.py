@@ -12,7 +12,15 @@ import click
 
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import BadSettings
-from ktui.tui.cli.options import add_connection_options, require_address, take_connection, target_from
+from ktui.tui.cli.connect_option import with_connect
+from ktui.tui.cli.options import (
+    VIEWING_OPTIONS,
+    add_connection_options,
+    require_address,
+    take_connection,
+    target_from,
+    with_options,
+)
 from ktui.tui.cli.target import without_environment
 
 _FLAGS: Final = {"live_log": ("--live-log", "--no-live-log")}
@@ -35,11 +43,13 @@ _NOT_HANDED_ON: Final = frozenset({"read_only", "allow_writes", "live_log", "tim
     is_flag=True,
     help="Listen on an address that others reach. Whoever reaches it sees all that you may see: there is no login.",
 )
+@with_options(*VIEWING_OPTIONS)
 @add_connection_options
 def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
     """The console in a browser, for people without a login here. Nothing can be changed from it.
 
-    Each visitor gets a console of its own, with your rights to read. It ends with ctrl+c.
+    Each visitor gets a console of its own, with your rights to read. /groups/NAME or /topics/NAME opens it there.
+    It ends with ctrl+c.
     """
     context = click.get_current_context()
     before: dict[str, Any] = context.find_root().obj or {}
@@ -50,7 +60,11 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
     # The consoles of visitors have nobody to ask for a password: what needs one is refused here.
     sys.stdin = io.StringIO()
     target = target_from(taken)
-    require_address(target)
+    with_connect(require_address(target), given["connect"])
+    if given["schema_registry"]:
+        from ktui.adapters.records.decoding.schemas import checked_address
+
+        checked_address(given["schema_registry"])
     for name in _FILES:
         if taken[name] and Path(taken[name]).is_fifo():
             raise BadSettings(
@@ -68,7 +82,7 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
         ) from None
     try:
         # The consoles have the same environment; handed on as typed, it would count more than a profile.
-        command = shlex.join(command_of(without_environment(taken)))
+        command = shlex.join(command_of(without_environment(taken | given)))
         title = f"{target.name or next(iter(target.bootstrap_servers), target.zookeeper)} - ktui"
         Page(command, host=host.strip("[]"), port=port, title=title).serve()
     except OSError as error:
@@ -78,11 +92,12 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
 
 
 def command_of(taken: dict[str, Any]) -> list[str]:
-    """What each visitor gets: always read-only, whatever else was asked for. It holds no secret."""
+    """What each visitor gets: always read-only, whatever else was asked for. No secret is added to what was typed."""
     words = [sys.executable, "-m", "ktui", "--read-only", "--timeout", str(taken["timeout_s"])]
     for name, value in taken.items():
         if value and name not in _NOT_HANDED_ON:
-            words += [f"--{name.replace('_', '-')}", str(value)]
+            flag = "--kafka-connect" if name == "connect" else f"--{name.replace('_', '-')}"
+            words += [flag] if value is True else [flag, str(value)]
     for name, (on, off) in _FLAGS.items():
         if taken[name] is not None:
             words.append(on if taken[name] else off)

@@ -42,6 +42,8 @@ class ConsoleSettings:
     """Of the changes to this cluster; the feed obeys the same one."""
     first_screen: str = "overview"
     first_topic: str | None = None
+    linked: Place | None = None
+    """What the address in a browser names: it opens there instead."""
     uses_utc: bool = False
     connection_words: tuple[str, ...] = ()
     """The options that reach the same cluster from a shell."""
@@ -71,6 +73,8 @@ class ConsoleSettings:
     @property
     def first_place(self) -> Place:
         """ValueError for a screen that does not exist."""
+        if self.linked is not None:
+            return self.linked
         if self.first_screen not in SCREENS:
             raise ValueError(f"there is no screen {self.first_screen!r}")
         if self.first_topic is None or SCREENS[self.first_screen].choice:

@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 import asyncio
+import json
 import os
 import re
 import socket
@@ -19,6 +20,7 @@ import pytest
 
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import BadSettings
+from ktui.tui.cli.root import command_line
 from ktui.tui.cli.serve import command_of, serve
 from tests.support.network import sshd, strangers
 from tests.support.network.proxies import Socks
@@ -73,6 +75,22 @@ def test_a_profile_that_was_named_is_served_whatever_cluster_the_environment_nam
     serve.main(["-p", "a"], standalone_mode=False)
     assert "--profile a" in commands[0]
     assert "other:9092" not in commands[0]
+
+
+@pytest.mark.parametrize("before", [0, 5])
+def test_visitors_see_connectors_and_schemas_too(before: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    pytest.importorskip("textual_serve")
+    from ktui.tui.cli.page import Page
+
+    monkeypatch.setattr(sys, "stdin", sys.stdin)
+    commands: list[str] = []
+    monkeypatch.setattr(Page, "serve", lambda page: commands.append(page.command))
+    words = ["--kafka-connect", "http://127.0.0.1:1", "--schema-registry", "http://127.0.0.1:2", "--utc"]
+    command_line().main(
+        [*words[:before], "serve", "-b", "127.0.0.1:3", *words[before:]], standalone_mode=False
+    )
+    for option in (" ".join(words[:2]), " ".join(words[2:4]), "--utc"):
+        assert option in commands[0]
 
 
 @pytest.mark.parametrize("arguments", [("--host", "0.0.0.0"), ("--host", "example.org")])
@@ -173,16 +191,20 @@ async def test_the_page_answers_and_the_console_behind_it_offers_no_change(serve
     page = await asyncio.to_thread(answer_of, f"http://{address}/")
     assert "data-session-websocket-url" in page
     assert "--bootstrap-server" not in page
-    drawn = b""
+    drawn, told = b"", ""
     async with (
         aiohttp.ClientSession() as session,
-        session.ws_connect(f"http://{address}/ws?width=100&height=30") as page_socket,
+        session.ws_connect(f"http://{address}/ws/groups/reports?width=100&height=30") as page_socket,
     ):
         async with asyncio.timeout(PATIENCE_S):
             async for message in page_socket:
                 drawn += message.data if message.type is aiohttp.WSMsgType.BINARY else b""
-                if b"read-only" in drawn and b"NOT CONNECTED" in drawn:
+                told = message.json()[1]["url"] if message.type is aiohttp.WSMsgType.TEXT else told
+                if b"read-only" in drawn and b"NOT CONNECTED" in drawn and "NOT CONNECTED" in told:
                     break
+        tab = json.loads(told.removeprefix("ktui:"))
+        assert (tab["title"][:12], tab["tone"], tab["path"]) == ("▲ 127.0.0.1:", "bad", "/groups/reports")
+        assert b"reports" in drawn
         assert b"\x1b[38;2;" in drawn
         assert "▲".encode() in drawn
         (console,) = consoles_of(pid)
@@ -280,6 +302,14 @@ async def test_the_page_has_a_title_and_an_icon_and_asks_no_other_host(page: Tes
     )
     for part in re.findall(r'http://kafka\.example:8000(/static/[^"]+\.\w+)"', text):
         assert (await page.get(part, headers={"Host": "kafka.example:8000"})).status == 200
+
+
+async def test_a_screen_and_a_thing_have_an_address(page: TestClient[Any, Any]) -> None:
+    assert "width=device-width" in await (await page.get("/topics/orders")).text()
+    assert (await page.get("/?screen=groups")).url.path == "/groups"
+    for path in ("/nothing", "/brokers/one", "/ws/nothing", "/?screen=nothing"):
+        answer = await page.get(path)
+        assert (answer.status, "Try /topics/NAME" in await answer.text()) == (404, True)
 
 
 async def test_pages_of_other_sites_get_no_console(
