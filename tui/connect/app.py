@@ -92,8 +92,9 @@ class ConnectApp(ThemedApp[Choice]):
         self.exit(None)
 
     def action_stay(self) -> None:
-        """To the console that one came from; without one there is nothing but to leave."""
-        self.exit(self._stays)
+        """To the console that one came from. As there, one escape too many does not end the program."""
+        if self._stays is not None:
+            self.exit(self._stays)
 
     def action_interrupt(self) -> None:
         self.exit(None, return_code=terminal.INTERRUPTED_CODE)

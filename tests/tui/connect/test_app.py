@@ -132,6 +132,7 @@ async def test_escape_goes_back_to_the_console_one_came_from(tmp_path: Path) -> 
             await pilot.pause()
             assert ("esc goes back" in lines(app)) is bool(given)
             await pilot.press("escape")
+            assert (app.return_code is None) is (not given), "without a way back it stays"
         assert app.return_value == returned
 
 
