@@ -51,7 +51,11 @@ _OPTIONS: Final = (
     click.option(
         "--property", "properties", multiple=True, metavar="K=V", help="A server property; may be repeated."
     ),
-    click.option("--traffic/--no-traffic", default=None, help="Write a little into a few topics."),
+    click.option(
+        "--traffic/--no-traffic",
+        default=None,
+        help="Write into a few topics: while the console is open; with `up`, once.",
+    ),
     click.option(
         "--with-connect",
         is_flag=True,

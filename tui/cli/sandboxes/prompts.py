@@ -31,7 +31,7 @@ def write_traffic(status: SandboxStatus) -> None:
 
     say("writing a little traffic")
     count = write_burst(status.bootstrap_servers, status.count_of_brokers)
-    say(f"wrote {count} records")
+    say(f"wrote {count} records, once; they keep coming only while the console of `ktui sandbox` is open")
 
 
 def say(sentence: str) -> None:
