@@ -91,7 +91,7 @@ class LaneConnection:
 
     async def connect(self, deadline: float, *, is_urgent: bool = False) -> Mapping[int, VersionRange]:
         """The versions of a connection that is there now. Raises ConnectFailed, or NoAnswer when the lane is busy."""
-        if self.is_connected and not self._is_late and self._connection is not None:
+        if self.is_connected and not self._has_abandoned_request and self._connection is not None:
             return self._connection.versions
         if not self._lock.locked() and not self.is_connected:
             self._check_back_off(is_urgent=is_urgent)
@@ -99,8 +99,8 @@ class LaneConnection:
             return (await self._ready(deadline, is_urgent=is_urgent)).versions
 
     @property
-    def _is_late(self) -> bool:
-        """Whether the node is at work on a request that nobody waits for any more, when the lane is free."""
+    def _has_abandoned_request(self) -> bool:
+        """Whether the node still works on a request. Ask this when no caller waits for an answer."""
         return self._asked is not None and not self._asked.done()
 
     async def request(self, call: Call) -> bytes:
@@ -159,7 +159,7 @@ class LaneConnection:
             raise ConnectionBroke(f"{self._address}: no answer within {waited:.3g} s") from None
         finally:
             self._last_used = asyncio.get_running_loop().time()
-            if not is_answered and not self._is_late:
+            if not is_answered and not self._has_abandoned_request:
                 self.close()
         self._traffic.requests += 1
         self._traffic.bytes_sent += len(call.body) + _REQUEST_FRAME_BYTES
@@ -183,7 +183,7 @@ class LaneConnection:
 
     async def _ready(self, deadline: float, *, is_urgent: bool) -> Connection:
         if self._connection is not None and self.is_connected:
-            if self._is_late:
+            if self._has_abandoned_request:
                 raise NoAnswer(f"{self._address}: still busy with an earlier request")
             return self._connection
         self.close()
@@ -214,7 +214,7 @@ class LaneConnection:
     def _close_when_idle(self) -> None:
         loop = asyncio.get_running_loop()
         idle_s = loop.time() - self._last_used
-        longest_s = _LATEST_S if self._is_late else self._idle_s
+        longest_s = _LATEST_S if self._has_abandoned_request else self._idle_s
         if self._lock.locked() or idle_s < longest_s:
             left = self._idle_s if self._lock.locked() else longest_s - idle_s
             self._idle_timer = loop.call_later(left, self._close_when_idle)

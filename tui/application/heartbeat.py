@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import signal
 import time
 from typing import Final, Protocol
 
@@ -13,11 +12,6 @@ from ktui.tui.console.newest_picture import PictureGap
 from ktui.tui.tty import terminal, unexpected_errors
 
 PERIOD_S: Final = 1.0
-_SIGNALS: Final = {
-    signal.SIGHUP: terminal.HANGUP_CODE,
-    signal.SIGINT: terminal.INTERRUPTED_CODE,
-    signal.SIGTERM: terminal.TERMINATED_CODE,
-}
 
 
 class Watched(Protocol):
@@ -42,7 +36,7 @@ class Heartbeat:
         self._timer = app.set_interval(PERIOD_S, self._round)
         self._loop = asyncio.get_running_loop()
         if not app.is_headless:
-            for number, code in _SIGNALS.items():
+            for number, code in terminal.CODE_OF_SIGNAL.items():
                 # Without these Textual dies at once and leaves the alternate screen and no echo behind.
                 self._loop.add_signal_handler(number, self._signalled, code)
         unexpected_errors.watch(self._loop, app.say)
@@ -64,5 +58,5 @@ class Heartbeat:
         self._timer.stop()
         self._loop.set_exception_handler(None)
         if not self._app.is_headless:
-            for number in _SIGNALS:
+            for number in terminal.CODE_OF_SIGNAL:
                 self._loop.remove_signal_handler(number)

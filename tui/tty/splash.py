@@ -17,12 +17,6 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.tty import terminal
 from ktui.tui.tty.charset import Charset
 
-_ENDING: Final = {
-    signal.SIGHUP: terminal.HANGUP_CODE,
-    signal.SIGINT: terminal.INTERRUPTED_CODE,
-    signal.SIGTERM: terminal.TERMINATED_CODE,
-}
-
 _drawing: Final = threading.Lock()
 _stands: Final = threading.Event()
 
@@ -37,7 +31,7 @@ def first_frame(name: str, words: str, charset: Charset = Charset.UNICODE) -> It
     if terminal.is_served():
         yield
         return
-    for number in _ENDING:
+    for number in terminal.CODE_OF_SIGNAL:
         signal.signal(number, _end)
     with contextlib.suppress(OSError, termios.error):
         tty.setcbreak(0, termios.TCSANOW)
@@ -93,4 +87,4 @@ def _write(data: bytes) -> None:
 
 
 def _end(number: int, _: FrameType | None) -> None:
-    terminal.end_now(_ENDING[signal.Signals(number)])
+    terminal.end_now(terminal.CODE_OF_SIGNAL[signal.Signals(number)])

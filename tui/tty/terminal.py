@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import logging
 import os
+import signal
 import sys
 import termios
 import threading
@@ -16,6 +17,11 @@ from ktui.adapters.common.garbage import collect_in_short_steps
 HANGUP_CODE: Final = 129
 INTERRUPTED_CODE: Final = 130
 TERMINATED_CODE: Final = 143
+CODE_OF_SIGNAL: Final = {
+    signal.SIGHUP: HANGUP_CODE,
+    signal.SIGINT: INTERRUPTED_CODE,
+    signal.SIGTERM: TERMINATED_CODE,
+}
 TERMINAL_THEME: Final = "terminal"
 """The theme of the 16 colours that the user has chosen for the terminal."""
 _FEW_COLOURS: Final = (
@@ -59,9 +65,7 @@ def refusal(environ: Mapping[str, str] | None = None) -> str | None:
         return "The console needs a terminal that can move its cursor; TERM is dumb. `ktui status` works everywhere."
     # The screen is drawn on standard error, the keys are read from standard input.
     if not _is_terminal(0) or not _is_terminal(2):
-        return (
-            "The console needs a terminal; standard input or error is none. `ktui status` works everywhere."
-        )
+        return "The console needs a terminal; standard input or error is not one. `ktui status` works everywhere."
     return None
 
 

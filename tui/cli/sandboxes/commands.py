@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Callable
+from dataclasses import fields
 from functools import wraps
 from pathlib import Path
 from typing import Any, Final, TypeVar
@@ -14,6 +15,7 @@ from click.core import ParameterSource
 from ktui.adapters.sandbox.cluster import Sandbox, sandboxes_running
 from ktui.adapters.sandbox.releases import NEWEST, VERSIONS
 from ktui.adapters.sandbox.spec import Fault, Mode, Security
+from ktui.tui.cli.options import with_options
 from ktui.tui.cli.printing import print_lines, tell_change
 from ktui.tui.cli.sandboxes.choice import Asked, asked_spec, existing, the_one_with, to_look_at
 from ktui.tui.cli.sandboxes.prompts import offer_to_end, say, write_traffic
@@ -70,27 +72,14 @@ def _with_options(command: Callable[..., R]) -> Callable[..., R]:
     @wraps(command)
     def with_asked(**given: Any) -> R:
         context = click.get_current_context()
-        names = (
-            "mode",
-            "kafka_version",
-            "brokers",
-            "controllers",
-            "security",
-            "data_dir",
-            "properties",
-            "traffic",
-            "with_connect",
-        )
         before: dict[str, Any] = context.meta.setdefault(__name__, {})
-        for name in names:
+        for name in (field.name for field in fields(Asked)):
             if context.get_parameter_source(name) is not ParameterSource.DEFAULT:
                 before[name] = given[name]
             given.pop(name)
         return command(asked=Asked(**before), **given)
 
-    for option in reversed(_OPTIONS):
-        with_asked = option(with_asked)
-    return with_asked
+    return with_options(*_OPTIONS)(with_asked)
 
 
 @click.group(invoke_without_command=True)
