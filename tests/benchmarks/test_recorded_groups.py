@@ -14,7 +14,7 @@ from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.recordings.documents import SourceHealth
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
-from tests.adapters.recordings.shown.scenes import Scene, group, groups
+from tests.adapters.recordings.shown.recorded_cluster import RecordedCluster, group, groups
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
@@ -27,7 +27,7 @@ READ_S: Final = 10
 
 def test_an_hour_of_a_hundred_thousand_partitions_of_groups(tmp_path: Path, report: Report) -> None:
     """Their numbers are random, and no two groups in a row are alike: real ones compress better."""
-    studio = Scene(tmp_path / "r").studio
+    studio = RecordedCluster(tmp_path / "r").studio
     kinds = [group(f"kind-{number}", studio.now, partitions=PARTITIONS) for number in range(97)]
     view = groups(*(replace(kinds[n % 97], name=f"g{n:04}") for n in range(GROUPS)))
     details = dict(view.details)

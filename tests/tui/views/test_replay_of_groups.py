@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.recordings.folders.places import folder_in
 from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
 from tests.adapters.cluster.histories import BEGAN
-from tests.adapters.recordings.shown.scenes import Scene, group, groups, incident
+from tests.adapters.recordings.shown.recorded_cluster import RecordedCluster, group, groups, incident
 from tests.tui.harness import Console, console
 from tests.tui.views.test_replay import reach, replay
 
@@ -52,11 +52,11 @@ async def test_a_live_console_opens_what_was_recorded_of_its_cluster(
     async with console() as running:
         state = running.app.state
         folder = folder_in(tmp_path / "recorded", state.settings.name)
-        scene = incident(folder, store=RecordingFolder(folder, Keeping()))
-        await running.give(replace(scene.picture.snapshot, cluster_id="another"))
+        cluster = incident(folder, store=RecordingFolder(folder, Keeping()))
+        await running.give(replace(cluster.picture.snapshot, cluster_id="another"))
         await command(running, "earlier")
         await shows(running, "made-up", "another", "anyway")
-        await running.give(scene.picture.snapshot)
+        await running.give(cluster.picture.snapshot)
         await command(running, "earlier never")
         await shows(running, "is not a moment")
         await running.press("7")
@@ -88,10 +88,10 @@ async def test_a_replay_advises_no_key_that_needs_a_cluster(tmp_path: Path) -> N
 
 
 async def test_a_replay_claims_no_more_than_it_knows(tmp_path: Path) -> None:
-    scene = Scene(tmp_path / "r")
+    cluster = RecordedCluster(tmp_path / "r")
     for _ in range(3):
-        scene.second(groups=groups(replace(group("shipping", scene.now), seen=None)))
-    scene.close()
+        cluster.second(groups=groups(replace(group("shipping", cluster.now), seen=None)))
+    cluster.close()
     async with replay(tmp_path / "r", first_screen="groups") as running:
         await shows(running, "shipping  2 partitions")
         assert "0 members" not in running.text

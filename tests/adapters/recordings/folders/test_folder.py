@@ -19,7 +19,7 @@ from ktui.adapters.recordings.folders.writer import FILE_S, Keeping, RecordingFo
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.timeline.kinds import Kind
-from tests.adapters.recordings.shown.scenes import Scene, connectors, group, groups, told
+from tests.adapters.recordings.shown.recorded_cluster import RecordedCluster, connectors, group, groups, told
 
 MIDNIGHT: Final = 1_700_006_400.0
 DAY_S: Final = 86_400.0
@@ -31,14 +31,14 @@ def _without_waiting_for_the_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "fsync", lambda descriptor: None)
 
 
-def scene_in(folder: Path, now: float = MIDNIGHT, keeping: Keeping = USUAL) -> Scene:
-    return Scene(folder, store=RecordingFolder(folder, keeping), now=now)
+def cluster_in(folder: Path, now: float = MIDNIGHT, keeping: Keeping = USUAL) -> RecordedCluster:
+    return RecordedCluster(folder, store=RecordingFolder(folder, keeping), now=now)
 
 
-def go_on(scene: Scene, times: int, *, each_s: float = 1.0, partitions: int = 2) -> None:
+def go_on(cluster: RecordedCluster, times: int, *, each_s: float = 1.0, partitions: int = 2) -> None:
     for _ in range(times):
-        scene.second(groups=groups(group("reports", scene.now, partitions=partitions)))
-        scene.studio.now += each_s - 1
+        cluster.second(groups=groups(group("reports", cluster.now, partitions=partitions)))
+        cluster.studio.now += each_s - 1
 
 
 def names(folder: Path) -> list[str]:
@@ -50,20 +50,20 @@ def gaps(player: Player) -> list[str | None]:
 
 
 def test_each_hour_has_a_file_and_playing_goes_through_them(tmp_path: Path) -> None:
-    scene = scene_in(tmp_path, MIDNIGHT - 10)
+    cluster = cluster_in(tmp_path, MIDNIGHT - 10)
     for has_failed in (False, True):
-        scene.second(connectors=connectors(has_failed=has_failed))
-    go_on(scene, 20)
-    scene.close()
+        cluster.second(connectors=connectors(has_failed=has_failed))
+    go_on(cluster, 20)
+    cluster.close()
     assert names(tmp_path) == ["20231114T235950Z.ktui", "20231115T000000Z.ktui"]
     player = Player(FolderTape(tmp_path))
-    for at, lived in (*scene.lived, *reversed(scene.lived)):
+    for at, lived in (*cluster.lived, *reversed(cluster.lived)):
         player.seek(at)
         assert told(player.shown.groups()) == told(lived.groups)
     player.seek(player.tape.ends_at)
     assert [story.entry(0).kind for story in player.timeline()] == [Kind.CONNECTOR_FAILED]
     alone = Player(Recording(files_in(tmp_path)[1].path))
-    assert told(alone.shown.groups()) == told(dict(scene.lived)[MIDNIGHT].groups)
+    assert told(alone.shown.groups()) == told(dict(cluster.lived)[MIDNIGHT].groups)
 
 
 def test_after_three_weeks_two_are_kept_and_nothing_else_is_deleted(tmp_path: Path) -> None:
@@ -72,34 +72,34 @@ def test_after_three_weeks_two_are_kept_and_nothing_else_is_deleted(tmp_path: Pa
     ]
     for other in others:
         other.write_text("mine")
-    scene = scene_in(tmp_path)
-    go_on(scene, 21 * 4 + 1, each_s=DAY_S / 4)
-    scene.close()
+    cluster = cluster_in(tmp_path)
+    go_on(cluster, 21 * 4 + 1, each_s=DAY_S / 4)
+    cluster.close()
     tape = FolderTape(tmp_path)
     assert tape.ends_at - tape.begins_at == 14 * DAY_S
-    assert scene.studio.recorder.progress.dropped_bytes > 0
+    assert cluster.studio.recorder.progress.dropped_bytes > 0
     assert all(other.read_text() == "mine" for other in others)
 
 
 def test_it_stays_within_its_size_and_keeps_the_newest(tmp_path: Path) -> None:
     limit = 100_000
-    scene, largest = scene_in(tmp_path, keeping=Keeping(bytes=limit)), 0
+    cluster, largest = cluster_in(tmp_path, keeping=Keeping(bytes=limit)), 0
     for _ in range(250):
-        go_on(scene, 1, partitions=20)
+        go_on(cluster, 1, partitions=20)
         largest = max(largest, sum(each.path.stat().st_size for each in files_in(tmp_path)))
-    scene.close()
+    cluster.close()
     assert 0.8 * limit < largest < 1.02 * limit
     tape = FolderTape(tmp_path)
-    assert (tape.begins_at > MIDNIGHT, tape.ends_at, tape.damage) == (True, scene.lived[-1][0], None)
+    assert (tape.begins_at > MIDNIGHT, tape.ends_at, tape.damage) == (True, cluster.lived[-1][0], None)
 
 
 def test_wherever_a_kill_cuts_the_newest_file_all_before_is_played(tmp_path: Path) -> None:
-    scene = scene_in(tmp_path, MIDNIGHT - 3)
+    cluster = cluster_in(tmp_path, MIDNIGHT - 3)
     sizes = {}
     for _ in range(7):
-        go_on(scene, 1)
-        sizes[scene.lived[-1][0]] = files_in(tmp_path)[-1].path.stat().st_size
-    scene.close()
+        go_on(cluster, 1)
+        sizes[cluster.lived[-1][0]] = files_in(tmp_path)[-1].path.stat().st_size
+    cluster.close()
     newest = files_in(tmp_path)[-1].path
     whole = newest.read_bytes()
     for cut in (0, 7, 16, 30, *range(60, len(whole), 97)):
@@ -108,14 +108,14 @@ def test_wherever_a_kill_cuts_the_newest_file_all_before_is_played(tmp_path: Pat
         player.seek(player.tape.ends_at)
         last = max((at for at, size in sizes.items() if at >= MIDNIGHT and size <= cut), default=MIDNIGHT)
         assert (player.at, player.tape.damage) == (last, None)
-        assert told(player.shown.groups()) == told(dict(scene.lived)[last].groups)
+        assert told(player.shown.groups()) == told(dict(cluster.lived)[last].groups)
 
 
 def test_a_recorder_that_comes_later_goes_on_and_the_hole_is_told(tmp_path: Path) -> None:
     for now in (MIDNIGHT, MIDNIGHT + 600):
-        scene = scene_in(tmp_path, now)
-        go_on(scene, 3)
-        scene.close()
+        cluster = cluster_in(tmp_path, now)
+        go_on(cluster, 3)
+        cluster.close()
     player = Player(FolderTape(tmp_path))
     player.seek(player.tape.ends_at)
     assert gaps(player) == ["nothing was recorded between 2023-11-15T00:00:02Z and 2023-11-15T00:10:00Z"]
@@ -123,38 +123,38 @@ def test_a_recorder_that_comes_later_goes_on_and_the_hole_is_told(tmp_path: Path
 
 def test_a_clock_that_was_set_back_between_two_recorders_keeps_the_order(tmp_path: Path) -> None:
     for now in (MIDNIGHT, MIDNIGHT - DAY_S):
-        scene = scene_in(tmp_path, now)
-        go_on(scene, 3)
-        scene.close()
+        cluster = cluster_in(tmp_path, now)
+        go_on(cluster, 3)
+        cluster.close()
     player = Player(FolderTape(tmp_path))
     player.seek(player.tape.ends_at)
-    assert told(player.shown.groups()) == told(scene.picture.groups)
+    assert told(player.shown.groups()) == told(cluster.picture.groups)
 
 
 @pytest.mark.parametrize("harm", ["deleted", "overwritten"])
 def test_a_file_that_is_lost_meanwhile_is_told_and_the_others_are_played(tmp_path: Path, harm: str) -> None:
-    scene = scene_in(tmp_path)
-    go_on(scene, 3, each_s=FILE_S)
-    scene.close()
+    cluster = cluster_in(tmp_path)
+    go_on(cluster, 3, each_s=FILE_S)
+    cluster.close()
     tape, middle = FolderTape(tmp_path), files_in(tmp_path)[1].path
     middle.unlink()
     if harm == "overwritten":
         middle.write_text("something else")
     player = Player(tape)
     player.play_until(tape.ends_at)
-    assert told(player.shown.groups()) == told(scene.picture.groups)
+    assert told(player.shown.groups()) == told(cluster.picture.groups)
     assert gaps(player) == [f"{middle.name} cannot be read"]
     assert middle.name in (tape.damage or "")
 
 
 def test_recording_goes_on_when_the_folder_is_deleted(tmp_path: Path) -> None:
-    scene = scene_in(tmp_path / "prod")
-    go_on(scene, 3)
+    cluster = cluster_in(tmp_path / "prod")
+    go_on(cluster, 3)
     shutil.rmtree(tmp_path / "prod")
-    go_on(scene, 3)
+    go_on(cluster, 3)
     with pytest.raises(BadSettings, match="is being written by another recorder"):
         RecordingFolder(tmp_path / "prod", USUAL)
-    scene.close()
+    cluster.close()
     assert FolderTape(tmp_path / "prod").ends_at == MIDNIGHT + 5
 
 
@@ -164,19 +164,19 @@ def test_a_full_disk_is_told_leaves_no_files_and_recording_goes_on(
     def refuse(*_: object) -> None:
         raise OSError(errno.ENOSPC, "No space left on device")
 
-    scene = scene_in(tmp_path, MIDNIGHT - 5)
-    go_on(scene, 3)
+    cluster = cluster_in(tmp_path, MIDNIGHT - 5)
+    go_on(cluster, 3)
     with monkeypatch.context() as full:
         full.setattr(writer, "_write_all", refuse)
-        go_on(scene, 6)
-        assert "No space left on device" in (scene.studio.recorder.progress.failed or "")
+        go_on(cluster, 6)
+        assert "No space left on device" in (cluster.studio.recorder.progress.failed or "")
         assert len(names(tmp_path)) == 1
-    go_on(scene, 2)
-    assert scene.studio.recorder.progress.failed is None
-    scene.close()
+    go_on(cluster, 2)
+    assert cluster.studio.recorder.progress.failed is None
+    cluster.close()
     player = Player(FolderTape(tmp_path))
     player.seek(player.tape.ends_at)
-    assert (told(player.shown.groups()), len(gaps(player))) == (told(scene.picture.groups), 1)
+    assert (told(player.shown.groups()), len(gaps(player))) == (told(cluster.picture.groups), 1)
 
 
 def test_what_cannot_be_a_folder_of_recordings_is_refused(tmp_path: Path) -> None:
@@ -189,9 +189,9 @@ def test_what_cannot_be_a_folder_of_recordings_is_refused(tmp_path: Path) -> Non
 
 def test_of_several_clusters_one_has_to_be_named(tmp_path: Path) -> None:
     for number, name in enumerate(("prod", "staging")):
-        scene = scene_in(folder_in(tmp_path, name))
-        go_on(scene, 2)
-        scene.close()
+        cluster = cluster_in(folder_in(tmp_path, name))
+        go_on(cluster, 2)
+        cluster.close()
         assert number or tape_of(tmp_path).ends_at == MIDNIGHT + 1
     with pytest.raises(BadSettings, match=r"several clusters \(prod, staging\)"):
         tape_of(tmp_path)
@@ -205,11 +205,11 @@ def test_a_name_leads_to_a_folder_within(tmp_path: Path, name: str) -> None:
 def test_a_console_finds_it_by_the_note_or_by_the_setting(tmp_path: Path) -> None:
     name = f"found-{tmp_path.name}"
     folder = folder_in(tmp_path, name)
-    scene = scene_in(folder)
-    go_on(scene, 2)
+    cluster = cluster_in(folder)
+    go_on(cluster, 2)
     assert (recorded_folder(name), recorded_folder(name, tmp_path)) == (None, folder)
-    scene.studio.file.announce(name)
-    scene.close()
+    cluster.studio.file.announce(name)
+    cluster.close()
     assert (recorded_folder(name), recorded_folder("another", tmp_path)) == (folder, None)
 
 
@@ -219,9 +219,9 @@ def test_what_only_has_the_name_of_a_recording_is_neither_deleted_nor_counted(tm
     folder.mkdir()
     link.symlink_to(text)
     cut.write_bytes(b"\x89KT")
-    scene = scene_in(tmp_path, keeping=Keeping(bytes=100_000))
-    go_on(scene, 4, each_s=FILE_S)
-    assert scene.studio.recorder.progress.failed is None
-    scene.close()
+    cluster = cluster_in(tmp_path, keeping=Keeping(bytes=100_000))
+    go_on(cluster, 4, each_s=FILE_S)
+    assert cluster.studio.recorder.progress.failed is None
+    cluster.close()
     assert [each.exists() for each in (text, folder, link, cut)] == [True, True, True, False]
     assert len([name for name in names(tmp_path) if name.startswith("2023")]) == 4

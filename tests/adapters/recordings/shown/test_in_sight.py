@@ -5,7 +5,7 @@ from dataclasses import replace
 from ktui.adapters.problems.book import ProblemsView
 from ktui.adapters.problems.model import About, Kind, Problem, Severity
 from ktui.adapters.recordings.shown.in_sight import MOST_GROUPS, MOST_PARTITIONS, chosen, readers_of
-from tests.adapters.recordings.shown.scenes import group, groups
+from tests.adapters.recordings.shown.recorded_cluster import group, groups
 
 
 def test_a_group_that_is_stuck_is_looked_at_however_many_there_are() -> None:

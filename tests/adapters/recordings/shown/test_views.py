@@ -29,7 +29,14 @@ from ktui.adapters.recordings.shown.pacing import SAVED_S, GroupPacer
 from ktui.adapters.recordings.shown.views import UNREADABLE, ShownState, ShownWriter
 from ktui.adapters.timeline.kinds import Kind as Happening
 from tests.adapters.cluster.histories import BEGAN
-from tests.adapters.recordings.shown.scenes import Scene, connectors, group, groups, incident, told
+from tests.adapters.recordings.shown.recorded_cluster import (
+    RecordedCluster,
+    connectors,
+    group,
+    groups,
+    incident,
+    told,
+)
 
 
 def wrong(player: Player) -> list[str]:
@@ -39,39 +46,39 @@ def wrong(player: Player) -> list[str]:
 
 
 def test_any_moment_is_as_it_was_shown(tmp_path: Path) -> None:
-    rng, scene, there = random.Random(3), Scene(tmp_path / "r"), dict[str, GroupDetail]()
+    rng, cluster, there = random.Random(3), RecordedCluster(tmp_path / "r"), dict[str, GroupDetail]()
     for second in range(130):
         name = f"group-{rng.randrange(12)}"
         there.pop(name, None)
         if rng.random() < 0.8:
-            there[name] = group(name, scene.now, partitions=rng.randrange(30), is_stuck=rng.random() < 0.3)
+            there[name] = group(name, cluster.now, partitions=rng.randrange(30), is_stuck=rng.random() < 0.3)
         view = groups(*there.values())
         if second % 50 > 40:
             silent = (Fault("list", "broker 1", "no answer", BEGAN),)
             view = replace(view, faults=silent, stale_coordinators=frozenset({1}))
-        scene.second(groups=view, connectors=connectors(has_failed=second % 30 > 20))
-    scene.close()
+        cluster.second(groups=view, connectors=connectors(has_failed=second % 30 > 20))
+    cluster.close()
     tape = Recording(tmp_path / "r")
     assert len(tape.index.chapters) > 2
     player = Player(tape)
-    for at, lived in rng.sample(scene.lived, 10):
+    for at, lived in rng.sample(cluster.lived, 10):
         player.seek(at)
         problems = player.shown.problems()
         assert told(player.shown.groups()) == told(lived.groups)
         assert player.shown.connectors() == lived.connectors
         assert problems is not None
         assert (problems.problems, problems.not_known) == (lived.problems.problems, lived.problems.not_known)
-    kinds = {problem.kind for _, lived in scene.lived for problem in lived.problems.problems}
+    kinds = {problem.kind for _, lived in cluster.lived for problem in lived.problems.problems}
     assert {Kind.GROUP_STUCK, Kind.TASK_FAILED} <= kinds
 
 
 def test_a_chapter_needs_nothing_before_it(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("ktui.adapters.recordings.player.WARM_S", 0.0)
-    scene = incident(tmp_path / "r")
+    cluster = incident(tmp_path / "r")
     tape = Recording(tmp_path / "r")
     player, at = Player(tape), tape.index.chapters[1].at
     player.seek(at)
-    lived = dict(scene.lived)[at]
+    lived = dict(cluster.lived)[at]
     assert (told(player.shown.groups()), player.shown.connectors()) == (told(lived.groups), lived.connectors)
     assert wrong(player) == ["task-failed:warehouse"]
 
@@ -88,10 +95,10 @@ def test_what_is_not_known_of_a_group_stays_so(changed: dict[str, object]) -> No
 
 
 def test_what_the_profile_ignores_is_not_wrong_in_the_replay(tmp_path: Path) -> None:
-    scene = Scene(tmp_path / "r")
-    scene.judge.limits = OwnLimits(ignore=("group-stuck:nightly",))
-    scene.second(groups=groups(*(group(name, BEGAN, is_stuck=True) for name in ("nightly", "reports"))))
-    scene.close()
+    cluster = RecordedCluster(tmp_path / "r")
+    cluster.judge.limits = OwnLimits(ignore=("group-stuck:nightly",))
+    cluster.second(groups=groups(*(group(name, BEGAN, is_stuck=True) for name in ("nightly", "reports"))))
+    cluster.close()
     assert wrong(Player(Recording(tmp_path / "r"))) == ["group-stuck:reports"]
 
 

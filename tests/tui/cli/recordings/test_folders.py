@@ -17,7 +17,7 @@ from ktui.tui.console.past import Past, past_at
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.tui.text.times import Times
 from tests.adapters.cluster.histories import BEGAN
-from tests.adapters.recordings.shown.scenes import Scene, incident
+from tests.adapters.recordings.shown.recorded_cluster import RecordedCluster, incident
 from tests.tui.cli.test_root import ktui
 from tests.tui.scripted_feed import ScriptedFeed
 
@@ -61,11 +61,11 @@ def test_the_console_comes_back_from_its_past_with_the_same_feed(
 
 def test_the_past_of_another_cluster_at_the_same_address_is_not_shown_as_ours(tmp_path: Path) -> None:
     for cluster_id, now in (("theirs", BEGAN), ("ours", BEGAN + 600)):
-        scene = Scene(tmp_path, store=RecordingFolder(tmp_path, Keeping()), now=now)
-        scene.studio.reducer.apply([ClusterIdentified(Stamp(SourceName.POLL, now), cluster_id, None)])
-        scene.second()
-        scene.second()
-        scene.close()
+        cluster = RecordedCluster(tmp_path, store=RecordingFolder(tmp_path, Keeping()), now=now)
+        cluster.studio.reducer.apply([ClusterIdentified(Stamp(SourceName.POLL, now), cluster_id, None)])
+        cluster.second()
+        cluster.second()
+        cluster.close()
     assert past_at(tmp_path, "ours", BEGAN + 601, BEGAN + 700, Times()).player.at == BEGAN + 601
     with pytest.raises(BadSettings, match="cluster theirs was recorded, and this is ours"):
         past_at(tmp_path, "ours", BEGAN + 1, BEGAN + 700, Times())

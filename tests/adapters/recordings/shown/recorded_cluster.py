@@ -68,7 +68,7 @@ def told(view: GroupsView) -> dict[str, Any]:
     return {"heads": heads, "listed": view.listed, "by_name": dict(view.by_name), "details": details}
 
 
-class Scene:
+class RecordedCluster:
     """A cluster that is well, whose groups and connectors are set by hand."""
 
     def __init__(self, path: Path, **more: Any) -> None:
@@ -98,11 +98,13 @@ class Scene:
         self.studio.recorder.close()
 
 
-def incident(path: Path, **more: Any) -> Scene:
+def incident(path: Path, **more: Any) -> RecordedCluster:
     """`reports` is stuck from second 20 to 60, and the task of `warehouse` fails from 40 to 70."""
-    scene = Scene(path, **more)
+    cluster = RecordedCluster(path, **more)
     for second in range(80):
-        view = groups(group("reports", scene.now, is_stuck=20 <= second < 60), group("shipping", scene.now))
-        scene.second(groups=view, connectors=connectors(has_failed=40 <= second < 70))
-    scene.close()
-    return scene
+        view = groups(
+            group("reports", cluster.now, is_stuck=20 <= second < 60), group("shipping", cluster.now)
+        )
+        cluster.second(groups=view, connectors=connectors(has_failed=40 <= second < 70))
+    cluster.close()
+    return cluster
