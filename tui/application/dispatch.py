@@ -173,6 +173,8 @@ class Dispatch:
                 await self._earlier(argument)
             case _ if command.changes_cluster:
                 self._change(command, argument)
+            case "put-off":
+                self._put_off(argument)
             case _ if command.is_local and command.argument.is_asked_for:
                 self._host.remark(self._host.pages.view.run_typed(command.name, argument))
             case _:
@@ -270,9 +272,11 @@ class Dispatch:
             first = text.splitlines()[0].split("\t")[0]
             self._host.remark(f"Copied: {first[:50]}{'' if first == text and len(first) <= 50 else '…'}")
 
-    def _put_off(self) -> None:
+    def _put_off(self, how_long: str = "") -> None:
         """The header and the tabs read the same list."""
-        self._host.pages.view.run_command("put-off")
+        if (reason := why_not(self._host, BY_NAME["put-off"])) is not None:
+            raise NotUnderstood(reason)
+        self._host.remark(self._host.pages.view.run_typed("put-off", how_long))
         self._host.show_all()
 
     def _export(self) -> None:

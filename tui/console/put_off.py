@@ -5,8 +5,10 @@ from __future__ import annotations
 import json
 import logging
 import os
-from collections.abc import Mapping
+import time
+from collections.abc import Callable, Mapping
 from dataclasses import replace
+from math import inf, isfinite
 from pathlib import Path
 from typing import Any, Final
 
@@ -17,7 +19,7 @@ from ktui.adapters.problems.model import Problem, Severity
 log = logging.getLogger(__name__)
 
 Kept = dict[str, dict[str, Any]]
-"""By key, how severe the problem was, and at what time it was put off."""
+"""By key: how severe the problem was, when it was put off, and until when, if that was said."""
 UNDATED_S: Final = 86_400.0
 """For this long an amber problem of unknown age is taken for the one that was put off."""
 
@@ -29,7 +31,8 @@ def default_path() -> Path:
 class PutOff:
     """Of one cluster; the file has those of all."""
 
-    def __init__(self, path: Path | None = None) -> None:
+    def __init__(self, path: Path | None = None, clock: Callable[[], float] = time.time) -> None:
+        self._clock = clock
         self._path = path
         """None: nothing is kept."""
         self._cluster: str | None = None
@@ -39,19 +42,24 @@ class PutOff:
         self._made: tuple[ProblemsView, ProblemsView] = (NOT_LOOKED, NOT_LOOKED)
 
     def of(self, view: ProblemsView, cluster: str) -> ProblemsView:
-        """The list with those marked that are put off; the same one where none is."""
+        """The list, with marks on those that are put off; the same object where none is."""
         if cluster != self._cluster:
             self._cluster, self._kept = cluster, dict(self._read().get(cluster, {}))
-        elif self._made[0] is view:
+        elif self._made[0] is view and not self._run_out():
             return self._made[1]
-        self._forget_healed(view)
+        self._forget_ended(view)
         self._made = (view, self._marked(view))
         return self._made[1]
 
-    def turn(self, problem: Problem, now: float) -> None:
-        """Put it off, or take it up again."""
-        if self._kept.pop(problem.key, None) is None or not problem.is_put_off:
-            self._kept[problem.key] = {"severity": str(problem.severity), "at": now}
+    def until(self, key: str) -> float:
+        """When it counts again at the latest; infinite where no time was said."""
+        return float(self._kept.get(key, {}).get("until", inf))
+
+    def turn(self, problem: Problem, now: float, for_s: float | None = None) -> None:
+        """Put it off, or take it up again. With a time it is put off, whatever it was before."""
+        if self._kept.pop(problem.key, None) is None or not problem.is_put_off or for_s:
+            end = {"until": now + for_s} if for_s else {}
+            self._kept[problem.key] = {"severity": str(problem.severity), "at": now, **end}
         self._made = (NOT_LOOKED, NOT_LOOKED)
         self._write()
 
@@ -76,12 +84,15 @@ class PutOff:
         may_be_the_same = problem.is_at_least and problem.severity is not Severity.RED
         return (problem.since or 0.0) <= float(kept["at"]) + (UNDATED_S if may_be_the_same else 0.0)
 
-    def _forget_healed(self, view: ProblemsView) -> None:
+    def _run_out(self) -> set[str]:
+        return {key for key in self._kept if self.until(key) <= self._clock()}
+
+    def _forget_ended(self, view: ProblemsView) -> None:
         there = view.by_key.keys()
         healed = set() if view.not_known else self._kept.keys() & (self._seen - there)
         self._seen = (self._seen | set(there)) - healed
-        if healed:
-            self._kept = {key: kept for key, kept in self._kept.items() if key not in healed}
+        if ended := healed | self._run_out():
+            self._kept = {key: kept for key, kept in self._kept.items() if key not in ended}
             self._write()
 
     def _read(self) -> Mapping[str, Kept]:
@@ -118,4 +129,5 @@ class PutOff:
 
 
 def _is_whole(entry: object) -> bool:
-    return isinstance(entry, dict) and isinstance(entry.get("at"), int | float)
+    times = (entry.get("at"), entry.get("until", 0)) if isinstance(entry, dict) else (None,)
+    return all(isinstance(at, int | float) and isfinite(at) for at in times)

@@ -63,7 +63,7 @@ class ConsoleState:
         """How often everything was to be asked anew: what is asked beside the feed compares it with the last time."""
         self.schemas_met: set[tuple[int | UUID, str]] = set()
         """By which schemas records that were looked at were written, each with its topic."""
-        self._put_off = PutOff(default_path() if player is None and not is_served() else None)
+        self._put_off = PutOff(default_path() if player is None and not is_served() else None, clock)
         self._clock = clock if player is None else player.clock
         self.monotonic = monotonic
         self._paused_at: float | None = None
@@ -117,9 +117,12 @@ class ConsoleState:
         snapshot = self._shown.snapshot
         return self._put_off.of(self._shown.problems, snapshot.cluster_id or self.settings.name)
 
-    def put_off(self, problem: Problem) -> None:
-        """Not now; or again, where it was put off before."""
-        self._put_off.turn(problem, self._clock())
+    def put_off(self, problem: Problem, for_s: float | None = None) -> None:
+        """Not now; without a time, one that was put off before counts again."""
+        self._put_off.turn(problem, self._clock(), for_s)
+
+    def put_off_until(self, key: str) -> float:
+        return self._put_off.until(key)
 
     def rate_look(self, spark_width: int, keys: Callable[[], Iterable[Key]]) -> RateLook:
         """How rates are drawn now; `keys` are those that share a scale, if they do."""

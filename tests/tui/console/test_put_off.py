@@ -99,3 +99,17 @@ def test_a_visitor_of_the_page_puts_nothing_off_for_others(
     assert not state.problems.wrong
     state.put_off(GONE)
     assert default_path().exists() is (not driver)
+
+
+def test_what_is_put_off_for_a_time_counts_again_by_itself_also_in_the_next_console(tmp_path: Path) -> None:
+    path, now = tmp_path / "not-now.json", 100.0
+    put_off = PutOff(path, lambda: now)
+    put_off.of(BOTH, "one")
+    put_off.turn(LATE, now)
+    put_off.turn(put_off.of(BOTH, "one").by_key[LATE.key], now, 60.0)
+    now = 159.0
+    assert wrong(put_off, BOTH) == wrong(PutOff(path, lambda: now), BOTH) == [GONE.key]
+    assert wrong(PutOff(path, lambda: 160.0), BOTH) == [LATE.key, GONE.key]
+    now = 160.0
+    assert wrong(put_off, BOTH) == [LATE.key, GONE.key]
+    assert json.loads(path.read_text()) == {}

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Sequence
+from collections.abc import Callable, Hashable, Sequence
+from math import isinf
 from typing import Final
 
 from ktui.adapters.problems.book import ProblemsView
@@ -10,7 +11,7 @@ from ktui.adapters.problems.model import Act, Kind, Problem
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.problems.lines import HintOf, next_runs, short_effect
 from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, what, what_within
-from ktui.tui.text.formats import UNKNOWN
+from ktui.tui.text.formats import UNKNOWN, age
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import Times
 from ktui.widgets.tables.rows import Row
@@ -60,10 +61,18 @@ def axis_title(times: Times, now: float, span_s: float) -> str:
 class ListedRows:
     """The key of a row is that of its problem."""
 
-    def __init__(self, problems: Sequence[Problem], room: int, times: Times, now: float, key: HintOf) -> None:
+    def __init__(
+        self,
+        problems: Sequence[Problem],
+        room: int,
+        times: Times,
+        now: float,
+        key: HintOf,
+        put_off_until: Callable[[str], float],
+    ) -> None:
         self.problems = problems
         self._room, self._columns = room, columns(room)
-        self._times, self._now, self._key = times, now, key
+        self._times, self._now, self._key, self._until = times, now, key, put_off_until
         self._span_s = span_of(problems, now)
         self._index = {problem.key: index for index, problem in enumerate(problems)}
 
@@ -83,12 +92,15 @@ class ListedRows:
             "what": Run(what_within(problem, self._columns[1].width), tone),
             "does": Run(short_effect(problem.effect) or safe(problem.reason or ""), _rest(problem)),
             "bar": Run(bar(problem, self._now, self._span_s), tone),
-            "next": (Run(f"{self._key('put-off')} again", Tone.MUTED),)
-            if problem.is_put_off
-            else self._next(problem),
+            "next": self._put_off(problem) if problem.is_put_off else self._next(problem),
         }
         sign = Run(SEVERITY_SIGN[problem.severity], tone)
         return Row(problem.key, tuple(cells[column.key] for column in self._columns), sign=sign)
+
+    def _put_off(self, problem: Problem) -> Run:
+        until = self._until(problem.key)
+        words = f"{self._key('put-off')} again" if isinf(until) else f"back in {age(until - self._now)}"
+        return Run(words, Tone.MUTED)
 
     def _next(self, problem: Problem) -> Line:
         """Who is to be started stands in the row."""
@@ -114,7 +126,7 @@ def _since(problem: Problem, times: Times, now: float) -> str:
 
 
 def bar(problem: Problem, now: float, span_s: float) -> str:
-    """From its beginning to now, on an axis of so many seconds."""
+    """From its beginning to now, on an axis of `span_s` seconds."""
     if problem.since is None:
         return ""
     cells = max(1, min(BAR, round(BAR * (now - problem.since) / span_s)))

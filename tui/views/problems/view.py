@@ -9,6 +9,8 @@ from typing import ClassVar, Final
 from textual import on
 
 from ktui.adapters.problems.model import Problem
+from ktui.adapters.typed.durations import duration_ms
+from ktui.tui.actions.command_kinds import NotUnderstood
 from ktui.tui.actions.kinds import helps_at, thing_at
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.actions.selected import Selection
@@ -51,6 +53,7 @@ class Shown(Enum):
 
 
 _ORDER: Final = tuple(Shown)
+MOST_DAYS_OFF: Final = 30
 
 
 class ProblemsView(DetailedTableView):
@@ -66,7 +69,7 @@ class ProblemsView(DetailedTableView):
         (
             ("open", "what it is about"),
             ("next-tab", "the partitions that are not well"),
-            ("put-off", "not now: it colours nothing until it heals or gets worse"),
+            ("put-off", "not now: until it heals or gets worse; or :not-now 2h"),
             ("events", "what led to it"),
         ),
     )
@@ -107,7 +110,9 @@ class ProblemsView(DetailedTableView):
         state, snapshot = self.state, self.state.snapshot
         if self._shown is Shown.ALL:
             found = listed.rows_of(state.problems, self.name_filter)
-            return listed.ListedRows(found, self.room, state.times, state.now(), state.hint)
+            return listed.ListedRows(
+                found, self.room, state.times, state.now(), state.hint, state.put_off_until
+            )
         topics = snapshot.topics
         if not self.name_filter.is_empty:
             if self._names is None:
@@ -221,10 +226,19 @@ class ProblemsView(DetailedTableView):
         if name == "next-tab":
             self._shown = _ORDER[(_ORDER.index(self._shown) + 1) % len(_ORDER)]
             self.rebuild_from_start()
-        elif name == "put-off" and (problem := self._problem) is not None:
-            self.state.put_off(problem)
         else:
             super().run_command(name)
+
+    def run_typed(self, name: str, argument: str) -> str:
+        problem = self._problem
+        if name != "put-off" or problem is None:
+            return super().run_typed(name, argument)
+        self.state.put_off(problem, _seconds_off(argument) if argument else None)
+        if argument:
+            return f"Put off for {safe(argument)}, unless it gets worse."
+        if not self.state.problems.by_key[problem.key].is_put_off:
+            return "It counts again."
+        return "Put off until it heals or gets worse. For a time: :not-now 2h"
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
@@ -262,3 +276,13 @@ class ProblemsView(DetailedTableView):
         if isinstance(model, problems.ProblemRows):
             return {model.problems.at(row)[1].name for row in seen}
         return ()
+
+
+def _seconds_off(text: str) -> float:
+    try:
+        seconds = duration_ms(text) / 1_000
+    except ValueError:
+        seconds = 0
+    if not 1 <= seconds <= MOST_DAYS_OFF * 86_400:
+        raise NotUnderstood(f":not-now takes a time from 1s to {MOST_DAYS_OFF}d, such as 30m or 2h.")
+    return seconds
