@@ -22,6 +22,8 @@ MOST: Final = 2_000
 
 class State(StrEnum):
     WELL = "well"
+    PARTLY_KNOWN = "partly known"
+    """Nothing was wrong with what could be looked at."""
     AMBER = "amber"
     RED = "red"
     BLIND = "blind"
@@ -56,6 +58,9 @@ class Day:
         """With how it is now."""
         kept = [one for one in self.stretches[-MOST:] if now - DAY_S < one.until and one.since <= now]
         last = kept[-1] if kept and now - kept[-1].until <= GAP_S else None
+        if last and (last.state, state) == (State.PARTLY_KNOWN, State.WELL) and now - last.since <= GAP_S:
+            # The first answers, or those about a new group, took a moment: that is less than a gap.
+            return Day(tuple(kept[:-1])).continued(last.since, state).continued(now, state)
         if last is not None:
             kept[-1] = replace(last, until=now)
         if last is None or (last.state, last.key) != (state, key):

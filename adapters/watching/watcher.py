@@ -141,7 +141,8 @@ class Watcher:
         wrong += self._book.unhealed
         of_cluster = (one for one in wrong if is_blind or one.kind != BLIND)
         worst = min(of_cluster, key=lambda one: one.severity is not Severity.RED, default=None)
-        state = State.BLIND if is_blind else State.WELL if worst is None else State(worst.severity)
+        calm = State.PARTLY_KNOWN if any(one.kind == BLIND for one in sighted) else State.WELL
+        state = State.BLIND if is_blind else calm if worst is None else State(worst.severity)
         named = () if worst is None else (worst.key, worst.annotations.get("summary"))
         self._day = self._day.continued(now, state, *named)
         if self._day.stretches[-1].since == now or not 0 <= now - self._day_kept_at < day.WRITTEN_S:

@@ -1,4 +1,4 @@
-"""The last day of a cluster as a bar: in each cell the worst that anybody saw in its time."""
+"""The last day of a cluster as a bar: in each cell the worst that anybody saw, and well only if all was seen."""
 
 from __future__ import annotations
 
@@ -7,22 +7,24 @@ from itertools import groupby
 from typing import Final
 
 from ktui.adapters.problems.model import Severity
-from ktui.adapters.watching.day import DAY_S, State
+from ktui.adapters.watching.day import DAY_S, GAP_S, State
 from ktui.tui.clusters.glance import Glance
 from ktui.tui.text.times import Times
 from ktui.widgets.text.cells import Line, Run, Tone
 
-_CELLS: Final = (
-    Run("·", Tone.RULE),
-    Run("─", Tone.GOOD),
-    Run("·", Tone.NORMAL),
-    Run("━", Tone.WARN),
-    Run("━", Tone.BAD),
-)
-_WEIGHT: Final = {State.WELL: 1, State.BLIND: 2, State.AMBER: 3, State.RED: 4}
-"""Places in `_CELLS`; at 0 nobody looked."""
+_CELLS: Final = {
+    None: Run("·", Tone.RULE),
+    State.PARTLY_KNOWN: Run("╌", Tone.MUTED),
+    State.WELL: Run("─", Tone.GOOD),
+    State.BLIND: Run("·", Tone.NORMAL),
+    State.AMBER: Run("━", Tone.WARN),
+    State.RED: Run("━", Tone.BAD),
+}
+"""Of several in one cell the last one counts. None: nobody looked."""
+_WEIGHT: Final = {state: weight for weight, state in enumerate(_CELLS)}
 LEGEND: Final[Line] = (
-    Run("━", Tone.BAD), Run(" wrong   ", Tone.MUTED), Run("─", Tone.GOOD), Run(" well   · not known", Tone.MUTED),
+    _CELLS[State.RED], Run(" wrong   ", Tone.MUTED), _CELLS[State.WELL],
+    Run(" well   ╌ partly known   · not known", Tone.MUTED),
 )  # fmt: skip
 _LABEL_CELLS: Final = 9
 
@@ -31,13 +33,21 @@ def day_bar(glance: Glance, now: float, width: int) -> Line:
     """Cells begin at fixed times, so that the bar moves by a whole one or not at all."""
     step_s = DAY_S / width
     first = int(now // step_s) - width + 1
-    weights = [0] * width
-    for since, until, state in _stretches(glance, now):
+    states: list[State | None] = [None] * width
+    well_s, well_until = [0.0] * width, 0.0
+    for since, until, state in sorted(_stretches(glance, now)):
         begin, end = max(since, now - DAY_S), min(until, now)
         for cell in range(max(0, int(begin // step_s) - first), int(end // step_s) - first + 1):
-            weights[cell] = max(weights[cell], _WEIGHT[state])
+            states[cell] = max(states[cell], state, key=_WEIGHT.__getitem__)
+            if state is State.WELL:  # What both witnesses saw counts once.
+                opens = (first + cell) * step_s
+                well_s[cell] += max(0.0, min(end, opens + step_s) - max(begin, opens, well_until))
+        well_until = max(well_until, end) if state is State.WELL else well_until
+    for cell, seen_s in enumerate(well_s):
+        if states[cell] is State.WELL and min(step_s, now - (first + cell) * step_s) - seen_s > GAP_S:
+            states[cell] = State.PARTLY_KNOWN
     return tuple(
-        Run(_CELLS[weight].text * len(list(same)), _CELLS[weight].tone) for weight, same in groupby(weights)
+        Run(_CELLS[state].text * len(list(same)), _CELLS[state].tone) for state, same in groupby(states)
     )
 
 

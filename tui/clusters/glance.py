@@ -39,7 +39,7 @@ STATES: Final = {
     Health.RED: State.RED,
     Health.AMBER: State.AMBER,
     Health.SILENT: State.BLIND,
-    Health.PARTLY_KNOWN: State.WELL,
+    Health.PARTLY_KNOWN: State.PARTLY_KNOWN,
     Health.WELL: State.WELL,
 }
 """As a day keeps it."""

@@ -83,5 +83,6 @@ def last_seen(glance: Glance, times: Times, now: float) -> str:
     if not known:
         return ""
     last = max(known, key=lambda one: one.until)
-    how = "well" if last.state is State.WELL else safe(last.summary or "not well")
+    calm = {State.WELL: "well", State.PARTLY_KNOWN: "well as far as known"}
+    how = calm.get(last.state) or safe(last.summary or "not well")
     return f"Last seen {times.short(last.until, now)}: {how}."

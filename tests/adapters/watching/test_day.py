@@ -64,3 +64,12 @@ def test_what_cannot_be_written_is_said_until_it_can(tmp_path: Path) -> None:
     os.close(memory.claim())
     assert memory.write(FILE, {})
     assert memory.failure is None
+
+
+def test_a_time_that_is_partly_known_is_kept_unless_it_is_shorter_than_a_gap() -> None:
+    day = Day().continued(0, State.WELL).continued(30, State.PARTLY_KNOWN)
+    assert day.continued(40, State.WELL).stretches == (Stretch(0, 40, State.WELL),)
+    day = day.continued(100, State.PARTLY_KNOWN).continued(130, State.WELL)
+    assert [(one.since, one.state) for one in day.stretches] == [
+        (0, State.WELL), (30, State.PARTLY_KNOWN), (130, State.WELL),
+    ]  # fmt: skip

@@ -10,7 +10,7 @@ from ktui.adapters.problems.book import ProblemsView
 from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity
 from ktui.adapters.watching.day import Day, State, Stretch
 from ktui.tui.clusters.day_bar import day_bar, hours
-from ktui.tui.clusters.glance import NEEDS_LOGIN, Glance, Health, health_of, with_watcher, worst_first
+from ktui.tui.clusters.glance import NEEDS_LOGIN, STATES, Glance, Health, health_of, with_watcher, worst_first
 from ktui.tui.clusters.page import Facts, Scroll, page
 from ktui.tui.clusters.words import meaning, verdict
 from ktui.tui.text.times import Times
@@ -114,8 +114,20 @@ def test_the_bar_tells_the_worst_of_each_hour_and_where_nobody_looked() -> None:
     watcher = day((20, 10, State.WELL), (10, 9.9, State.RED), (9.9, 6, State.WELL))
     glance = replace(answering("a", MISSING), watcher=watcher, day=day((2, 0, State.WELL)))
     bar = day_bar(glance, NOW, 24)
-    assert (plain(bar), cell_width(bar)) == ("···──────────━────···──━", 24)
+    assert (plain(bar), cell_width(bar)) == ("···╌─────────━───╌···╌─━", 24)
     assert hours(UTC, NOW, 72).split() == ["15:00", "18:00", "21:00", "00:00", "03:00", "06:00", "09:00"]
+
+
+def test_a_time_that_is_only_partly_known_does_not_look_well() -> None:
+    def bar(own: Day, watcher: Day) -> str:
+        return plain(day_bar(replace(answering("a"), day=own, watcher=watcher), NOW, 24))[-4:]
+
+    partly = day((3.5, 2.4, State.WELL), (2.4, 0, State.PARTLY_KNOWN))
+    assert bar(partly, Day()) == "─╌╌╌"
+    assert bar(partly, day((2.4, 0, State.WELL))) == "────", "the watcher saw all of it"
+    half = day((0.25, 0, State.WELL))
+    assert bar(half, half) == "···╌", "two who saw the same half did not see the whole"
+    assert STATES[answering("a", not_known=("groups",)).health] is State.PARTLY_KNOWN
 
 
 def test_a_watcher_knows_since_when() -> None:
