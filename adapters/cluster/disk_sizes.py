@@ -63,8 +63,9 @@ class SizeStore:
             return self._current
         self._topics = topics
         held = self._current
-        if (by_topic, directories, stuck_moves) != (held.by_topic, held.directories, held.stuck_moves):
-            self._current = Sizes(held.revision + 1, by_topic, directories, stuck_moves)
+        found = (by_topic, directories, stuck_moves, dict(self._replicas))
+        if found != (held.by_topic, held.directories, held.stuck_moves, held.replicas):
+            self._current = Sizes(held.revision + 1, *found)
         return self._current
 
     def _with_changed(self, topics: TopicMap) -> Mapping[str, int]:

@@ -186,6 +186,11 @@ class Sizes:
     """By broker id; a broker that could not be asked is absent."""
     stuck_moves: Mapping[str, float] = field(default_factory=dict)
     """Topics that are being moved and do not get on, with when they last did."""
+    replicas: Mapping[int, Mapping[str, Mapping[int, int]]] = field(default_factory=dict)
+    """Bytes by broker, topic and partition, as each broker told them last."""
+
+    def of_replica(self, broker: int, topic: str, partition: int) -> int | None:
+        return self.replicas.get(broker, {}).get(topic, {}).get(partition)
 
 
 @frozen(eq=False)

@@ -25,6 +25,8 @@ class BrokerHere(Thing):
 
     kind = "broker"
     id: int
+    topic: str | None = None
+    """Of the partition under the cursor, on the screen of that broker."""
 
     @property
     def values(self) -> Mapping[str, Any]:

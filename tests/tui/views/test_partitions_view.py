@@ -2,11 +2,13 @@ from __future__ import annotations
 
 from dataclasses import replace
 
-from ktui.adapters.cluster.model import NONE_TOLD, Fault
+from ktui.adapters.cluster.model import NONE_TOLD, DirectoryUse, Fault, Sizes
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.tui.actions.selected import Selection
+from ktui.tui.kinds.brokers import BrokerHere
 from ktui.tui.text.verdict import NO_TOPIC_SEEN
 from ktui.tui.views.partitions import rows
-from tests.tui.builders import NOW, kraft, large, partition, small, topic, without_broker_2
+from tests.tui.builders import GIB, NOW, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.harness import Console, console
 
 
@@ -18,28 +20,27 @@ async def test_rows_of_all_partitions() -> None:
     async with console(small()) as ui:
         await ui.press("4")
         assert ui.lines[2].startswith("Partitions  30 of 30")
-        assert ui.lines[3].split() == [
-            "TOPIC↑",
-            "PART",
-            "LEADER",
-            "REPLICAS",
-            "ISR",
-            "MIN",
-            "MSG/S",
-            "HEALTH",
-        ]
-        assert row(ui, "audit.log", 1).split() == [
-            "audit.log",
-            "1",
-            "2",
-            "2",
-            "3",
-            "1",
-            "3/3",
-            "2",
-            "?",
-            "ok",
-        ]
+        assert " ".join(ui.lines[3].split()) == "TOPIC↑ PART LEADER REPLICAS ISR MSG/S SIZE HEALTH"
+        assert " ".join(row(ui, "audit.log", 1).split()) == "audit.log 1 2 2 3 1 3/3 ? ? ok"
+
+
+async def test_what_fills_a_disk_comes_first_and_is_what_a_move_begins_with() -> None:
+    replicas = {1: {"orders": {0: 2 * GIB}}, 2: {"orders": {0: GIB}, "payments": {0: 9 * GIB, 1: 0}}}
+    full = {2: (DirectoryUse("/data", None, 100 * GIB, 4 * GIB),)}
+    async with console(replace(small(), sizes=Sizes(1, {}, full, replicas=replicas))) as ui:
+
+        def first() -> list[tuple[str, ...]]:
+            return [(*(words := line[3:].split())[:2], words[-2]) for line in ui.lines[4:7]]
+
+        await ui.press("4", "s", "s")
+        assert first()[:2] == [("orders", "0", "2.0G"), ("payments", "1", "0")], "those of the leaders"
+        assert first()[2][2] == "?"
+        await ui.press("2", "down", "enter")
+        assert first() == [("payments", "0", "9.0G"), ("orders", "0", "1.0G"), ("payments", "1", "0")]
+        assert ui.app.pages.view.chosen() == Selection(thing=BrokerHere(2, "payments"))
+        await ui.press("space")
+        chosen = ui.app.pages.view.chosen()
+        assert (chosen.partitions, chosen.thing) == ({"payments": (0,)}, BrokerHere(2))
 
 
 async def test_a_row_that_changed_is_marked_for_a_moment() -> None:

@@ -53,8 +53,8 @@ async def move(app: DialogHost, chosen: Selection) -> None:
 
     notes: list[str] = []
     offered = {"topics": ", ".join(map(safe, chosen.topics))}
-    if (broker := _broker(chosen)) is not None:
-        offered |= {"how": OFF_BROKER, "how broker": str(broker)}
+    if (broker := chosen.one(BrokerHere)) is not None:
+        offered |= {"how": OFF_BROKER, "how broker": str(broker.id), "topics": safe(broker.topic or "")}
     count = sum(map(len, chosen.partitions.values()))
     here = {"topics": chosen.partitions} if count else {}
     about = f"Move {counted(count, 'partition') if count else 'partitions'}"

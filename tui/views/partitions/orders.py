@@ -5,12 +5,14 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.cluster.model import Sizes
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.tui.lists.classes import lacking, ranks
 from ktui.tui.lists.ordering import KeyOrder, first_in_order
 from ktui.tui.lists.selection import AllPartitions, PartitionIndex, PartitionKey, SomePartitions
 from ktui.tui.lists.slices import Steps
+from ktui.tui.views.partitions.rows import SIZE
 
 PartitionSortKey = Callable[[Topic], Sequence[int]]
 OrderEntry = tuple[int, str, int]
@@ -24,7 +26,7 @@ SORTS: Final[dict[str, PartitionSortKey]] = {
 }
 """By column: a value for each partition of a topic, the least first. The order by topic is the index's own."""
 
-GREATEST_FIRST: Final = frozenset({"health", "epoch"})
+GREATEST_FIRST: Final = frozenset({"health", "epoch", SIZE})
 _BATCH: Final = 500
 
 
@@ -56,11 +58,22 @@ class OrderedPartitions:
         return OrderedPartitions(self._order, self._then, topics)
 
 
+def largest_first(sizes: Sizes, broker: int | None) -> PartitionSortKey:
+    """By the replicas of one broker, or else of the leaders; what is not known comes after what is empty."""
+
+    def key(topic: Topic) -> Sequence[int]:
+        holders = column(topic.table, Column.LEADER) if broker is None else [broker] * topic.partition_count
+        found = (sizes.of_replica(holder, topic.name, index) for index, holder in enumerate(holders))
+        return [1 if held is None else -held for held in found]
+
+    return key
+
+
 def ordered(
-    index: PartitionIndex, topics: TopicMap, order: str, *, is_reversed: bool
+    index: PartitionIndex, topics: TopicMap, order: str | PartitionSortKey, *, is_reversed: bool
 ) -> Steps[OrderedPartitions]:
-    """The partitions of an index in one of the orders of `SORTS`."""
-    batches = _batches(index, SORTS[order], -1 if is_reversed else 1)
+    """The partitions of an index in one of the orders of `SORTS`, or by a key."""
+    batches = _batches(index, SORTS[order] if isinstance(order, str) else order, -1 if is_reversed else 1)
     found: list[OrderEntry] = yield from first_in_order(batches)
     return OrderedPartitions(KeyOrder([(name, number) for _, name, number in found]), topics, topics)
 

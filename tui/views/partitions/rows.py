@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Hashable
-from dataclasses import field
+from dataclasses import field, replace
 from typing import Final
 
+from ktui.adapters.cluster.model import Sizes
 from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.frozen import frozen
@@ -22,23 +23,33 @@ from ktui.tui.cells.partition_cells import (
 )
 from ktui.tui.cells.rates import RateLook
 from ktui.tui.lists.selection import PartitionIndex
+from ktui.tui.text.formats import size
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import Align, ColumnSpec, Run
+from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
+
+SIZE: Final = "size"
 
 
-def columns(spark_width: int) -> tuple[ColumnSpec, ...]:
+def columns(spark_width: int, name_width: int = 60) -> tuple[ColumnSpec, ...]:
+    """Close together: names get the cells of the longest."""
     return (
-        ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=16),
+        ColumnSpec("topic", "TOPIC", name_width, min_width=min(16, name_width)),
         ColumnSpec("partition", "PART", 5, Align.RIGHT),
         ColumnSpec("leader", "LEADER", 6, Align.RIGHT),
         ColumnSpec("replicas", "REPLICAS", 16, min_width=9),
         ColumnSpec("isr", "ISR", 5, Align.RIGHT),
-        ColumnSpec("min", "MIN", 3, Align.RIGHT),
+        ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=1),
         ColumnSpec("epoch", "EPOCH", 6, Align.RIGHT, rank=1),
         rates.column(spark_width),
+        ColumnSpec(SIZE, "SIZE", 6, Align.RIGHT, min_width=5),
         ColumnSpec("health", "HEALTH", 16),
     )
+
+
+def of_one_topic(spark_width: int) -> tuple[ColumnSpec, ...]:
+    """Without its name. Offsets may follow, which matter more there than sizes."""
+    return tuple(replace(one, rank=3) if one.key == SIZE else one for one in columns(spark_width)[1:])
 
 
 COLUMNS: Final = columns(rates.OF_PARTITIONS.narrow)
@@ -55,6 +66,9 @@ class PartitionLook:
     rates: RateLook = field(default_factory=RateLook)
     marks: Collection[Hashable] = frozenset()
     """Keys of the marked rows."""
+    sizes: Sizes = field(default_factory=Sizes)
+    broker: int | None = None
+    """Whose replicas are measured; None: each leader's."""
 
 
 class PartitionRows:
@@ -85,6 +99,8 @@ class PartitionRows:
 
 def partition_row(topic: Topic, partition: Partition, look: PartitionLook) -> Row:
     changed = look.changes.of(topic.name, partition.index)
+    holder = partition.leader if look.broker is None else look.broker
+    held = look.sizes.of_replica(holder, topic.name, partition.index)
     cells = (
         Run(str(partition.index)),
         leader_cell(partition, changed),
@@ -93,6 +109,7 @@ def partition_row(topic: Topic, partition: Partition, look: PartitionLook) -> Ro
         min_isr_cell(topic),
         epoch_cell(partition),
         look.rates.cell((topic.name, partition.index)),
+        Run(size(held), Tone.NORMAL if held else Tone.MUTED),
         health_cell(topic, partition),
     )
     sign = CHANGED_SIGN if changed else ""

@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Iterator, Sequence
+from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
+from dataclasses import replace
+from typing import ClassVar
 
 from textual import on
 
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.problems.model import Kind
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.actions.selected import Selection, by_topic
 from ktui.tui.cells.partition_cells import BrokerStates
@@ -27,8 +30,10 @@ from ktui.tui.views.help_page import HEALTH, REPLICAS, HelpPage
 from ktui.tui.views.messages import Go
 from ktui.tui.views.partitions import rows as partitions
 from ktui.tui.views.partitions.change_marks import ChangeMarks
-from ktui.tui.views.partitions.orders import GREATEST_FIRST, SORTS, OrderedPartitions, ordered
+from ktui.tui.views.partitions.orders import GREATEST_FIRST, OrderedPartitions, largest_first, ordered
+from ktui.tui.views.partitions.rows import SIZE
 from ktui.tui.views.table_view import TableView
+from ktui.tui.views.topics.rows import Held
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone, line
@@ -38,7 +43,7 @@ class PartitionTableView(TableView):
     """A table of partitions; subclasses say which of them."""
 
     COLUMNS = partitions.COLUMNS
-    SORTS = ("topic", *SORTS)
+    SORTS: ClassVar[tuple[str, ...]] = ("topic", "health", SIZE, "leader", "isr", "epoch")
     GREATEST_FIRST = GREATEST_FIRST
     SPARKS = OF_PARTITIONS
     CAN_MARK = True
@@ -60,6 +65,11 @@ class PartitionTableView(TableView):
         """For the question that is asked now."""
         raise NotImplementedError
 
+    @property
+    def measured(self) -> int | None:
+        """The broker whose replicas the sizes are of; None: the leaders."""
+        return None
+
     def build(self) -> Steps[RowModel]:
         snapshot = self.state.snapshot
         topics = yield from self._named(snapshot.topics)
@@ -72,12 +82,13 @@ class PartitionTableView(TableView):
         column, is_descending = self.sort
         if column != "topic":
             everything = index
+            key = largest_first(snapshot.sizes, self.measured) if column == SIZE else column
             index = yield from self._order.order(
                 # With other partitions than before the order is made anew at once.
                 (self.sort, self.name_filter.text, question, everything.count),
                 topics,
-                0,
-                lambda: ordered(everything, topics, column, is_reversed=is_descending),
+                snapshot.sizes.revision if column == SIZE else 0,
+                lambda: ordered(everything, topics, key, is_reversed=is_descending),
             )
             is_descending = False
         self._marks.compare(self._seen(), snapshot.topics)
@@ -86,6 +97,8 @@ class PartitionTableView(TableView):
             self._marks.current(),
             rates=self.state.rate_look(self.spark_width, self._seen_keys),
             marks=self.marks,
+            sizes=snapshot.sizes,
+            broker=self.measured,
         )
         return partitions.PartitionRows(index, look, is_reversed=is_descending)
 
@@ -108,7 +121,11 @@ class PartitionTableView(TableView):
         return ((topic.name, index) for topic, index in self._seen())
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        return partitions.columns(spark_width)
+        return partitions.columns(spark_width, Held.by(self.state.snapshot).name)
+
+    def show_model(self, model: RowModel) -> None:
+        self._fit_columns()  # A longer name may have come.
+        super().show_model(model)
 
     def count_words(self, model: RowModel) -> str:
         everything = self.state.snapshot.topics.partition_count
@@ -152,7 +169,12 @@ class PartitionTableView(TableView):
 class PartitionsView(PartitionTableView):
     ABOUT = HelpPage(
         "Who leads each partition, and is it in sync?",
-        (*REPLICAS, ("EPOCH", "counts the elections of its leader"), *HEALTH),
+        (
+            *REPLICAS,
+            ("EPOCH", "counts the elections of its leader"),
+            ("SIZE", "on its leader's disk"),
+            *HEALTH,
+        ),
         (("open", "its topic"), ("problems-only", "those that are not well"), ("elect", "preferred leaders")),
     )
 
@@ -196,14 +218,16 @@ class BrokerView(PartitionTableView):
     """Everything on one broker."""
 
     ABOUT = HelpPage(
-        "What is on this broker?",
-        (*REPLICAS, *HEALTH),
+        "What is on this broker, and what fills its disk?",
+        (*REPLICAS, ("SIZE", "of the replica on this broker"), *HEALTH),
         (
             ("leaders-only", "what it leads"),
             ("out-of-sync", "what it is behind with"),
-            ("move", "take some off"),
+            ("move", "take the topic here off it, or the marked partitions"),
         ),
     )
+    KEYS: ClassVar[Mapping[str, str]] = {"open": "open", "sort": "sort", "move": "move off"}
+    SORTS = ("topic", SIZE, "health", "leader", "isr", "epoch")
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -223,9 +247,16 @@ class BrokerView(PartitionTableView):
         return () if self.sort == (self._first_order(self._broker), False) else super().sort_remark()
 
     def _first_order(self, broker: int) -> str:
-        """Of one that is not up the worst partitions come first."""
+        """Of one that is not up the worst partitions come first, of a full one the largest."""
         known = self.state.snapshot.broker(broker)
-        return "topic" if known is None or known.state is BrokerState.UP else "health"
+        if known is not None and known.state is not BrokerState.UP:
+            return "health"
+        is_full = any(problem.about.broker == broker for problem in self.state.problems.of(Kind.DISK_FULL))
+        return SIZE if is_full else "topic"
+
+    @property
+    def measured(self) -> int:
+        return self._broker
 
     def question(self) -> Hashable:
         return (self._broker, self._ask)
@@ -286,5 +317,7 @@ class BrokerView(PartitionTableView):
         self.rebuild_from_start()
 
     def chosen(self) -> Selection:
-        """With nothing marked, the broker."""
-        return super().chosen() if self.marks else Selection(thing=BrokerHere(self._broker))
+        """The broker, and what is marked on it."""
+        if self.marks:
+            return replace(super().chosen(), thing=BrokerHere(self._broker))
+        return Selection(thing=BrokerHere(self._broker, self.topic_here()))

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 def columns(spark_width: int) -> tuple[ColumnSpec, ...]:
     return (
-        *partitions.columns(spark_width)[1:],
+        *partitions.of_one_topic(spark_width),
         ColumnSpec("end", "END", 14, Align.RIGHT, min_width=9, rank=2),
         ColumnSpec("start", "START", 14, Align.RIGHT, min_width=9, rank=3),
         ColumnSpec("eligible", "ELIGIBLE", 12, rank=4),

@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import replace
+from dataclasses import field, replace
 from datetime import tzinfo
 from itertools import islice, zip_longest
 from typing import Final
 
 from ktui.adapters.cluster.health import ALL_WELL
+from ktui.adapters.cluster.model import Sizes
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.connectors.model import NOT_ASKED, SINK, ConnectorsView
@@ -59,6 +60,7 @@ class Surroundings:
     glyphs: Glyphs = Glyphs.BLOCKS
     written: LastWrites = LastWrites()
     connectors: ConnectorsView = NOT_ASKED
+    sizes: Sizes = field(default_factory=Sizes)
 
 
 def topic_lines(topic: Topic, around: Surroundings, width: int, height: int) -> Sequence[Line]:
@@ -156,12 +158,12 @@ def _partitions(topic: Topic, around: Surroundings, width: int, height: int) -> 
     rates = around.rates.rates
     top = common_top(rates, [(topic.name, index) for index in shown], spark_width)
     look = partition_rows.PartitionLook(
-        around.states, with_topic=False, rates=RateLook(rates, spark_width, top)
+        around.states, with_topic=False, rates=RateLook(rates, spark_width, top), sizes=around.sizes
     )
     rows = (partition_rows.partition_row(topic, partition_at(topic.table, index), look) for index in shown)
     left = count - len(shown)
     more: Sequence[Line] = ((Run(f"   and {number(left)} more", Tone.MUTED),),) if left else ()
-    return (*_table(partition_rows.columns(spark_width)[1:], rows, width), *more)
+    return (*_table(partition_rows.of_one_topic(spark_width), rows, width), *more)
 
 
 def _table(columns: Sequence[ColumnSpec], rows: Iterable[Row], width: int) -> Iterator[Line]:

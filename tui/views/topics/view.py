@@ -147,6 +147,7 @@ class TopicsView(DetailedTableView):
             Glyphs.BLOCKS if has_all else Glyphs.ASCII,
             self._written.told,
             state.connectors,
+            snapshot.sizes,
         )
         return topic_lines(topic, around, self.size.width, self.detail_height)
 

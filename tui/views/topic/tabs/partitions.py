@@ -49,7 +49,14 @@ class PartitionsTab(TopicTab):
         seen_keys = [(topic.name, row) for row in self.table.visible_rows]
         rates = self.state.rate_look(spark_width, lambda: seen_keys)
         states = BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded)
-        look = PartitionLook(states, self._marks.current(), with_topic=False, rates=rates, marks=self.marks)
+        look = PartitionLook(
+            states,
+            self._marks.current(),
+            with_topic=False,
+            rates=rates,
+            marks=self.marks,
+            sizes=snapshot.sizes,
+        )
         self.table.show(topic_partitions.TopicPartitionRows(topic, look, self.context.details.details))
 
     def offers(self) -> frozenset[str]:
