@@ -1,8 +1,8 @@
-"""What stands below the table of topics: who reads the selected one, its curve and its partitions, the worst first."""
+"""What stands below the table of topics: the curve, readers, newest records and partitions of the selected one."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import field, replace
 from datetime import tzinfo
 from itertools import islice, zip_longest
@@ -44,6 +44,8 @@ MOST_READERS: Final = 3
 HAS_CHART: Final = 140
 """Columns from which on there is room for a chart beside the readers."""
 CHART_ROWS: Final = 9
+LEAST_RECORD_ROWS: Final = 5
+"""With fewer, one line tells of the newest record."""
 _TABLE_WIDTH: Final = 100
 """Its columns stand close together in any window."""
 
@@ -61,6 +63,8 @@ class Surroundings:
     written: LastWrites = LastWrites()
     connectors: ConnectorsView = NOT_ASKED
     sizes: Sizes = field(default_factory=Sizes)
+    newest: Callable[[int, int], Sequence[Line]] | None = None
+    """Makes the lines of its newest records, for a width and a height; None: they are not read."""
 
 
 def topic_lines(topic: Topic, around: Surroundings, width: int, height: int) -> Sequence[Line]:
@@ -77,9 +81,14 @@ def topic_lines(topic: Topic, around: Surroundings, width: int, height: int) -> 
         *_writers(topic, around.connectors),
     )
     told = _beside(chart, read, width // 2) if chart else read
-    room = height - len(told) - 2
-    partitions = _partitions(topic, around, width, room) if room > 2 else ()
-    return (heading(tuple(_title(topic, around.written)), width), *told, (), *partitions)
+    title, room = heading(tuple(_title(topic, around.written)), width), height - len(told) - 2
+    if around.newest is not None and width >= HAS_CHART and room >= LEAST_RECORD_ROWS:
+        newest = around.newest(width // 2 - 2, room)
+        left = [tuple(fit_line(one, width // 2 - 2)) for one in newest]
+        return (title, *told, (), *_beside(left, _partitions(topic, around, width // 2, room), width // 2))
+    if around.newest is not None:
+        told, room = (*told, *around.newest(width, 1)), room - 1
+    return (title, *told, (), *(_partitions(topic, around, width, room) if room > 2 else ()))
 
 
 def _troubled_title(topic: Topic, readers: Readers) -> Iterator[Run]:

@@ -12,6 +12,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
 from ktui.adapters.problems.model import About, Kind, key_of
+from ktui.adapters.rates.keys import BytesRate
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
@@ -75,6 +76,7 @@ def columns(spark_width: int, held: Held = ANYTHING) -> tuple[ColumnSpec, ...]:
         rates.column(spark_width),
         rates.bytes_column(rank=3),
         ColumnSpec("size", "SIZE", held.size, Align.RIGHT),
+        ColumnSpec("day", "A DAY", 6, Align.RIGHT, rank=6, leaves=14),
         ColumnSpec("kept", "KEPT", 11, min_width=7, rank=2),
         ColumnSpec(WRITTEN, "LAST WRITE", 10, rank=5, leaves=10),
         ColumnSpec("readers", "READ BY", 16, grow=True, min_width=10, max_width=48, rank=1),
@@ -188,7 +190,7 @@ class TopicRows:
 
 
 def topic_row(topic: Topic, look: TopicLook) -> Row:
-    bytes_on_disk = look.sizes.get(topic.name)
+    bytes_on_disk, coming = look.sizes.get(topic.name), look.rates.rates.bytes_per_s(topic.name)
     partitions, copies, least, health, kept = _fixed_cells(topic)
     warning = Run("")
     if topic.replication_factor == 1 and look.has_more_brokers:
@@ -201,13 +203,21 @@ def topic_row(topic: Topic, look: TopicLook) -> Row:
         least,
         health,
         look.rates.cell(topic.name),
-        rates.bytes_cell(look.rates.rates.bytes_per_s(topic.name)),
+        rates.bytes_cell(coming),
         Run(look.size_unknown if bytes_on_disk is None else size(bytes_on_disk)),
+        _a_day(coming),
         kept,
         look.written.cell(topic.name, look.rates.rates.per_s(topic.name)),
         look.readers.cell(topic),
     )
     return Row(topic.name, cells, marked=topic.name in look.marks)
+
+
+def _a_day(coming: BytesRate | None) -> Run:
+    """What a day brings at the rate of now, before retention and compaction take any away."""
+    if coming is None or not coming.per_s:
+        return Run(UNKNOWN if coming is None else "0", Tone.MUTED)
+    return Run(f"+{size(round(coming.per_s * 86_400))}")
 
 
 @lru_cache(maxsize=1_024)
@@ -241,7 +251,7 @@ def kept(topic: Topic) -> str:
 def gone_row(name: str) -> Row:
     blank = Run("", Tone.MUTED)
     gone = Run("gone", Tone.MUTED)
-    cells = (Run(safe(name), Tone.MUTED), blank, blank, blank, gone, *(blank,) * 6)
+    cells = (Run(safe(name), Tone.MUTED), blank, blank, blank, gone, *(blank,) * 7)
     return Row(name, cells, Tone.MUTED)
 
 

@@ -31,6 +31,7 @@ from ktui.tui.views.overview.traffic import changes_of_late
 from ktui.tui.views.topics import rows
 from ktui.tui.views.topics.details import Surroundings, topic_lines
 from ktui.tui.views.topics.last_writes import LastWriteReader
+from ktui.tui.views.topics.newest import NewestRecords
 from ktui.tui.views.topics.readers import ReaderBook
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.tables.big_table import BigTable
@@ -58,7 +59,7 @@ class TopicsView(DetailedTableView):
             ("READ BY", "groups, those in trouble first; readers without one: unseen"),
             ("KEPT", "how long; compact: the newest record of each key stays"),
             ("BYTES/S", "est.: estimated from how the leaders' logs grow"),
-            ("SIZE", "on the disks of the leaders"),
+            ("SIZE", "on the disks of the leaders; A DAY: written at this rate"),
             ("LAST WRITE", "the newest time that a record has; Kafka 3.0 and later"),
             *HEALTH,
         ),
@@ -81,6 +82,7 @@ class TopicsView(DetailedTableView):
         """Only topics that began or stopped."""
         self._readers = ReaderBook()
         self._written = LastWriteReader(state, self, self.update_view)
+        self._newest = NewestRecords(state, self, self._tell)
         self._kept: TopicsKept | None = None
         self._kept_for: Hashable = None
         self._order: KeptOrder[OrderedTopics] = KeptOrder(state.monotonic)
@@ -117,6 +119,16 @@ class TopicsView(DetailedTableView):
     def tick(self) -> None:
         super().tick()
         self._ask_for_last_writes()
+        if self._choose_newest():
+            self._newest.keep_fresh()
+
+    def _choose_newest(self) -> bool:
+        """Whether records are in sight. Kafka's own topics are not read, and one in trouble tells of that."""
+        topic = self.state.snapshot.topics.get(self.topic_here() or "")
+        is_shown = self.detail_panel.display and self.state.player is None
+        is_read = is_shown and topic is not None and not (topic.is_internal or topic.health.troubled)
+        self._newest.choose(topic if is_read else None)
+        return is_read
 
     def _ask_for_last_writes(self) -> None:
         """In a narrow window only the selected topic tells."""
@@ -148,6 +160,7 @@ class TopicsView(DetailedTableView):
             self._written.told,
             state.connectors,
             snapshot.sizes,
+            self._newest.lines if self._choose_newest() else None,
         )
         return topic_lines(topic, around, self.size.width, self.detail_height)
 

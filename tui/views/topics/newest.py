@@ -1,0 +1,121 @@
+"""The newest records of the selected topic: read once the cursor rests, and again only when more have come."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from importlib import import_module
+from math import inf
+from typing import TYPE_CHECKING, Final
+
+from textual.widget import Widget
+
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError, NotPermitted
+from ktui.tui.console.state import ConsoleState
+from ktui.tui.text.formats import number
+from ktui.tui.text.sanitise import safe
+from ktui.tui.views.fresh_reader import FreshReader
+from ktui.widgets.text.cells import Line, Run, Tone
+
+if TYPE_CHECKING:
+    from ktui.adapters.live.connect import Cluster
+    from ktui.adapters.records.decoding.decoder import Decoder
+    from ktui.adapters.records.reading.newest import Newest
+
+REST_S: Final = 0.5
+"""Nothing is read of a topic that the cursor only passes."""
+PERIOD_S: Final = 5.0
+RESTS: Final = 30.0
+"""Pauses as a multiple of the time that a read took: large batches and slow lines are asked less often."""
+_INDENT: Final = Run("   ")
+
+
+class NewestRecords:
+    def __init__(self, state: ConsoleState, owner: Widget, changed: Callable[[], None]) -> None:
+        self._state = state
+        self._changed = changed
+        self._topic: Topic | None = None
+        self._chosen_at = inf
+        self._found: Newest | AdapterError | None = None
+        self._refused: dict[tuple[str, int], NotPermitted] = {}
+        """By topic and count of refreshes: brokers log every refusal, so only a refresh asks again."""
+        self._decoder: Decoder | None = None
+        self._reader: FreshReader[tuple[Topic, Newest | AdapterError]] = FreshReader(
+            state, owner, self._take, self._ask, period_s=PERIOD_S, rests=RESTS
+        )
+
+    def choose(self, topic: Topic | None) -> None:
+        """The one whose records are in sight."""
+        if not _is_same(topic, self._topic):
+            self._chosen_at = self._state.monotonic()
+            self._found = None if topic is None else self._refused.get((topic.name, self._state.refreshes))
+            self._reader.make_stale()
+        self._topic = topic
+
+    def keep_fresh(self) -> None:
+        if (topic := self._rested_on) is not None and (
+            topic.name,
+            self._state.refreshes,
+        ) not in self._refused:
+            self._reader.keep_fresh()
+
+    @property
+    def _rested_on(self) -> Topic | None:
+        return self._topic if self._state.monotonic() - self._chosen_at >= REST_S else None
+
+    def _take(self) -> None:
+        if self._reader.error is not None or self._reader.value is None:
+            return
+        topic, found = self._reader.value
+        if isinstance(found, NotPermitted):
+            self._refused[topic.name, self._state.refreshes] = found
+        if _is_same(topic, self._topic) and found is not self._found:
+            self._found = found
+            self._changed()
+
+    async def _ask(self, cluster: Cluster) -> tuple[Topic, Newest | AdapterError]:
+        """Loads what reads and decodes on the feed's thread: the screen does not wait for it."""
+        from ktui.adapters.records.reading.newest import newest_records
+
+        import_module("ktui.tui.views.tail.lines")
+        topic, before = self._rested_on, self._found
+        if topic is None:
+            raise AdapterError("the cursor has gone on")
+        try:
+            known = None if isinstance(before, AdapterError) else before
+            return topic, await newest_records(cluster.pool, topic, known)
+        except AdapterError as error:
+            return topic, error
+
+    def lines(self, width: int, height: int) -> Sequence[Line]:
+        """A title, headings and records; in one line only the newest record."""
+        found, title = self._found, Run("Newest record" + "s" * (height > 1), Tone.MUTED)
+        if found is None:
+            return ((_INDENT, title),)
+        if isinstance(found, AdapterError):
+            return ((_INDENT, title, Run(f"  not read: {safe(str(found))}", Tone.MUTED)),)
+        count = 0 if self._topic is None else self._topic.partition_count
+        some = f" of {number(count - found.left_out)} of {number(count)} partitions" if found.left_out else ""
+        head = (_INDENT, title, Run(f"{some}  ", Tone.MUTED))
+        if not found.records:
+            return ((*head, Run("none found", Tone.MUTED)),)
+        from ktui.tui.views.tail.json_columns import JsonColumns
+        from ktui.tui.views.tail.lines import TailLook
+        from ktui.tui.views.tail.reading import decoder_of
+
+        self._decoder = self._decoder or decoder_of(self._state.settings, self._changed)
+        look = TailLook(self._decoder, self._state.times, width - len(_INDENT.text), self._state.now())
+        records = found.records[: max(1, height - 2)]
+        look.widen(records)
+        if height == 1:
+            look.columns = JsonColumns()  # They need headings.
+            at = Run(f"{look.time_of(records[0])}  ", Tone.MUTED)
+            return ((*head, at, *look.line(records[0])[1:]),)
+        rows = (look.heading(), *map(look.line, records))
+        reads_on = (Run(self._state.key("tail-here"), Tone.KEY), Run(" reads on", Tone.MUTED))
+        return ((*head, *reads_on), *((_INDENT, *row) for row in rows))
+
+
+def _is_same(one: Topic | None, other: Topic | None) -> bool:
+    """A topic that was created again is another one."""
+    return (one and (one.name, one.id)) == (other and (other.name, other.id))
