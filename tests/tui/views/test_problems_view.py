@@ -110,3 +110,17 @@ async def test_more_than_ten_thousand_are_said_to_be_more() -> None:
         await ui.until(lambda: "in 6,000 topics" in ui.lines[2])
         await ui.press("tab")
         await ui.until(lambda: "the worst 10,000 of more" in ui.lines[2])
+
+
+async def test_a_problem_is_put_off_for_a_time() -> None:
+    async with console(without_broker_2(small())) as ui:
+        await ui.press("5")
+        for typed in ("not-now 2 moons", "not-now 2h"):
+            assert "put off" not in ui.header
+            await ui.press("colon")
+            await ui.type(typed)
+            await ui.press("enter")
+        assert "1 put off" in ui.header
+        assert "back in 2h" in ui.text
+        await ui.pass_time(7_200)
+        assert "✕ orders refuses writes" in ui.header
