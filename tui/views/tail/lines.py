@@ -359,7 +359,7 @@ def end_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line, ...
         lines.append((Run(f"▲ {safe(failure)}", Tone.WARN),))
     if view is None:
         return tuple(lines)
-    if view.state is TailState.ENDED and view.sentence:
+    if view.state is TailState.ENDED and view.sentence and failure is None:
         lines.append((Run(f"▲ {safe(view.sentence)}", Tone.WARN),))
     is_idle = view.state in (TailState.ENDED, TailState.WAITING) and not view.counts.behind
     is_without = is_idle and view.counts.seen and not view.counts.matched

@@ -12,7 +12,7 @@ from ktui.adapters.records.record import Record
 from ktui.adapters.records.running_tail import RunningTail
 from ktui.adapters.records.search.topics import is_several
 from ktui.adapters.records.tail_spec import TailSpec
-from ktui.adapters.records.tail_start import Start, StartOffsets
+from ktui.adapters.records.tail_start import Back, Start, StartOffsets
 from ktui.adapters.records.tail_view import TailSnapshot
 from ktui.tui.console.feed import FeedPort
 
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 AROUND_S = 15.0
 """For a record or its neighbours."""
 OUT_OF_SIGHT_S: Final = 60.0
-"""A tail that nobody looks at costs the brokers: after so long it is stopped, and goes on when asked."""
+"""A tail that nobody looks at costs the brokers: after this long it is stopped."""
 EMPTY_WINDOW: Final = TailSnapshot(TailSpec("")).window
 
 
@@ -110,6 +110,11 @@ def resumed(view: TailSnapshot) -> Start:
     places = {place.partition: place.position for place in view.places}
     known = {partition: at for partition, at in places.items() if at is not None}
     return StartOffsets(known) if known else view.spec.start
+
+
+def shows_newest(spec: TailSpec) -> bool:
+    """Whether beginning again loses nobody's place, and costs little."""
+    return isinstance(spec.start, Back) and not is_several(spec.topic)
 
 
 def identity(record: Record) -> tuple[str, int, int]:

@@ -39,7 +39,7 @@ from ktui.tui.views.tail.reading import budget_of, decoder_of, filtered_anew, fi
 from ktui.tui.views.tail.record_list import RecordList
 from ktui.tui.views.tail.record_text import MOST_COPIED, RecordLook, copied_value, for_clipboard
 from ktui.tui.views.tail.record_view import RecordCommand, RecordScreen
-from ktui.tui.views.tail.run import EMPTY_WINDOW, OUT_OF_SIGHT_S, TailRun, identity, resumed
+from ktui.tui.views.tail.run import EMPTY_WINDOW, OUT_OF_SIGHT_S, TailRun, identity, resumed, shows_newest
 from ktui.tui.views.view import View
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
@@ -109,6 +109,8 @@ class TailView(View):
             self._stopping = None
         if place.subject is not None and place != self._begun_at:
             self._begin(place)
+        elif self.away and self._run and self.lines.is_following and shows_newest(self._run.spec):
+            self._start(self._run.spec)
         self._halves.fit(self.app.size)
         super().show_place(place)
         self._pacing.draw_now()

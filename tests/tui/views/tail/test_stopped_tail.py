@@ -21,12 +21,24 @@ def numbered(first: int, end: int) -> list[Record]:
     return [record(n, value=b"no %d;" % n) for n in range(first, end)]
 
 
-async def test_out_of_sight_for_a_minute_it_stops_and_goes_on_when_asked(tails: Tails) -> None:
+async def test_one_that_followed_shows_the_newest_again_when_it_is_looked_at(tails: Tails) -> None:
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, numbered(0, 3))
+        first, view = tails.last.spec, screen_of(ui)
+        await ui.press("1")
+        view._stop_out_of_sight()
+        await ui.press("8")
+        await ui.until(lambda: tails.count == 2)
+        assert tails.last.spec == first
+        assert "Stopped after" not in ui.text
+
+
+async def test_one_that_was_paused_keeps_its_place_and_goes_on_when_asked(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         places = (PartitionPlace(0, 0, 17, 17, is_read=True), PartitionPlace(1, 0, None, None, is_read=True))
         await give(ui, tails.last, numbered(0, 3), places=places)
         view = screen_of(ui)
-        await ui.press("1")
+        await ui.press("f", "1")
         assert not tails.last.is_stopped
         view._stop_out_of_sight()
         assert tails.last.is_stopped
@@ -41,7 +53,7 @@ async def test_out_of_sight_for_a_minute_it_stops_and_goes_on_when_asked(tails: 
 async def stopped_out_of_sight(ui: Console) -> TailView:
     """The screen, in sight again."""
     view = screen_of(ui)
-    await ui.press("1")
+    await ui.press("f", "1")
     view._stop_out_of_sight()
     await ui.press("8")
     return view
