@@ -12,6 +12,7 @@ from ktui.adapters.timeline.story import Story
 from ktui.tui.text import connector_words
 from ktui.tui.text.formats import age, counted, ids
 from ktui.tui.text.sanitise import safe
+from ktui.tui.text.setting_rows import in_words
 from ktui.tui.text.times import Times
 from ktui.widgets.text.cells import Tone
 
@@ -133,9 +134,12 @@ def _stale(detail: str) -> str:
     """`zookeeper: ZooKeeper does not answer; its values are stale` without saying anything twice."""
     source, _, reason = detail.partition(": ")
     words = reason.partition("; ")[0]
-    if words.lower().startswith(f"{source} "):
-        words = words[len(source) + 1 :]
-    return f"{source} stale: {words}" if words else f"{source} stale"
+    if words.lower().startswith((f"{source} ", "no broker ")):
+        return words
+    whom = {"poll": "the brokers", "metadata-log": "the metadata log", "zookeeper": "ZooKeeper"}.get(
+        source, source
+    )
+    return f"no news from {whom}{': ' if words else ''}{words}"
 
 
 def _with(words: str, detail: str) -> str:
@@ -152,8 +156,10 @@ def _change(entry: Entry) -> str:
 def _setting(entry: Entry) -> str:
     if entry.after is None:
         return "taken off"
-    before = "" if entry.before is None else f"{_text(entry.before)} → "
-    return f"= {before}{_text(entry.after)}"
+    texts = [_text(value) for value in (entry.before, entry.after) if value is not None]
+    words = [in_words(entry.detail or "", text) or text for text in texts]
+    # Sizes are rounded, and two of them may read alike.
+    return f"= {' → '.join(words if len(set(words)) == len(words) else texts)}"
 
 
 def _text(value: Value) -> str:

@@ -26,7 +26,7 @@ __all__ = [
 
 def behind_words(replica: QuorumReplica) -> str:
     if replica.log_end_offset is None:
-        return f"{replica.id} not heard of by the leader"
+        return f"{replica.id} is silent"
     records = "" if replica.lag_records is None else f", {counted(replica.lag_records, 'record')}"
     seconds = "" if replica.caught_up_age_s is None else f" {age(replica.caught_up_age_s)}"
     return f"{replica.id} behind{seconds}{records}"

@@ -56,9 +56,11 @@ def _row(value: ConfigValue) -> Row:
 
 
 def value_cell(value: ConfigValue, tone: Tone) -> Line:
-    """As it is set, and what that is for people: `604800000  7d`."""
+    """What it is for people, then as it is set: `7d  604800000`."""
     words = "" if value.is_sensitive else in_words(value.name, value.value or "")
-    return (Run(value_text(value), tone), *((Run(f"  {words}", Tone.MUTED),) if words else ()))
+    if not words:
+        return (Run(value_text(value), tone),)
+    return (Run(words, tone), Run(f"  {value_text(value)}", Tone.MUTED))
 
 
 def in_words(name: str, value: str) -> str:

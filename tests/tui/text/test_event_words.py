@@ -108,7 +108,7 @@ def test_many_changes_without_a_cause_are_counted_and_their_topics_named() -> No
 @pytest.mark.parametrize(
     ("kind", "name", "changes", "said"),
     [
-        ("topic", "a", {"retention.ms": "86400000"}, "a  retention.ms = 86400000"),
+        ("topic", "a", {"retention.ms": "86400000"}, "a  retention.ms = 1d"),
         ("topic", "a", {"retention.ms": None}, "a  retention.ms taken off"),
         ("broker", "2", {"log.cleaner.threads": "2"}, "broker 2  log.cleaner.threads = 2"),
         ("broker", "", {"sasl.jaas.config": "***"}, "sasl.jaas.config of broker (default) = ***"),
@@ -128,9 +128,9 @@ def test_a_source_that_is_stale_is_named_once() -> None:
     told = "zookeeper: ZooKeeper does not answer; its values are stale"
     assert (
         what_happened(Entry(Kind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail=told))
-        == "zookeeper stale: does not answer"
+        == "ZooKeeper does not answer"
     )
     assert (
         what_happened(Entry(Kind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail="poll: no broker answers"))
-        == "poll stale: no broker answers"
+        == "no broker answers"
     )

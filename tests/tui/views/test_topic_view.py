@@ -81,7 +81,7 @@ async def test_the_configuration_with_a_filter(cluster: Cluster) -> None:
         await ui.press("tab")
         await ui.until(lambda: "this topic" in ui.text)
         assert "[configuration]" in ui.text
-        assert ui.line_with("retention.ms").split() == ["retention.ms", "604800000", "7d", "this", "topic"]
+        assert ui.line_with("retention.ms").split() == ["retention.ms", "7d", "604800000", "this", "topic"]
         assert ui.text.index("retention.ms ") < ui.text.index("cleanup.policy ")
         await ui.press("slash")
         await ui.type("clean")

@@ -139,7 +139,7 @@ def test_those_behind_in_words() -> None:
 
 def test_a_controller_that_is_not_heard_of_is_behind_unless_the_leader_is_new() -> None:
     gone = unheard(small())
-    assert [*map(quorum_lag.behind_words, quorum_lag.behind(gone))] == ["103 not heard of by the leader"]
+    assert [*map(quorum_lag.behind_words, quorum_lag.behind(gone))] == ["103 is silent"]
     assert "103 BEHIND" in plain(brokers.controllers_line(gone))
     assert [plain(row.cells[2]) for row in quorum.rows(gone)][2] == "behind"
     assert gone.controller is not None
