@@ -17,7 +17,7 @@ from ktui.widgets.text.cells import Align, Line, Run, Tone
 from ktui.widgets.text.fitting import fit
 
 ASKED: Final = 50
-"""Members and lag are asked for of so many groups, not of thousands."""
+"""Members and lag are asked for of this many groups, not of thousands."""
 _LAG: Final = 11
 _BEHIND: Final = 5
 _WORDS: Final = 24
@@ -36,11 +36,11 @@ _CATCHES_UP: Final = ("catches up", Tone.NORMAL)
 
 @lru_cache(maxsize=1)
 def behind(view: GroupsView) -> tuple[GroupDetail, ...]:
-    """Those that do not keep up, the longest behind first; what is not told in time stands before them."""
+    """Those that do not keep up: the stuck ones, those whose delay is not known, then the longest behind."""
     known = (one for name, one in view.details.items() if name in view.by_name)
     late = [one for one in known if is_behind(one)]
     late.sort(key=lambda one: (one.behind_s is not None, -(one.behind_s or 0), -(one.lag or 0), one.name))
-    return tuple(late)
+    return tuple(sorted(late, key=lambda one: one.status is not LagStatus.STALLED))
 
 
 def wanted(view: GroupsView) -> Wanted:
@@ -59,8 +59,7 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         return Panel((title,), rows=(PanelRow((Run(words, Tone.MUTED),), Opens(GROUPS)),))
     late = behind(view)
     calm = [group.name for group in view.listed[:ASKED] if _keeps_up(view.details.get(group.name))]
-    room = rows - 1 if calm and rows > 1 else rows
-    shown = [PanelRow(_late(detail, width), _opens(detail)) for detail in late[:room]]
+    shown = [PanelRow(_late(detail, width), _opens(detail)) for detail in late[:rows]]
     if calm and len(shown) < rows:
         names = f"keep up: {', '.join(map(safe, calm))}"
         shown.append(PanelRow((Run(names, Tone.MUTED),), Opens(GROUPS)))
