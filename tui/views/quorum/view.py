@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-from typing import Final
+from collections.abc import Mapping, Sequence
+from typing import ClassVar, Final
 
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import Mode
+from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.words import MODE_WORD
@@ -35,10 +36,11 @@ class QuorumView(TableView):
                 "LAST HEARD",
                 "when it last had all of it, or without a leader answered",
             ),
-            ("High water", "so many records are on a majority, and cannot be lost"),
+            ("High water", "records that a majority has: they cannot be lost"),
         ),
         (("brokers", "the brokers"), ("events", "when the controller moved")),
     )
+    KEYS: ClassVar[Mapping[str, str]] = {"history": "history", "refresh": "ask again", "copy": "copy"}
     COLUMNS = quorum.COLUMNS
     HAS_FILTER = False
 
@@ -95,6 +97,9 @@ class QuorumView(TableView):
 
     def focus_content(self) -> None:
         (self.table if self.table.display else self._facts).focus()
+
+    def history_here(self) -> Place:
+        return Place(ScreenName.EVENTS)
 
     def title(self) -> Line:
         mode = MODE_WORD[self.state.snapshot.mode]
