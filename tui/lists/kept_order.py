@@ -28,7 +28,12 @@ class KeptOrder(Generic[Index]):
         self._index: Index | None = None
         self._wish: Hashable = None
         self._topics = TopicMap()
+        self._data: Hashable = None
         self._sorted_at = 0.0
+
+    def hold(self) -> None:
+        """Somebody picks rows: they keep their places for another while."""
+        self._sorted_at = self._monotonic()
 
     def order(
         self, wish: Hashable, topics: TopicMap, data: Hashable, sort: Callable[[], Steps[Index]]
@@ -43,5 +48,3 @@ class KeptOrder(Generic[Index]):
         index = yield from sort()
         self._index, self._wish, self._topics, self._data, self._sorted_at = index, wish, topics, data, now
         return index
-
-    _data: Hashable = None

@@ -92,7 +92,7 @@ class NameFilter:
 
     @property
     def remark(self) -> Line:
-        """What stands at the right of the title; nothing where all is shown."""
+        """What stands beside the title; nothing where all is shown."""
         if self.is_empty:
             return ()
         return (Run(safe(self.error), Tone.BAD) if self.error else Run(f"/{safe(self.text)}", Tone.ACCENT),)

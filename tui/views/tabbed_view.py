@@ -86,8 +86,8 @@ class TabbedView(View):
             tabs = list(self.tables)
             self.go_to_tab(tabs[(tabs.index(self.tab) + 1) % len(tabs)])
 
-    def remarks(self) -> Sequence[Line]:
-        return () if self.name_filter.is_empty else (self.name_filter.remark,)
+    def filter_remark(self) -> Line:
+        return self.name_filter.remark
 
     @property
     def filter_text(self) -> str:

@@ -22,9 +22,7 @@ from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone, plain
 
 SAME_ROWS_S = 10.0
-"""Rows are made anew after so long also while nothing moves: the lines of idle topics become whole."""
-RESORT_S = 10.0
-"""An order by something that changes is kept for so long, so that rows can be read."""
+"""Rows are made anew after this long also while nothing moves: the lines of idle topics become whole."""
 
 
 class TableView(View):
@@ -161,8 +159,10 @@ class TableView(View):
         return (Run(f"{len(self.marks):,} marked", Tone.ACCENT),) if self.marks else ()
 
     def remarks(self) -> Sequence[Line]:
-        wanted = (self.mark_remark(), self.name_filter.remark, self.sort_remark())
-        return tuple(remark for remark in wanted if remark)
+        return tuple(filter(None, (self.mark_remark(), self.sort_remark())))
+
+    def filter_remark(self) -> Line:
+        return self.name_filter.remark
 
     # Marks
 

@@ -32,7 +32,7 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.output.keys_in_order import KeysInOrder
 from ktui.widgets.text.cells import Line, Run, Tone
-from ktui.widgets.text.fitting import wrap_line
+from ktui.widgets.text.fitting import cell_width, wrap_line
 
 OF_CONTROLLER: Final = frozenset({"reassignments"})
 """What nobody can tell while there is no controller."""
@@ -123,6 +123,10 @@ class View(Vertical):
         """Short remarks at the right of the title."""
         return ()
 
+    def filter_remark(self) -> Line:
+        """The filter that hides rows here, or why it cannot be used."""
+        return ()
+
     def offers(self) -> frozenset[str]:
         """The names of the local commands that work here and now."""
         return frozenset()
@@ -201,7 +205,12 @@ class View(Vertical):
     # The common parts
 
     def show_title(self) -> None:
-        segments = [StatusSegment(self.title())]
+        title, filtered = self.title(), self.filter_remark()
+        # Beside a long title it would be the first thing to be cut.
+        is_right = cell_width(title) + cell_width(filtered) > 2 * self.room // 3
+        segments = [StatusSegment(title), StatusSegment(filtered, grow_right=is_right)]
+        if filtered and not is_right:
+            segments.append(StatusSegment((Run("esc shows all", Tone.MUTED),), rank=2))
         segments.append(StatusSegment(breadcrumb_line(self.places), rank=1, grow_right=True))
         segments += [StatusSegment(remark, grow_right=True) for remark in self.remarks()]
         self.title_line.show(segments)

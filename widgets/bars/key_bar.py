@@ -4,9 +4,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from textual.binding import Binding
+from textual.events import Click
+
 from ktui.widgets.lines.line_widget import LineWidget
 from ktui.widgets.text.cells import Line, Run, Tone
-from ktui.widgets.text.fitting import cell_width
+from ktui.widgets.text.fitting import cell_width, text_width
 
 GAP = 2
 
@@ -20,6 +23,13 @@ def arrange(keys: Sequence[tuple[str, str]], width: int) -> Line:
             break
         runs = longer
     return tuple(runs)
+
+
+def _name_of(shown: str) -> str:
+    """As Textual names the key."""
+    if len(shown) == 1 and shown != ",":
+        return next(iter(Binding.make_bindings([Binding(shown, "")]))).key
+    return {"esc": "escape", ",": "comma"}.get(shown, shown.replace("^", "ctrl+"))
 
 
 class KeyBar(LineWidget):
@@ -36,6 +46,14 @@ class KeyBar(LineWidget):
     def show(self, keys: Sequence[tuple[str, str]]) -> None:
         self._keys = tuple(keys)
         self.repaint_changed()
+
+    def on_click(self, event: Click) -> None:
+        """A click on a key or its words presses it."""
+        end = 0
+        for key, label in self._keys:
+            start, end = end, end + text_width(f"{key} {label}") + GAP
+            if start <= event.x < end - GAP <= self.size.width:
+                self.app.simulate_key(_name_of(key))
 
     def arranged(self, width: int) -> Line:
         return arrange(self._keys, width)

@@ -5,7 +5,7 @@ from dataclasses import replace
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.groups.view import EMPTY_GROUPS, NOTHING, GroupsView, Wanted
 from ktui.tui.kinds.groups import GroupHere
-from ktui.tui.views.table_view import RESORT_S
+from ktui.tui.lists.kept_order import RESORT_S
 from tests.tui.builders import NOW, small
 from tests.tui.harness import Console, console
 from tests.tui.made_up_groups import BILLING, READER, detail, listed, part, readers, view

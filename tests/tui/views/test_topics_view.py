@@ -5,6 +5,7 @@ from itertools import takewhile
 
 from ktui.adapters.cluster.model import Fault, Sizes
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.tui.lists.kept_order import RESORT_S
 from ktui.widgets.text.cells import SELECTED_MARK
 from tests.tui.builders import GIB, NOW, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.harness import Console, console
@@ -202,3 +203,25 @@ async def test_the_partitions_of_the_selected_topic_stand_below_a_short_list() -
         assert ui.line_with("payments-").split()[1:]
         await ui.press("home")
         assert "payments-" not in ui.text
+
+
+async def test_rows_keep_their_places_while_somebody_picks_among_them() -> None:
+    async with console(small()) as ui:
+        await ui.move(rates({"payments": (8.0,) * 8, "orders": (7.0,) * 8}))
+        await ui.press("3")
+        for key in ("down", "space"):
+            await ui.move(rates({"payments": (7.0,) * 8, "orders": (8.0,) * 8}, revision=7), 0.8 * RESORT_S)
+            assert "payments" in ui.lines[4]
+            await ui.press(key)
+        await ui.pass_time(RESORT_S)
+        assert "orders" in ui.lines[4]
+
+
+async def test_a_click_on_the_last_line_presses_the_key_and_a_filter_stands_beside_the_title() -> None:
+    async with console(small()) as ui:
+        await ui.press("3")
+        await ui.pilot.click(ui.app.key_bar, offset=(ui.keys.index("filter"), 0))
+        await ui.until(lambda: ui.app.filter_bar.is_open)
+        await ui.type("pay")
+        await ui.press("enter")
+        assert ui.lines[2].startswith("Topics  1 of 5  /pay  esc shows all")

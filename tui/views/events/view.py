@@ -83,9 +83,8 @@ class EventsView(DetailedTableView):
         return events.title_line(self.state.timeline, self.state.times, self.state.now(), about)
 
     def remarks(self) -> Sequence[Line]:
-        remark = self.name_filter.remark
-        if remark:
-            return (remark,)
+        if not self.name_filter.is_empty:
+            return ()
         if self._has_past:
             return ((Run(":earlier shows what came before", Tone.MUTED),),)
         timeline = self.state.timeline

@@ -13,6 +13,7 @@ from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.kinds.groups import GroupHere
+from ktui.tui.lists.kept_order import RESORT_S
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import number
 from ktui.tui.tty.charset import Charset
@@ -22,7 +23,6 @@ from ktui.tui.views.groups.details import GroupLook, group_lines
 from ktui.tui.views.groups.notes import kept_in
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Go, OthersInSight
-from ktui.tui.views.table_view import RESORT_S
 from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel

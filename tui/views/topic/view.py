@@ -88,8 +88,10 @@ class TopicView(TabbedView):
         return (Run(safe(self.subject), Tone.TITLE),) if topic is None else title(topic, self.state.snapshot)
 
     def remarks(self) -> Sequence[Line]:
-        marked = (Run(f"{len(self._tab.marks):,} marked", Tone.ACCENT),) if self._tab.marks else ()
-        return tuple(remark for remark in (marked, self._tab.name_filter.remark) if remark)
+        return ((Run(f"{len(self._tab.marks):,} marked", Tone.ACCENT),),) if self._tab.marks else ()
+
+    def filter_remark(self) -> Line:
+        return self._tab.name_filter.remark
 
     def offers(self) -> frozenset[str]:
         offered = {"next-tab", "copy", *self._tab.offers()}

@@ -295,6 +295,11 @@ class TopicsView(DetailedTableView):
             case _:
                 super().run_command(name)
 
+    @on(BigTable.Highlighted)
+    @on(BigTable.MarkToggled)
+    def _hold_order(self) -> None:
+        self._order.hold()
+
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
         event.stop()

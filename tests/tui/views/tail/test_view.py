@@ -16,7 +16,7 @@ from ktui.adapters.records.tail_view import (
     TailState,
 )
 from ktui.tui.actions.page_stack import Place, ScreenName
-from ktui.tui.views.table_view import RESORT_S
+from ktui.tui.lists.kept_order import RESORT_S
 from ktui.tui.views.tail.reading import FIRST_BACK, SEARCH_BACK
 from ktui.tui.views.topics import rows
 from tests.tui.builders import small
