@@ -22,6 +22,8 @@ NO_GROUP: Final = "no group"
 MOST_NAMED: Final = 4
 AT_ONCE: Final = 2_000
 """Partitions of groups."""
+_OF_WORKERS: Final = ("connect", "sr")
+"""Protocols of groups that only elect a leader: those of Kafka Connect and of a schema registry."""
 _ORDER: Final = {severity: place for place, severity in enumerate(Severity)}
 _WORDS: Final = {
     Kind.GROUP_LOSING_RECORDS: " loses records",
@@ -184,5 +186,6 @@ def knows_all(groups: GroupsView) -> bool:
     details = groups.details
     return all(
         (detail := details.get(name)) is not None and detail.parts is not None and not detail.is_partial
-        for name in groups.by_name
+        for name, group in groups.by_name.items()
+        if group.protocol not in _OF_WORKERS
     )

@@ -9,7 +9,7 @@ from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
 from ktui.adapters.problems.book import ProblemsView
 from ktui.adapters.problems.model import About, Kind, Problem, Severity
 from ktui.tui.lists.slices import at_once
-from ktui.tui.views.topics.readers import AT_ONCE, ReaderBook, Readers
+from ktui.tui.views.topics.readers import AT_ONCE, ReaderBook, Readers, knows_all
 from ktui.widgets.text.cells import plain
 from ktui.widgets.text.fitting import cut_line
 from tests.tui.builders import NOW, topic
@@ -106,3 +106,9 @@ def test_a_sink_that_failed_is_a_reader_in_trouble_whether_or_not_it_ever_read()
         readers = at_once(ReaderBook().look(seen, ProblemsView((failed,)), ConnectorsView((sink,))))
         assert plain(readers.cell(topic("orders"))) == "✕ to-s3 failed"
         assert plain(readers.cell(topic("payments"))) == "billing"
+
+
+def test_the_group_of_connects_workers_leaves_no_doubt_about_who_reads() -> None:
+    known = {"billing": detail("billing", WELL), "connect": GroupDetail("connect")}
+    assert knows_all(view(listed("billing"), listed("connect", protocol="connect"), details=known))
+    assert not knows_all(view(listed("billing"), listed("connect"), details=known))
