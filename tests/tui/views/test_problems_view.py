@@ -122,5 +122,7 @@ async def test_a_problem_is_put_off_for_a_time() -> None:
             await ui.press("enter")
         assert "1 put off" in ui.header
         assert "back in 2h" in ui.text
-        await ui.pass_time(7_200)
+        ui.feed.clocks.passed += 7_200
+        ui.feed.hear()
+        await ui.pass_time(1)
         assert "✕ orders refuses writes" in ui.header

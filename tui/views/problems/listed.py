@@ -126,8 +126,8 @@ def _since(problem: Problem, times: Times, now: float) -> str:
 
 
 def bar(problem: Problem, now: float, span_s: float) -> str:
-    """From its beginning to now, on an axis of `span_s` seconds."""
+    """From its beginning to now, on an axis of `span_s` seconds; dotted where it may have been there before."""
     if problem.since is None:
         return ""
     cells = max(1, min(BAR, round(BAR * (now - problem.since) / span_s)))
-    return " " * (BAR - cells) + "━" * cells
+    return ("╌" if problem.is_at_least else " ") * (BAR - cells) + "━" * cells
