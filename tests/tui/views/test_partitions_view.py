@@ -34,8 +34,10 @@ async def test_what_fills_a_disk_comes_first_and_is_what_a_move_begins_with() ->
 
         await ui.press("4", "s", "s")
         assert first()[:2] == [("orders", "0", "2.0G"), ("payments", "1", "0")], "those of the leaders"
-        assert first()[2][2] == "?"
-        await ui.press("2", "down", "enter")
+        assert (first()[2][2], ui.app.pages.view.topic_here()) == ("?", "orders")
+        await ui.press("2", "down")
+        await ui.until(lambda: "payments 2 9.0G ━━" in " ".join(ui.text.split()))
+        await ui.press("enter")
         assert first() == [("payments", "0", "9.0G"), ("orders", "0", "1.0G"), ("payments", "1", "0")]
         assert ui.app.pages.view.chosen() == Selection(thing=BrokerHere(2, "payments"))
         await ui.press("space")
@@ -81,9 +83,9 @@ async def test_a_filter_on_names_and_an_order() -> None:
         await ui.press("enter", "s")
         assert "Partitions  18 of 30" in ui.lines[2]
         assert "sort: health" in ui.lines[2]
-        assert ui.lines[4].split()[0] == "orders"
+        assert ui.lines[4].split()[:2] == ["▌", "orders"]
         await ui.press("S")
-        assert ui.lines[4].split()[0] != "orders"
+        assert ui.lines[4].split()[:2] != ["▌", "orders"]
 
 
 async def test_enter_opens_the_topic() -> None:

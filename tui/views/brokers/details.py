@@ -1,8 +1,8 @@
-"""What stands below the table of brokers: the partitions of the selected one, worst first, or those that it leads."""
+"""What stands below the table of brokers: the partitions in trouble of the selected one, else what fills its disk."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
@@ -15,14 +15,20 @@ from ktui.tui.lists.damage import DamageSearch, Loss
 from ktui.tui.lists.questions import PartitionQuestion, on_broker, troubled_on
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.event_words import consequences
-from ktui.tui.text.formats import counted
+from ktui.tui.text.formats import counted, size
+from ktui.tui.text.sanitise import safe
 from ktui.tui.text.words import STATE_SIGN, STATE_TONE
 from ktui.tui.views.brokers.rows import absence, whereabouts
 from ktui.tui.views.detailed_table import heading
+from ktui.tui.views.overview.largest_topics import NameAndBytes, largest_of
+from ktui.widgets.charts.share_bar import share_bar
 from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.fitting import cut_start, fit, text_width
 
 MOST: Final = 1_000
 """Partitions of which the worst are looked for."""
+MOST_LARGE: Final = 100
+_BAR: Final = 24
 INDENT: Final = 3
 _INDENT: Final = Run(" " * INDENT)
 
@@ -35,6 +41,8 @@ class BrokerDetails:
         self._troubled = troubled_on(broker)
         self._led = on_broker(broker, PartitionQuestion.LEADERS)
         self._damage = DamageSearch(broker)
+        self._measured: Mapping[str, Mapping[int, int]] = {}
+        self._largest: Sequence[NameAndBytes] = ()
 
     def lines(self, state: ConsoleState, width: int, height: int) -> Steps[Sequence[Line]]:
         snapshot = state.snapshot
@@ -50,11 +58,33 @@ class BrokerDetails:
         title = (*_name(broker, state), follows)
         lost = (yield from self._lost(state, width)) if broker.state is not BrokerState.UP else ()
         above = (heading(title, width), *lost)
+        if not is_troubled and broker.state is BrokerState.UP:
+            held = snapshot.sizes.replicas.get(self.broker, {})
+            if largest := (yield from self._largest_lines(held, width, height - len(above))):
+                return (*above, *largest)
         if not found.count:
             return above
         states = BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded)
         is_cut = is_troubled and found.count >= MOST
         return (*above, *partition_lines(found, states, width, height - len(above), of, is_cut=is_cut))
+
+    def _largest_lines(
+        self, held: Mapping[str, Mapping[int, int]], width: int, height: int
+    ) -> Steps[Sequence[Line]]:
+        """Its topics by the bytes that they take on it; nothing where no size is known."""
+        if held is not self._measured:
+            sums = ((name, sum(replicas.values())) for name, replicas in held.items())
+            self._largest, self._measured = (yield from largest_of(sums, MOST_LARGE)), held
+        shown = [(safe(name), taken, len(held[name])) for name, taken in self._largest[: max(0, height - 1)]]
+        if not shown:
+            return ()
+        names = min(width // 2, max(len("LARGEST HERE"), *(text_width(name) for name, _, _ in shown)))
+        rows = (
+            (_INDENT, Run(f"{fit(cut_start(name, names), names)} {count:>8,} {size(taken):>6}  "),
+             share_bar(taken / shown[0][1], min(_BAR, width // 5))[0])
+            for name, taken, count in shown
+        )  # fmt: skip
+        return ((_INDENT, Run(f"{'LARGEST HERE':<{names}} REPLICAS   SIZE", Tone.MUTED)), *rows)
 
     def _lost(self, state: ConsoleState, width: int) -> Steps[Sequence[Line]]:
         """What its absence costs, and what it set off."""

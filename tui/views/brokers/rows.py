@@ -47,7 +47,7 @@ def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec
         ColumnSpec("out", "OUT OF SYNC", 11, Align.RIGHT),
         ColumnSpec("skew", "SKEW", 6, Align.RIGHT, rank=6),
         ColumnSpec("disk", "DISK", max(len(DENIED), disk_bar(spark_width) + 5), Align.RIGHT, rank=1),
-        ColumnSpec("free", "FREE", 8, Align.RIGHT, rank=8),
+        ColumnSpec("free", "FREE", 8, Align.RIGHT, rank=4),
         rates.column(spark_width),
         rates.bytes_column(rank=2),
         *(told if has_counters else ()),
@@ -55,7 +55,7 @@ def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec
     )
 
 
-SPARKS: Final = SparkWidths(0, 10, 24)
+SPARKS: Final = SparkWidths(0, 10, 14)
 COLUMNS: Final = columns(SPARKS.narrow)
 
 LOG_DIRECTORIES: Final = "log dirs"

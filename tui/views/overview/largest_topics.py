@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import Final
 
@@ -18,11 +18,14 @@ NameAndBytes = tuple[str, int]
 
 def largest(sizes: Sizes, limit: int = SHOWN) -> Steps[tuple[NameAndBytes, ...]]:
     """Names and bytes, the largest first; empty topics are left out."""
-    found = yield from first_in_order(_batches(sizes), limit)
+    return (yield from largest_of(sizes.by_topic.items(), limit))
+
+
+def largest_of(topics: Iterable[NameAndBytes], limit: int) -> Steps[tuple[NameAndBytes, ...]]:
+    found = yield from first_in_order(_batches(iter(topics)), limit)
     return tuple((name, -negative) for negative, name in found)
 
 
-def _batches(sizes: Sizes) -> Iterator[list[tuple[int, str]]]:
-    held = iter(sizes.by_topic.items())
+def _batches(held: Iterator[NameAndBytes]) -> Iterator[list[tuple[int, str]]]:
     while batch := list(islice(held, _BATCH)):
         yield [(-size, name) for name, size in batch if size]

@@ -53,6 +53,7 @@ class PartitionTableView(TableView):
         self._marks = ChangeMarks(state.monotonic)
         self._names: TopicsKept | None = None
         self._names_for = ""
+        self._stays_on_top = False
         self._picked: PartitionsKept | None = None
         self._picked_for: Hashable = None
         self._order: KeptOrder[OrderedPartitions] = KeptOrder(state.monotonic)
@@ -126,6 +127,14 @@ class PartitionTableView(TableView):
     def show_model(self, model: RowModel) -> None:
         self._fit_columns()  # A longer name may have come.
         super().show_model(model)
+        if self._stays_on_top:
+            self._stays_on_top = False
+            self.table.move_to_index(0)
+
+    def set_sort(self, column: str, is_descending: bool) -> None:
+        """Whoever sorts from the first row wants to see what comes first, not where that row went."""
+        self._stays_on_top = self.table.cursor_index <= 0
+        super().set_sort(column, is_descending)
 
     def count_words(self, model: RowModel) -> str:
         everything = self.state.snapshot.topics.partition_count

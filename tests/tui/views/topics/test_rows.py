@@ -7,6 +7,7 @@ import pytest
 from ktui.adapters.cluster.topics import TopicMap, TopicSettings
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.problems.book import ProblemsView
+from ktui.tui.cells.rates import RateLook
 from ktui.tui.lists.ordering import same_names
 from ktui.tui.lists.slices import at_once
 from ktui.tui.lists.topic_order import ordered
@@ -14,6 +15,7 @@ from ktui.tui.views.topics import rows
 from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import DAY_MS, NOW, kraft, large, partition, small, topic, without_broker_2
+from tests.tui.made_up_rates import busy
 
 RATE_UNKNOWN = "?"
 LOOK = rows.TopicLook({"orders": 12 * 1024**3, "invoices": 0})
@@ -33,10 +35,16 @@ def test_a_row() -> None:
         RATE_UNKNOWN,
         "?",
         "12G",
+        "?",
         "7d",
         "?",
         "?",
     ]
+
+
+def test_what_a_day_brings_at_this_rate() -> None:
+    day, look = [spec.key for spec in rows.COLUMNS].index("day"), rows.TopicLook(rates=RateLook(busy()))
+    assert [texts(topic(name), look)[day] for name in ("orders", "invoices", "other")] == ["+31G", "0", "?"]
 
 
 def test_unknown_empty_and_forbidden_sizes_look_different() -> None:
@@ -54,9 +62,9 @@ def test_marks_and_words_of_a_row() -> None:
     assert texts(marked, rows.TopicLook(deletions={"a": queued}))[0] == f"a internal {queued}"
     assert texts(topic("a", settings=TopicSettings()))[3:8] == ["?", "ok", RATE_UNKNOWN, "?", "?"]
     compacted = TopicSettings(1, DAY_MS, None, "compact")
-    assert texts(topic("a", settings=compacted))[8] == "compact"
+    assert texts(topic("a", settings=compacted))[9] == "compact"
     both = TopicSettings(1, DAY_MS, None, "compact,delete")
-    assert texts(topic("a", settings=both))[8] == "1d compact"
+    assert texts(topic("a", settings=both))[9] == "1d compact"
     assert texts(topic("a\x1b[2J"))[0] == "a\\x1b[2J"
     short = topic("a", [partition(0, [1, 2, 3], [1]), partition(1, [1, 2, 3])])
     assert texts(short)[4] == "under min ISR 1"
@@ -85,7 +93,7 @@ def test_columns_are_no_wider_than_what_they_hold() -> None:
     assert rows.Held.by(long).name == 70
     assert rows.Held.by(without_broker_2(small())).health == len("under-replicated 1")
     placed = lay_out(rows.columns(24, rows.Held.by(calm)), 300)
-    assert placed[-1].start < 115
+    assert placed[-1].start == 118
 
 
 @pytest.mark.parametrize("is_reversed", [False, True])
