@@ -277,13 +277,23 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
 
     async def action_run(self, name: str) -> None:
         self.forget_refusals()
-        await self.dispatch.run(name)
+        if name == "filter" and not self._has_filter:
+            # The line opens all the same: else the letters that follow would be commands.
+            self.refuse("There is nothing to filter here.")
+            self.open_filter()
+        else:
+            await self.dispatch.run(name)
         self.look()
+
+    @property
+    def _has_filter(self) -> bool:
+        return "filter" in self.pages.view.offers()
 
     def check_action(self, action: str, parameters: tuple[object, ...]) -> bool | None:
         if action == "run":
             is_typing = self.filter_bar.is_open or self.command_bar.is_open
-            return not (is_typing or self.has_dialog) and self.dispatch.hears(str(parameters[0]))
+            name = str(parameters[0])
+            return not (is_typing or self.has_dialog) and (name == "filter" or self.dispatch.hears(name))
         return action != "command_palette" or not self.has_dialog
 
     def action_interrupt(self) -> None:
@@ -349,12 +359,12 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
 
     @on(FilterBar.FilterChanged)
     def _filter_changed(self, event: FilterBar.FilterChanged) -> None:
-        if self._filtered.is_shown:
+        if self._filtered.is_shown and self._has_filter:
             self._filtered.try_filter(event.text)
 
     @on(FilterBar.FilterClosed)
     def _filter_closed(self, event: FilterBar.FilterClosed) -> None:
-        if self._filtered.is_shown:
+        if self._filtered.is_shown and self._has_filter:
             self._filtered.set_filter(event.bar.text if event.kept else "")
         self.show_keys()
 

@@ -26,6 +26,7 @@ from ktui.tui.application.why_not import (
 )
 from ktui.tui.console.state import PACE_STEP, ConsoleState
 from ktui.tui.look.themes import OWN_THEMES
+from ktui.tui.text.formats import size_in_words
 from ktui.widgets.bars.command_bar import CommandBar
 
 
@@ -269,8 +270,7 @@ class Dispatch:
         text = self._host.pages.view.copied_text()
         if text:
             self._host.copy_to_clipboard(text)
-            first = text.splitlines()[0].split("\t")[0]
-            self._host.remark(f"Copied: {first[:50]}{'' if first == text and len(first) <= 50 else '…'}")
+            self._host.remark(copied_words(text))
 
     def _put_off(self, how_long: str = "") -> None:
         """The header and the tabs read the same list."""
@@ -300,6 +300,14 @@ class Dispatch:
             chosen = view.chosen()
             return Selection(topics=(topic,)) if meant(command, chosen.thing) is command else chosen
         return view.chosen() if command.is_local else Selection()
+
+
+def copied_words(text: str) -> str:
+    """The first line of many may be a mere bracket."""
+    if (lines := len(text.splitlines())) > 1:
+        return f"Copied {lines:,} lines, {size_in_words(len(text.encode(errors='replace')))}."
+    first = text.split("\t")[0][:50]
+    return f"Copied: {first}{'' if first == text else '…'}"
 
 
 def next_theme(worn: str) -> str:

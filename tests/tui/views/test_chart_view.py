@@ -166,3 +166,13 @@ async def test_no_samples_yet() -> None:
         await ui.move(rates({}))
         await ui.press("y")
         assert "Messages a second" in ui.app.clipboard
+
+
+async def test_what_is_typed_behind_a_slash_is_no_command_where_nothing_can_be_filtered() -> None:
+    async with console(small()) as ui:
+        await ui.press("c", "slash")
+        await ui.until(lambda: "There is nothing to filter here." in ui.text)
+        await ui.type("n3")
+        await ui.press("enter")
+        assert ui.lines[2].startswith("Chart")
+        assert not ui.app.has_dialog
