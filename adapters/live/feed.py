@@ -113,7 +113,7 @@ class Feed:
         return self.cluster.login_wait_s()
 
     def pace(self, factor: float) -> None:
-        """Ask in so many times the usual periods."""
+        """Make all periods this many times the usual ones, whatever was set before."""
         self._call(self.cluster.set_pace, factor)
 
     def heard_at(self) -> float | None:

@@ -85,7 +85,14 @@ class BrokerTrouble(NamedTuple):
 
 @dataclass(frozen=True, eq=False)
 class PartFacts:
-    """One partition that the group committed or holds."""
+    """One partition that the group committed or holds.
+
+    | The group has                  | `position`  | `unread`                 | `lag`             |
+    | committed                      | `committed` | the next record it gets  | from there on     |
+    | committed, and `is_read_up`    | `committed` | None                     | 0                 |
+    | not committed, and `begins_at` | `begins_at` | a record it surely gets  | at least this     |
+    | neither                        | None        | None                     | 0                 |
+    """
 
     topic: str
     index: int
@@ -226,7 +233,7 @@ class GroupFacts:
     """By topic and index."""
     troubles: tuple[BrokerTrouble, ...] = ()
     is_awaited: bool = False
-    """A broker did not answer just now: it may be busy."""
+    """A broker did not answer just now and may be busy, or the coordinator has just changed."""
     unknown: Mapping[str, str] = field(default_factory=dict)
     """What could not be read, and why."""
     is_partial: bool = False

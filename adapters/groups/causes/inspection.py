@@ -176,6 +176,7 @@ class Inspection:
         one = None if told is None else told.get(group.name)
         if one is None or one.has_moved:
             self._listed = None
+            look.is_awaited |= one is not None  # Its new coordinator is asked at the next look.
         elif one.seen is not None:
             return replace(one, seen=self._members.with_sessions(one.seen))
         return one

@@ -8,6 +8,8 @@ from typing import Any
 from ktui.adapters.groups.causes.facts import GroupFacts
 from ktui.adapters.groups.causes.inspection import Inspection
 from ktui.adapters.groups.causes.rules import judge
+from ktui.adapters.groups.causes.unsettled import is_unsettled
+from ktui.adapters.protocol.error_codes import Code
 from tests.adapters.connections.stub import METADATA, running
 from tests.adapters.groups import coordinators
 from tests.adapters.groups.coordinators import COMMITTED, RANGES, Coordinator, pool_of, snapshot_of
@@ -27,6 +29,13 @@ class Purging(Coordinator):
         return told
 
 
+class Resigning(Coordinator):
+    """It still lists the group, and coordinates it no more."""
+
+    def _offsets(self, name: str) -> Mapping[str, Any]:
+        return {"group_id": name, "error_code": Code.NOT_COORDINATOR}
+
+
 async def look(broker: Coordinator) -> GroupFacts:
     async with running(broker):
         brokers = {1: broker.address}
@@ -42,6 +51,11 @@ async def test_who_deletes_what_it_has_read_has_lost_nothing(monkeypatch: Any) -
     assert [str(one.cause) for one in judge(await look(Purging(["g"])))] == ["no-members"]
     causes = {str(one.cause) for one in judge(await look(Coordinator(["g"])))}
     assert causes == {"no-members", "records-lost"}
+
+
+async def test_a_group_whose_coordinator_has_just_changed_is_looked_at_again() -> None:
+    facts = await look(Resigning(["g"]))
+    assert (judge(facts), is_unsettled(facts)) == ((), True)
 
 
 async def test_nothing_is_committed_joined_or_made() -> None:
