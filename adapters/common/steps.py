@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Generator, Sequence
+from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from heapq import merge
 from itertools import islice
-from time import perf_counter
+from math import inf
+from time import monotonic, perf_counter
 from typing import Any, Final, TypeVar
 
 T = TypeVar("T")
@@ -43,6 +44,24 @@ async def in_steps(steps: Steps[T]) -> T:
         await asyncio.sleep(0)
 
 
+def in_full_steps(steps: Steps[T]) -> Steps[T]:
+    """Runs very short steps together, but for the first.
+
+    The loop lets go of the interpreter for a moment between two steps. A thread that waits for it seldom gets it then,
+    and begins to wait anew: it asks for its turn only after a whole switch interval without such a moment.
+    """
+    until = -inf
+    while True:
+        try:
+            next(steps)
+        except StopIteration as stop:
+            value: T = stop.value
+            return value
+        if monotonic() >= until:
+            yield
+            until = monotonic() + STEP_S
+
+
 def at_once(steps: Steps[T]) -> T:
     """Run to the end without letting anybody else run."""
     while True:
@@ -56,6 +75,13 @@ def at_once(steps: Steps[T]) -> T:
 SORTED_AT_ONCE: Final = 2_000
 
 
+def portions(items: Iterable[T]) -> Iterator[list[T]]:
+    """As many at a time as make one step, where little is done with each."""
+    left = iter(items)
+    while some := list(islice(left, SORTED_AT_ONCE)):
+        yield some
+
+
 def sorted_in_steps(
     items: Sequence[T], key: Callable[[T], Any], *, is_reversed: bool = False
 ) -> Steps[list[T]]:
@@ -66,8 +92,8 @@ def sorted_in_steps(
         yield
     if len(runs) < 2:
         return runs[0] if runs else []
-    merged, left = list[T](), merge(*runs, key=key, reverse=is_reversed)
-    while some := list(islice(left, SORTED_AT_ONCE)):
+    merged: list[T] = []
+    for some in portions(merge(*runs, key=key, reverse=is_reversed)):
         merged += some
         yield
     return merged

@@ -6,14 +6,15 @@ import asyncio
 import time
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import replace
-from itertools import islice, repeat
+from itertools import chain, islice
 from typing import Final, NamedTuple, TypeVar
 
 from ktui import old_names_of
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.common.garbage import kept
-from ktui.adapters.common.steps import StepPace, Steps, at_once, in_steps
+from ktui.adapters.common.steps import StepPace, Steps, at_once, in_full_steps, in_steps, portions
 from ktui.adapters.groups.attendance import attendance
+from ktui.adapters.groups.ends import in_both
 from ktui.adapters.groups.group_lists import GroupLists
 from ktui.adapters.groups.group_parts import parts_of
 from ktui.adapters.groups.judgement import is_far_behind, is_quiet
@@ -25,10 +26,9 @@ from ktui.adapters.groups.model import (
     PartKey,
     TopicReaders,
     continued,
-    lag_of,
 )
 from ktui.adapters.groups.past.habits import Habits
-from ktui.adapters.groups.ranges import Ranges
+from ktui.adapters.groups.ranges import Ranges, keep_only
 from ktui.adapters.groups.reading import GroupTold
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.groups.unread import Found
@@ -84,10 +84,10 @@ class GroupStore:
         async with self._turn:
             self._waiting -= 1
             with kept(least=_KEPT):
-                told = await in_steps(steps)
+                told = await in_steps(in_full_steps(steps))
                 self._put_off = self._put_off + 1 if self._waiting else 0
                 if self._put_off % _MOST_PUT_OFF == 0:
-                    await in_steps(self._show_due())
+                    await in_steps(in_full_steps(self._show_due()))
             return told
 
     def _write_at_once(self, steps: Steps[None]) -> None:
@@ -202,7 +202,7 @@ class GroupStore:
     def take_ends(
         self,
         committed: Mapping[str, CommittedOffsets],
-        asked: Collection[PartKey],
+        asked: Iterable[PartKey],
         ends: Mapping[PartKey, tuple[int, float]],
         starts: Mapping[PartKey, int],
     ) -> None:
@@ -215,7 +215,7 @@ class GroupStore:
     def ends_in_steps(
         self,
         committed: Mapping[str, CommittedOffsets],
-        asked: Collection[PartKey],
+        asked: Iterable[PartKey],
         ends: Mapping[PartKey, tuple[int, float]],
         starts: Mapping[PartKey, int],
     ) -> Steps[None]:
@@ -227,9 +227,8 @@ class GroupStore:
             if name not in self._heard:
                 continue  # It was deleted meanwhile.
             series = self._series.setdefault(name, {})
-            for key in series.keys() - offsets.keys():
-                del series[key]
-            for key in offsets.keys() & ends.keys():
+            yield from keep_only(series, offsets)
+            for key in in_both(offsets, ends):
                 (end, at), start = ends[key], self._ranges.starts.get(key)
                 lag = offsets[key].lag(end, start or 0)
                 series.setdefault(key, Series()).add(Sample(at, offsets[key].offset, end, lag, start))
@@ -291,16 +290,12 @@ class GroupStore:
 
     def keys_in_steps(self, names: Iterable[str]) -> Steps[set[PartKey]]:
         """The same of several."""
-        keys, pace = set[PartKey](), StepPace()
-        for name in names:
-            keys.update(self.offsets_of(name))
-            heard = self._heard.get(name)
-            for member in () if heard is None or heard.told.seen is None else heard.told.seen.members:
-                for topic, indexes in (member.assigned or {}).items():
-                    keys.update(zip(repeat(topic), indexes, strict=False))
-                if pace.is_over():
-                    yield
-                    pace.restart()
+        keys: set[PartKey] = set()
+        for told in [self._heard[name].told for name in names if name in self._heard]:
+            held = () if told.seen is None else (key for key, _ in told.seen.assignments())
+            for some in portions(chain(told.offsets or (), held)):
+                keys.update(some)
+                yield
         return keys
 
     def _show_soon(self, names: Iterable[str], *, has_lag: bool = False) -> None:
@@ -319,7 +314,7 @@ class GroupStore:
             told, read_at = heard
             listed, series = self.view.by_name.get(name), self._series.get(name, {})
             parts = yield from parts_of(told, listed, series, self._ranges)
-            lag = lag_of(parts) if has_lag and parts is not None and not told.is_partial else None
+            lag = parts.totals.lag if has_lag and parts is not None and not told.is_partial else None
             past = () if before is None else before.past
             if lag is not None:
                 past = continued(past, time.time(), lag)
@@ -366,10 +361,7 @@ class GroupStore:
         """Of partitions that no group has any more: topics come and go."""
         if self._ranges.count <= 2 * self._parts_kept + _SPARE:
             return
-        kept: set[PartKey] = set()
-        for name in list(self._heard):
-            kept |= self.keys_of(name)
-            yield
+        kept = yield from self.keys_in_steps(list(self._heard))
         yield from self._ranges.keep(kept)
 
     # The rest

@@ -3,18 +3,20 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable, Mapping
-from typing import Final, NamedTuple
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from typing import Final, NamedTuple, TypeVar
 
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.steps import StepPace, Steps, at_once, in_steps
+from ktui.adapters.common.steps import StepPace, Steps, at_once, in_steps, portions
 from ktui.adapters.groups.model import PartitionOffset, PartKey
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.rates.sampling.offsets_line import OffsetsLine, OffsetsLinks, Request
 from ktui.adapters.requests.offsets.pieces import in_pieces
 from ktui.adapters.requests.offsets.table import decode
 from ktui.adapters.requests.offsets.wire import EARLIEST, LATEST, MOST_PARTITIONS
+
+T = TypeVar("T")
 
 ANSWER_S: Final = 4.0
 
@@ -35,12 +37,11 @@ async def by_leaders(topics: TopicMap, keys: Iterable[PartKey]) -> dict[int, Par
 def _by_leader(topics: TopicMap, keys: Iterable[PartKey]) -> Steps[dict[int, Parts]]:
     found: defaultdict[int, Parts] = defaultdict(dict)
     wanted: defaultdict[str, set[int]] = defaultdict(set)
+    for some in portions(keys):
+        for name, index in some:
+            wanted[name].add(index)
+        yield
     pace = StepPace()
-    for name, index in keys:
-        wanted[name].add(index)
-        if pace.is_over():
-            yield
-            pace.restart()
     for name, indexes in wanted.items():
         topic = topics.get(name)
         if topic is None:
@@ -55,9 +56,9 @@ def _by_leader(topics: TopicMap, keys: Iterable[PartKey]) -> Steps[dict[int, Par
     return dict(found)
 
 
-def keys_in(parts: Parts) -> set[PartKey]:
+def keys_in(*several: Parts) -> Iterator[PartKey]:
     """The same, one by one."""
-    return {(name, index) for name, indexes in parts.items() for index in indexes}
+    return ((name, index) for parts in several for name, indexes in parts.items() for index in indexes)
 
 
 async def places_in(parts: Parts, places: Iterable[PartitionOffset]) -> set[PartitionOffset]:
@@ -69,13 +70,9 @@ def _places_in(
     parts: Mapping[str, frozenset[int]], places: Iterable[PartitionOffset]
 ) -> Steps[set[PartitionOffset]]:
     found: set[PartitionOffset] = set()
-    pace = StepPace()
-    for place in places:
-        if place.partition in parts.get(place.topic, ()):
-            found.add(place)
-        if pace.is_over():
-            yield
-            pace.restart()
+    for some in portions(places):
+        found.update(place for place in some if place.partition in parts.get(place.topic, ()))
+        yield
     return found
 
 
@@ -114,11 +111,17 @@ async def ranges_of_late(
     return LeaderRanges(ends, await start_offsets(pool, leader, late) if late else {})
 
 
+def in_both(one: Collection[PartKey], other: Collection[PartKey]) -> Iterator[PartKey]:
+    """One by one: a set of them would be made in one piece."""
+    fewer, more = sorted((one, other), key=len)
+    return filter(more.__contains__, fewer)
+
+
 def _unread(committed: Iterable[CommittedOffsets], ends: Mapping[PartKey, tuple[int, float]]) -> Steps[Parts]:
     late: defaultdict[str, set[int]] = defaultdict(set)
     pace = StepPace()
     for offsets in committed:
-        for key in offsets.keys() & ends.keys():
+        for key in in_both(offsets, ends):
             if offsets[key].offset < ends[key][0]:
                 late[key[0]].add(key[1])
             if pace.is_over():
@@ -129,19 +132,19 @@ def _unread(committed: Iterable[CommittedOffsets], ends: Mapping[PartKey, tuple[
 
 async def end_offsets(pool: OffsetsLinks, leader: int, parts: Parts) -> dict[PartKey, tuple[int, float]]:
     """The next record's offset, and `time.monotonic()` of the answer; partitions with an error are absent."""
-    return await _offsets(pool, leader, parts, LATEST)
+    return await _offsets(pool, leader, parts, LATEST, lambda offset, at: (offset, at))
 
 
 async def start_offsets(pool: OffsetsLinks, leader: int, parts: Parts) -> dict[PartKey, int]:
     """The first offset that is kept; partitions with an error are absent."""
-    return {key: start for key, (start, _) in (await _offsets(pool, leader, parts, EARLIEST)).items()}
+    return await _offsets(pool, leader, parts, EARLIEST, lambda offset, _: offset)
 
 
 async def _offsets(
-    pool: OffsetsLinks, leader: int, parts: Parts, at: int
-) -> dict[PartKey, tuple[int, float]]:
+    pool: OffsetsLinks, leader: int, parts: Parts, at: int, value: Callable[[int, float], T]
+) -> dict[PartKey, T]:
     line = OffsetsLine(pool, leader, timeout_s=ANSWER_S)
-    found: dict[PartKey, tuple[int, float]] = {}
+    found: dict[PartKey, T] = {}
     for piece in in_pieces(parts, MOST_PARTITIONS):
         told = await line.ask(Request(tuple(piece), at))
         answer = (await in_steps(decode(told.version, told.data))).answer
@@ -149,5 +152,5 @@ async def _offsets(
         for name, first, end in rows.topics:
             for row in range(first, end):
                 if not rows.errors[row]:
-                    found[name, rows.indexes[row]] = (answer.offsets[row], told.at)
+                    found[name, rows.indexes[row]] = value(answer.offsets[row], told.at)
     return found

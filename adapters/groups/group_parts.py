@@ -6,9 +6,17 @@ from collections.abc import Collection, Mapping
 from operator import itemgetter
 from typing import Final
 
-from ktui.adapters.common.steps import StepPace, Steps, sorted_in_steps
+from ktui.adapters.common.steps import StepPace, Steps, portions, sorted_in_steps
 from ktui.adapters.groups.lag import Series, with_busy_members
-from ktui.adapters.groups.model import EMPTY_STATES, GroupListed, GroupPart, Member, PartKey
+from ktui.adapters.groups.model import (
+    EMPTY_STATES,
+    GroupListed,
+    GroupPart,
+    Member,
+    PartKey,
+    SummedParts,
+    summed,
+)
 from ktui.adapters.groups.ranges import Ranges
 from ktui.adapters.groups.reading import GroupTold
 
@@ -17,7 +25,7 @@ _KEY: Final = itemgetter(0, 1)
 
 def parts_of(
     told: GroupTold, listed: GroupListed | None, series: Mapping[PartKey, Series], ranges: Ranges
-) -> Steps[tuple[GroupPart, ...] | None]:
+) -> Steps[SummedParts | None]:
     """By topic and index; None: not read."""
     seen, offsets = told.seen, told.offsets or {}
     has_members = seen.is_live if seen is not None else listed is None or listed.state not in EMPTY_STATES
@@ -25,9 +33,12 @@ def parts_of(
         return None  # What members hold is told with them alone.
     # Without an assignment nobody knows who holds what.
     is_told = seen is not None and all(member.assigned is not None for member in seen.members)
-    owners = {} if seen is None else seen.owners()
-    yield
-    keys = yield from sorted_in_steps(tuple({*offsets, *owners}), _KEY)
+    keys, owners = list(offsets), dict[PartKey, Member]()
+    for some in portions(() if seen is None else seen.assignments()):
+        keys += {key for key, _ in some if key not in offsets and key not in owners}
+        owners.update(some)
+        yield
+    keys = yield from sorted_in_steps(keys, _KEY)
     parts, pace = [], StepPace()
     for key in keys:
         owner, known = owners.get(key), series.get(key)
@@ -41,7 +52,8 @@ def parts_of(
         if pace.is_over():
             yield
             pace.restart()
-    return (yield from with_busy_members(parts))
+    judged = yield from with_busy_members(parts)
+    return (yield from summed(judged))
 
 
 def _unjudged(

@@ -15,7 +15,7 @@ from dataclasses import replace
 from operator import gt
 from typing import Final, NamedTuple
 
-from ktui.adapters.common.steps import StepPace, Steps
+from ktui.adapters.common.steps import StepPace, Steps, portions
 from ktui.adapters.groups.judgement import settled
 from ktui.adapters.groups.model import STILL, GroupPart, LagStatus, Member, Pace, PartKey, Standing
 from ktui.adapters.groups.ranges import Ranges, Written
@@ -332,12 +332,11 @@ def judged(samples: Samples, *, is_held: bool, behind_s: float | None, waits: bo
 
 def with_busy_members(parts: Sequence[GroupPart]) -> Steps[tuple[GroupPart, ...]]:
     """Where a member is late and moves on in one partition, its others wait for it: it is too slow, and not stuck."""
-    busy = {
-        part.member and part.member.id
-        for part in parts
-        if part.status in _MOVING and part.behind_s is not None and part.behind_s >= LATE_S
-    }
-    yield
+    busy: set[object] = set()
+    for some in portions(parts):
+        late = (part for part in some if part.status in _MOVING and (part.behind_s or 0.0) >= LATE_S)
+        busy.update(part.member and part.member.id for part in late)
+        yield
     if not busy:
         return tuple(parts)
     judged, pace = [], StepPace()

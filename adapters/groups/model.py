@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import field
 from enum import StrEnum
+from operator import attrgetter
 from typing import Final, NamedTuple
 
+from ktui.adapters.common.steps import Steps, at_once, portions
 from ktui.frozen import frozen
 
 PartKey = tuple[str, int]
@@ -106,12 +108,16 @@ class GroupSeen:
 
     def owners(self) -> dict[PartKey, Member]:
         """Whom each partition is assigned to; the first of several in a share group."""
-        return {
-            (topic, index): member
+        return dict(self.assignments())
+
+    def assignments(self) -> Iterator[tuple[PartKey, Member]]:
+        """The same one by one, from the last member to the first."""
+        return (
+            ((topic, index), member)
             for member in reversed(self.members)
             for topic, indexes in (member.assigned or {}).items()
             for index in indexes
-        }
+        )
 
     def reads(self, topic: str) -> bool:
         """Whether a member has partitions of this topic."""
@@ -203,6 +209,32 @@ class GroupPart:
         return self.start > 0 and self.committed - self.start < NEAR_START * (self.end - self.start)
 
 
+class Totals(NamedTuple):
+    """Of committed partitions together; the fields of `GroupDetail`."""
+
+    lag: int | None = None
+    lost: int | None = 0
+    behind_s: float | None = None
+    trend: float | None = None
+    status: LagStatus | None = None
+
+
+class SummedParts(tuple[GroupPart, ...]):
+    """Partitions that bring their totals along: adding up a hundred thousand takes too long for one step."""
+
+    totals: Totals
+
+
+def summed(parts: Iterable[GroupPart]) -> Steps[SummedParts]:
+    made, totals = SummedParts(parts), []
+    for some in portions(made):
+        if committed := [part for part in some if part.committed is not None]:
+            totals.append(_together(committed))
+        yield
+    made.totals = _together(totals) if totals else Totals()
+    return made
+
+
 Past = tuple[tuple[int, int], ...]
 """The lag, oldest first, with the running number of its step of `PAST_STEP_S` since the epoch."""
 PAST_STEP_S: Final = 20
@@ -243,19 +275,11 @@ class GroupDetail:
     """The worst; None while that is not known or there is nothing to judge."""
 
     def __post_init__(self) -> None:
-        committed = [part for part in self.parts or () if part.committed is not None]
-        ages = _known([part.behind_s for part in committed])
-        trends = _known([part.trend for part in committed])
-        is_whole = self.parts is not None and not self.is_partial
-        worst = _worst([part.status for part in committed])
-        values = {
-            "lag": lag_of(committed) if is_whole else None,
-            "lost": _sum([part.lost for part in committed]) if is_whole else None,
-            "behind_s": max(ages, default=None) if is_whole and len(ages) == len(committed) else None,
-            "trend": sum(trends) if is_whole and trends and len(trends) == len(committed) else None,
-            "status": worst if is_whole or worst is not LagStatus.OK else None,
-        }
-        for name, value in values.items():
+        parts = self.parts
+        totals = (parts if isinstance(parts, SummedParts) else at_once(summed(parts or ()))).totals
+        if parts is None or self.is_partial:
+            totals = Totals(lost=None, status=None if totals.status is LagStatus.OK else totals.status)
+        for name, value in zip(Totals._fields, totals, strict=True):
             object.__setattr__(self, name, value)
 
     @property
@@ -281,8 +305,7 @@ _BADNESS: Final = {status: number for number, status in enumerate(LagStatus)}
 
 def lag_of(parts: Iterable[GroupPart]) -> int | None:
     """Of those that are committed together; None while that of one is not known or beyond the end, or none is."""
-    committed = [part.lag for part in parts if part.committed is not None]
-    return _sum(committed) if committed else None
+    return at_once(summed(parts)).totals.lag
 
 
 def continued(past: Past, now: float, lag: int) -> Past:
@@ -291,18 +314,16 @@ def continued(past: Past, now: float, lag: int) -> Past:
     return (*(one for one in past if step - PAST_STEPS < one[0] < step), (step, lag))
 
 
-def _known(values: Sequence[float | None]) -> list[float]:
-    return [value for value in values if value is not None]
-
-
-def _sum(values: Sequence[int | None]) -> int | None:
-    return None if None in values else sum(value for value in values if value is not None)
-
-
-def _worst(judged: Sequence[LagStatus | None]) -> LagStatus | None:
-    known = [status for status in judged if status is not None]
-    worst = max(known, key=_BADNESS.__getitem__, default=None)
-    return None if worst in (None, LagStatus.OK) and len(known) < len(judged) else worst
+def _together(some: Sequence[GroupPart] | Sequence[Totals]) -> Totals:
+    lags, lost, ages, trends, statuses = (list(map(attrgetter(name), some)) for name in Totals._fields)
+    worst = max(set(statuses) - {None}, key=_BADNESS.__getitem__, default=None)
+    return Totals(
+        None if None in lags else sum(lags),
+        None if None in lost else sum(lost),
+        None if None in ages else max(ages),
+        None if None in trends else sum(trends),
+        None if worst is LagStatus.OK and None in statuses else worst,
+    )
 
 
 @frozen(eq=False)

@@ -158,7 +158,7 @@ class GroupReader:
             )
         )
         names = [group.name for group in groups]
-        keys = {key for name in names for key in book.keys_of(name)}
+        keys = await book.write(book.keys_in_steps(names))
         leaders = await by_leaders(self._snapshot.topics, keys)
         answers = await asyncio.gather(
             *(
@@ -190,8 +190,7 @@ class GroupReader:
         late.sort(key=lambda detail: detail.lag or 0, reverse=True)
         names = [detail.name for detail in late[:MOST_READ]]
         places = await book.write(book.places_in_steps(names))
-        keys = {(place.topic, place.partition) for place in places}
-        leaders = await by_leaders(self._snapshot.topics, keys)
+        leaders = await by_leaders(self._snapshot.topics, (place[:2] for place in places))
 
         async def ask(leader: int, parts: Parts) -> None:
             here = await places_in(parts, places)

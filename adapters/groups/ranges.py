@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from array import array
 from bisect import bisect_right
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterable, Mapping
+from itertools import filterfalse
 from typing import Any, Final, NamedTuple
 
-from ktui.adapters.common.steps import StepPace, Steps
+from ktui.adapters.common.steps import StepPace, Steps, portions
 from ktui.adapters.groups.model import PartKey
 
 WATCHED_S: Final = 600.0
@@ -64,11 +65,13 @@ class Ranges:
         self,
         ends: Mapping[PartKey, tuple[int, float]],
         starts: Mapping[PartKey, int],
-        asked: Collection[PartKey],
+        asked: Iterable[PartKey],
     ) -> Steps[None]:
         """What was asked for and is absent is unknown now."""
-        for key in set(asked) - ends.keys():
-            self.ends.pop(key, None)
+        for some in portions(asked):
+            for key in filterfalse(ends.__contains__, some):
+                self.ends.pop(key, None)
+            yield
         pace = StepPace()
         for key, (end, at) in ends.items():
             if self.starts.get(key, 0) > end:
@@ -78,7 +81,9 @@ class Ranges:
             if pace.is_over():
                 yield
                 pace.restart()
-        self.starts.update(starts)
+        for told in portions(starts.items()):
+            self.starts.update(told)
+            yield
 
     @property
     def count(self) -> int:
@@ -89,9 +94,7 @@ class Ranges:
         """Forget all others."""
         tables: tuple[dict[PartKey, Any], ...] = (self.ends, self.starts, self._times)
         for table in tables:
-            for key in table.keys() - keys:
-                del table[key]
-            yield
+            yield from keep_only(table, keys)
 
     def forget_times(self) -> None:
         """When they ended where."""
@@ -101,3 +104,10 @@ class Ranges:
         """When the record there was written, if its partition was watched then."""
         times = self._times.get(key)
         return None if times is None else times.written(offset)
+
+
+def keep_only(table: dict[PartKey, Any], keys: Collection[PartKey]) -> Steps[None]:
+    for some in portions(list(table)):
+        for key in filterfalse(keys.__contains__, some):
+            del table[key]
+        yield

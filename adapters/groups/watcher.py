@@ -15,7 +15,6 @@ from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.ends import (
     LeaderRanges,
     Parts,
-    by_leader,
     by_leaders,
     joined,
     keys_in,
@@ -25,7 +24,7 @@ from ktui.adapters.groups.ends import (
 from ktui.adapters.groups.group_lists import SETTLES_S
 from ktui.adapters.groups.jobs import CoordinatorJob, JobKind, Jobs
 from ktui.adapters.groups.judgement import is_late_since_ever, may_be_stuck
-from ktui.adapters.groups.model import GroupListed, PartKey
+from ktui.adapters.groups.model import GroupListed
 from ktui.adapters.groups.past.habits import HABITS_S, HabitTurns, ReadHabits
 from ktui.adapters.groups.readers import ReadersSoFar
 from ktui.adapters.groups.reading import AT_ONCE, GroupTold, batches, read_groups, readers_among
@@ -71,7 +70,7 @@ class GroupWatch:
         self._jobs = Jobs(self._failed, self._done)
         self._asked: dict[int, set[str]] = {}
         """The groups that each coordinator has been asked about in this period."""
-        self._ends: dict[int, tuple[set[str], set[PartKey]]] = {}
+        self._ends: dict[int, tuple[set[str], list[Parts]]] = {}
         """Groups and partitions whose ends are to be asked of each leader."""
         self._unread: dict[int, set[str]] = {}
         """Groups whose first unread records are to be read from each leader."""
@@ -179,8 +178,7 @@ class GroupWatch:
         for leader in list(self._ends):
             job = CoordinatorJob(JobKind.ENDS, leader)
             if not self._jobs.is_running(job):
-                names, keys = self._ends.pop(leader)
-                self._jobs.start(job, self._ask_ends(leader, names, keys))
+                self._jobs.start(job, self._ask_ends(leader, *self._ends.pop(leader)))
         for leader in list(self._unread):
             job = CoordinatorJob(JobKind.RECORDS, leader)
             if not self._jobs.is_running(job):
@@ -212,14 +210,11 @@ class GroupWatch:
 
     def _done(self, job: CoordinatorJob) -> None:
         self._book.clear_fault(job.kind, f"broker {job.broker}")
-        if job.kind is JobKind.LIST and self.view.faults:
-            self._forgive(job.broker)
         self._go_on(job)
 
-    def _forgive(self, broker: int) -> None:
+    async def _forgive(self, broker: int) -> None:
         """It answers again: what it is not asked for any more would stay a fault for ever."""
-        keys = {key for name in self._wanted.groups for key in self._book.keys_of(name)}
-        leads = broker in by_leader(self.snapshot().topics, keys)
+        leads = broker in await self._by_leader(self._wanted.groups)
         still_asked = {
             JobKind.GROUPS: bool(self._in_sight(broker)),
             JobKind.ENDS: leads,
@@ -277,6 +272,8 @@ class GroupWatch:
         if self.view.is_listed:
             self._late.update(group.name for group in groups if group.name not in self.view.by_name)
         await self._book.write(self._book.list_in_steps(broker, groups, self._brokers(), asked_at))
+        if any(fault.where == f"broker {broker}" for fault in self.view.faults):
+            await self._forgive(broker)
 
     async def _read(self, broker: int, groups: list[GroupListed]) -> None:
         told = await self._told(broker, groups, with_members=True)
@@ -287,9 +284,9 @@ class GroupWatch:
         if not leaders:
             await self._book.write(self._book.ends_in_steps(self._book.committed(told), (), {}, {}))
         for leader, parts in leaders.items():
-            names, waiting = self._ends.setdefault(leader, (set(), set()))
+            names, waiting = self._ends.setdefault(leader, (set(), []))
             names.update(told)
-            waiting.update(keys_in(parts))
+            waiting.append(parts)
 
     async def _told(
         self, broker: int, groups: list[GroupListed], *, with_members: bool
@@ -316,14 +313,15 @@ class GroupWatch:
         spent = 0
         for names in _in_pieces(told):
             committed, leaders = self._book.committed(names), await self._by_leader(names)
-            asked = {key for parts in leaders.values() for key in keys_in(parts)}
-            spent += len(asked)
-            rounds.asked += len(asked)
+            count = sum(len(indexes) for parts in leaders.values() for indexes in parts.values())
+            spent += count
+            rounds.asked += count
             rounds.spend(spent, self.pace)
             standing = await self._book.write(self._book.standing_in_steps(names))
             answers = await asyncio.gather(
                 *(self._ranges(leader, parts, standing) for leader, parts in leaders.items())
             )
+            asked = keys_in(*leaders.values())
             await self._book.write(self._book.ends_in_steps(committed, asked, *joined(answers)))
             details = [detail for name in names if (detail := self.view.details.get(name)) is not None]
             closer = names if are_late else [one.name for one in details if is_late_since_ever(one)]
@@ -342,9 +340,9 @@ class GroupWatch:
         except AdapterError:
             return None
 
-    async def _ask_ends(self, leader: int, names: Collection[str], keys: Collection[PartKey]) -> None:
-        parts = (await by_leaders(self.snapshot().topics, tuple(keys))).get(leader, {})
-        committed = self._book.committed(names)
+    async def _ask_ends(self, leader: int, names: Collection[str], waiting: list[Parts]) -> None:
+        parts = (await by_leaders(self.snapshot().topics, keys_in(*waiting))).get(leader, {})
+        committed, keys = self._book.committed(names), keys_in(*waiting)
         standing = await self._book.write(self._book.standing_in_steps(names))
         try:
             ranges = await ranges_of_late(self._pool, leader, parts, standing.values())

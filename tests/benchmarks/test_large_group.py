@@ -22,11 +22,11 @@ from tests.support.figures import Report
 pytestmark = pytest.mark.bench
 
 MEMBERS: Final = 300
-TESTED: Final = 10_000
-"""Partitions; what larger groups take is told."""
 LOOKS: Final = 4
 MOST_MS: Final = 50
 CORE_PERCENT: Final = 20
+"""With `USUAL` partitions; what more take is told."""
+USUAL: Final = 10_000
 
 
 class PieceTimes:
@@ -51,21 +51,23 @@ class PieceTimes:
         self._own_s += time.thread_time() - began
 
 
-@pytest.mark.parametrize("partitions", [TESTED, 10 * TESTED])
+@pytest.mark.parametrize("partitions", [USUAL, 10 * USUAL])
 async def test_a_large_group_in_sight(
     partitions: int, monkeypatch: pytest.MonkeyPatch, report: Report
 ) -> None:
     pieces = PieceTimes(monkeypatch)
     cluster = LargeGroup(MEMBERS, partitions, pieces)
     watch = GroupWatch(cluster, lambda: cluster.snapshot)  # type: ignore[arg-type]
+    collect_in_short_steps()
+    keep_what_is_loaded()
+    await asyncio.sleep(0)
+    pieces.longest_s = 0.0  # The first look counts too.
     watching = asyncio.create_task(watch.run())
     watch.look_at(Wanted(has_list=True, groups=frozenset({NAME})))
     async with asyncio.timeout(30 * GROUPS_S):
         while NAME not in watch.view.details or watch.view.details[NAME].lag is None:  # noqa: ASYNC110
             await asyncio.sleep(0.1)
-    collect_in_short_steps()
-    keep_what_is_loaded()
-    pieces.longest_s = pieces.whole_s = 0.0
+    pieces.whole_s = 0.0
     await asyncio.sleep(LOOKS * GROUPS_S)
     watching.cancel()
     gc.unfreeze()
@@ -74,8 +76,8 @@ async def test_a_large_group_in_sight(
     report(
         f"a group with {partitions:,} late partitions in sight",
         f"longest piece {longest_ms:.0f} ms, {share:.1f} % of a usual core",
-        f"< {MOST_MS} ms, < {CORE_PERCENT} %" if partitions == TESTED else "",
+        f"< {MOST_MS} ms" + (f", < {CORE_PERCENT} %" if partitions == USUAL else ""),
     )
-    if partitions == TESTED:
-        assert longest_ms < MOST_MS
+    assert longest_ms < MOST_MS
+    if partitions == USUAL:
         assert share < CORE_PERCENT
