@@ -10,7 +10,7 @@ from ktui.adapters.cluster.disks import copies, growth
 from ktui.adapters.cluster.health import SEVERITY, Health, PartitionClass
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.groups.judgement import UNKNOWN_PATIENCE_S
-from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
 from ktui.adapters.groups.view import GroupsView
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.problems.model import Kind, Problem, Severity, key_of
@@ -173,5 +173,11 @@ def _is_group_seen(name: str, groups: GroupsView, watched_s: float) -> bool:
         return groups.is_listed and not groups.stale_coordinators
     if detail is None or detail.parts is None or listed.coordinator in groups.stale_coordinators:
         return False
+    if detail.status is LagStatus.OK:
+        return True
+    if detail.parts and (listed.state if detail.seen is None else detail.seen.state) in EMPTY_STATES:
+        return (
+            False  # Its consumers are gone: it is not listed as stuck any more, and the records still wait.
+        )
     is_read = not detail.is_partial and all(part.end is not None for part in detail.parts)
-    return detail.status is LagStatus.OK or (is_read and watched_s >= UNKNOWN_PATIENCE_S + _SPARE_S)
+    return is_read and watched_s >= UNKNOWN_PATIENCE_S + _SPARE_S

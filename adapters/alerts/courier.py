@@ -84,8 +84,11 @@ class Courier:
             self._all_told_at = began
 
     async def _each_change(self) -> None:
-        """Of an alert that came and went while the receiver was away it hears both."""
-        refused: dict[str, AlertRefused] = {}
+        """Of an alert that came and went while the receiver was away it hears both.
+
+        Any failure may be due to the alert: a webhook may answer 500 to one of them, or hang on it.
+        """
+        refused: dict[str, NotDelivered] = {}
         for entry in self._least_refused_first():
             if len(refused) < MOST_REFUSED and fingerprint(entry.alert) not in refused:
                 try:
@@ -93,7 +96,7 @@ class Courier:
                         await self._send([(entry, replace(entry.alert, ends_at=None))])
                     if entry.alert.ends_at is not None:
                         await self._send([(entry, entry.alert)])
-                except AlertRefused as error:
+                except NotDelivered as error:
                     refused[fingerprint(entry.alert)] = error
         self._refusals.update(refused.keys())
         if refused:

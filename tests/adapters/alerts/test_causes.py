@@ -9,6 +9,7 @@ import pytest
 from ktui.adapters.alerts.causes import HOLDS_S, is_seen_well, partly_blind, sightings
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, DirectoryUse, Sizes
 from ktui.adapters.connectors.model import NOT_ASKED, ConnectorsView
+from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.live.problems import ProblemWatch
@@ -99,6 +100,14 @@ def test_a_group_that_is_not_judged_yet_is_not_well() -> None:
     assert not is_seen_well(Kind.GROUP_STUCK, "g", picture(small(), late), 100)
     assert is_seen_well(Kind.GROUP_STUCK, "g", picture(small(), late), 600)
     assert is_seen_well(Kind.GROUP_STUCK, "billing", picture(small(), view()), 1)
+
+
+@pytest.mark.parametrize(("committed", "is_well"), [(5, False), (900, True)])
+def test_a_stuck_group_is_not_well_because_its_consumers_died(committed: int, is_well: bool) -> None:
+    left = part(0, committed, 900, member=None, status=LagStatus.OK if is_well else LagStatus.STOPPED)
+    empty = picture(small(), view(listed("g"), details={"g": detail("g", left, members=())}))
+    assert not empty.problems.of(Kind.GROUP_STUCK)
+    assert is_seen_well(Kind.GROUP_STUCK, "g", empty, LONG_S) is is_well
 
 
 def test_a_group_is_not_deleted_because_its_coordinator_is_silent() -> None:

@@ -169,8 +169,9 @@ async def test_an_alertmanager_hears_what_lasts_again_and_an_end_once(
 
 
 class Picky(Receiver):
-    def __init__(self) -> None:
+    def __init__(self, error: type[NotDelivered] = AlertRefused) -> None:
         super().__init__("picky", "picky")
+        self._error = error
         self.taken: list[str] = []
         self.has_begun, self.may_end = threading.Event(), threading.Event()
 
@@ -178,7 +179,7 @@ class Picky(Receiver):
         self.has_begun.set()
         self.may_end.wait(PATIENCE_S)
         if alerts[0].key.startswith("bad"):
-            raise AlertRefused("no")
+            raise self._error("no")
         self.taken.append(alerts[0].key)
 
 
@@ -191,13 +192,14 @@ async def test_an_alert_that_is_refused_holds_up_no_other() -> None:
     assert receiver.taken == ["good"]
 
 
-async def test_more_refused_alerts_than_fit_in_a_round_hold_up_no_other() -> None:
-    course, receiver = Course(), Picky()
+@pytest.mark.parametrize("error", [AlertRefused, NotDelivered], ids=["4xx", "5xx or no answer"])
+async def test_more_refused_alerts_than_fit_in_a_round_hold_up_no_other(error: type[NotDelivered]) -> None:
+    course, receiver = Course(), Picky(error)
     receiver.may_end.set()
     course.wrong(*(f"bad-{number}" for number in range(courier.MOST_REFUSED + 1)), "good")
     brings = Courier(receiver, course.book, lambda: None, lambda _: None)
     for _ in range(2):
-        with pytest.raises(AlertRefused):
+        with pytest.raises(error):
             await brings.deliver()
     assert receiver.taken == ["good"]
 
