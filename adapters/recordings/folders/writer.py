@@ -93,13 +93,22 @@ class RecordingFolder:
         files = [each for each in files_in(self.path) if is_own(each.path)]
         sizes = [_size(each.path) for each in files]
         room, total = self.limit_bytes * (1 - 1 / LEAST_FILES), sum(sizes)
-        for each, size in zip(files[:-1], sizes, strict=False):
-            ends_at = (each.at // FILE_S + 1) * FILE_S
-            if total <= room and ends_at > at - self.keeping.seconds:
+        for each, size, age_s in zip(files[:-1], sizes, self._ages_s(files, at), strict=False):
+            if total <= room and age_s < self.keeping.seconds:
                 break
             each.path.unlink(missing_ok=True)
             total -= size
         return sum(sizes) - total
+
+    def _ages_s(self, files: list[Named], at: float) -> list[float]:
+        """Since the hour of each ended. A hole counts for a tenth of the limit at most: the clock may have jumped."""
+        ages, skipped_s, next_at = [], 0.0, at
+        for each in reversed(files):
+            ends_at = (each.at // FILE_S + 1) * FILE_S
+            skipped_s += max(0.0, next_at - ends_at - self.keeping.seconds / LEAST_FILES)
+            ages.append(at - ends_at - skipped_s)
+            next_at = each.at
+        return ages[::-1]
 
     def begin_chapter(self, at: float, payload: bytes, *, begins_anew: bool) -> None:
         """Write a state, in a new file where it is time for one. OSError leaves the folder as it was."""

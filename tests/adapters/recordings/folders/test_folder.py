@@ -81,6 +81,23 @@ def test_after_three_weeks_two_are_kept_and_nothing_else_is_deleted(tmp_path: Pa
     assert all(other.read_text() == "mine" for other in others)
 
 
+@pytest.mark.parametrize("is_restarted", [False, True])
+def test_a_clock_that_jumps_weeks_ahead_deletes_nothing_at_once(tmp_path: Path, is_restarted: bool) -> None:
+    cluster = cluster_in(tmp_path)
+    go_on(cluster, 5, each_s=DAY_S)
+    before = names(tmp_path)
+    cluster.studio.now += 40 * DAY_S
+    go_on(cluster, 1, each_s=DAY_S)
+    if is_restarted:
+        cluster.close()
+        cluster = cluster_in(tmp_path, cluster.now)
+    go_on(cluster, 2, each_s=DAY_S)
+    assert names(tmp_path)[:5] == before
+    go_on(cluster, 12, each_s=DAY_S)
+    cluster.close()
+    assert not set(before) & set(names(tmp_path))
+
+
 def test_it_stays_within_its_size_and_keeps_the_newest(tmp_path: Path) -> None:
     limit = 100_000
     cluster, largest = cluster_in(tmp_path, keeping=Keeping(bytes=limit)), 0
@@ -219,7 +236,7 @@ def test_what_only_has_the_name_of_a_recording_is_neither_deleted_nor_counted(tm
     folder.mkdir()
     link.symlink_to(text)
     cut.write_bytes(b"\x89KT")
-    cluster = cluster_in(tmp_path, keeping=Keeping(bytes=100_000))
+    cluster = cluster_in(tmp_path, keeping=Keeping(3 * FILE_S, 100_000))
     go_on(cluster, 4, each_s=FILE_S)
     assert cluster.studio.recorder.progress.failed is None
     cluster.close()
