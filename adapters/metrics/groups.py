@@ -11,7 +11,7 @@ from typing import Final
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.groups.model import MOVING_STATES, GroupDetail, GroupPart, GroupType, Member, PartKey
 from ktui.adapters.groups.view import GroupsView
-from ktui.adapters.metrics.text import Family, PageWriter, labels
+from ktui.adapters.metrics.text import Family, PageWriter, Subject, labels
 
 MEMBERS: Final = Family("kafka_consumergroup_members", "Members of a group.")
 OFFSET: Final = Family("kafka_consumergroup_current_offset", "Committed offset; -1: none yet.")
@@ -44,6 +44,7 @@ def write_groups(
         detail = view.details.get(listed.name)
         if detail is None or (detail.read_at or 0.0) < read_after:
             continue
+        writer.subject = Subject(group=detail.name)
         if detail.seen is not None:
             writer.add(MEMBERS, labels(consumergroup=detail.name), len(detail.seen.members))
         _Group(writer, detail, starts, is_shared=listed.type is GroupType.SHARE).write(topics)
@@ -66,11 +67,13 @@ class _Group:
             topic, parts = topics.get(name), list(some)
             if topic is None or topic.is_deleting or parts[0].is_hidden:
                 continue
+            self._writer.subject = Subject(name, detail.name)
             committed = [part for part in parts if part.committed is not None]
             self._as_kafka_exporter(name, parts, committed)
             if not held or name in held:
                 self._as_lag_exporter(name, committed)
                 read += committed
+        self._writer.subject = Subject(group=detail.name)
         if not detail.is_partial:
             group, lags = labels(group=detail.name), list(map(self._lag, read))
             self._writer.add_folded(SUM_LAG, group, lags)

@@ -8,13 +8,14 @@ from __future__ import annotations
 import struct
 import zlib
 from collections.abc import Sequence
+from functools import cache
 from typing import Final, NamedTuple
 
 _RAW: Final = -zlib.MAX_WBITS
 _HEADER: Final = b"\x1f\x8b\x08\0\0\0\0\0\0\xff"
 _LAST_BLOCK: Final = b"\x03\0"
 _SMALL: Final = 4_096
-"""So many bytes are stored as they are: after each call of zlib a request waits for the thread that writes a page."""
+"""Less is stored as it is: after each call of zlib a request waits for the thread that writes a page."""
 _POLYNOMIAL: Final = 0xEDB88320
 _ONE: Final = 1 << 31
 """CRC-32 keeps the lowest power of a polynomial in the highest bit."""
@@ -52,12 +53,17 @@ def as_gzip(pieces: Sequence[Packed]) -> bytes:
 
 def _shift(size: int) -> int:
     """x to the power of the number of bits."""
-    result, power = _ONE, _ONE >> 8
+    result = _ONE
     for place in range(size.bit_length()):
         if size >> place & 1:
-            result = _product(result, power)
-        power = _product(power, power)
+            result = _product(result, _power(place))
     return result
+
+
+@cache
+def _power(place: int) -> int:
+    """The same for 2 ** place bytes."""
+    return _product(_power(place - 1), _power(place - 1)) if place else _ONE >> 8
 
 
 def _product(one: int, other: int) -> int:

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 from functools import cache
+from itertools import chain, compress, repeat
 from typing import Final, NamedTuple
 
 from ktui.adapters.metrics.packed import Packed, pack
@@ -13,6 +14,8 @@ from ktui.frozen import frozen
 CONTENT_TYPE: Final = "text/plain; version=0.0.4; charset=utf-8"
 _ESCAPED: Final = str.maketrans({"\\": r"\\", '"': r"\"", "\n": r"\n"})
 _LINE_BREAK: Final = pack(b"\n")
+_BLOCK_BYTES: Final = 1 << 18
+"""What is compressed again to take something out."""
 
 
 @frozen(eq=False)
@@ -27,18 +30,28 @@ class Family:
     """Whether it has `cluster_name` also on a page of one cluster."""
 
 
-Page = Mapping[Family, bytes]
+class Subject(NamedTuple):
+    """What samples are about: they go when that is deleted."""
+
+    topic: str | None = None
+    group: str | None = None
+
+
+Page = Mapping[Family, Sequence[tuple[Subject, bytes]]]
 """The samples of one cluster, without its name. Each line has its line break in front."""
 
 
-class _Samples(NamedTuple):
-    """Of one family and one cluster."""
+class _Block(NamedTuple):
+    """Some samples of one family and one cluster."""
 
     alone: Packed
     among_others: Packed
+    subjects: Sequence[Subject]
+    counts: Sequence[int]
+    """Lines of each."""
 
 
-PackedPage = Mapping[Family, _Samples]
+PackedPage = Mapping[Family, Sequence[_Block]]
 """Ready to be sent: compressing a large page takes seconds, so it is done before anybody asks."""
 
 
@@ -49,13 +62,15 @@ def labels(**values: object) -> str:
 class PageWriter:
     def __init__(self, *, each_partition: bool = True) -> None:
         self.each_partition = each_partition
-        self._lines: defaultdict[Family, bytearray] = defaultdict(bytearray)
+        self.subject = Subject()
+        """Of what is added next."""
+        self._lines: defaultdict[Family, list[tuple[Subject, bytes]]] = defaultdict(list)
 
     def add(self, family: Family, labelled: str, value: float | None) -> None:
         """None: not known, and left out."""
         if value is not None:
             told = f"{{{labelled}}}" if labelled else ""
-            self._lines[family] += f"\n{family.name}{told} {value}".encode(errors="replace")
+            self._put(family, f"\n{family.name}{told} {value}")
 
     def add_folded(self, family: Family, labelled: str, values: Sequence[float | None]) -> None:
         """Left out where one is not known: a part of a sum would look like a lag that fell."""
@@ -71,28 +86,57 @@ class PageWriter:
             self.add_folded(family, labelled, values)
             return
         head, told = f"\n{family.name}{{{labelled},", zip(partitions, values, strict=True)
-        lines = [f"{head}{own}}} {value}" for own, value in told if value is not None]
-        self._lines[family] += "".join(lines).encode(errors="replace")
+        self._put(family, "".join([f"{head}{own}}} {value}" for own, value in told if value is not None]))
+
+    def _put(self, family: Family, lines: str) -> None:
+        if lines:
+            self._lines[family].append((self.subject, lines.encode(errors="replace")))
 
     def page(self) -> Page:
-        """It is empty afterwards."""
-        return {family: bytes(self._lines.pop(family)) for family in list(self._lines) if self._lines[family]}
+        return dict(self._lines)
 
 
 def pack_page(page: Page, cluster: str) -> PackedPage:
-    found = {}
-    for family, lines in page.items():
-        named = pack(_with_cluster(lines, family, cluster))
-        found[family] = _Samples(named if family.names_cluster else pack(lines), named)
-    return found
+    return {family: list(_blocks(samples, family, cluster)) for family, samples in page.items()}
+
+
+def _blocks(samples: Sequence[tuple[Subject, bytes]], family: Family, cluster: str) -> Iterator[_Block]:
+    size = first = 0
+    for end, (_, more) in enumerate(samples, 1):
+        size += len(more)
+        if size >= _BLOCK_BYTES or end == len(samples):
+            subjects, texts = zip(*samples[first:end], strict=True)
+            lines, counts = b"".join(texts), tuple(text.count(b"\n") for text in texts)
+            named = pack(_with_cluster(lines, family, cluster))
+            yield _Block(named if family.names_cluster else pack(lines), named, subjects, counts)
+            size, first = 0, end
+
+
+def without(page: PackedPage, topics: Set[str], groups: Set[str]) -> PackedPage:
+    """Only the blocks that have samples of these are made anew."""
+    return {family: [_without(one, topics, groups) for one in blocks] for family, blocks in page.items()}
+
+
+def _without(block: _Block, topics: Set[str], groups: Set[str]) -> _Block:
+    stays = [topic not in topics and group not in groups for topic, group in block.subjects]
+    if all(stays):
+        return block
+
+    @cache
+    def cut(packed: Packed) -> Packed:
+        lines = packed.text().split(b"\n") if any(stays) else []
+        return pack(b"\n".join(compress(lines, chain([True], *map(repeat, stays, block.counts)))))
+
+    subjects, counts = tuple(compress(block.subjects, stays)), tuple(compress(block.counts, stays))
+    return _Block(cut(block.alone), cut(block.among_others), subjects, counts)
 
 
 def answer(pages: Sequence[PackedPage]) -> Iterator[Packed]:
     """Of one cluster or of several, piece by piece; all samples of a family stand together."""
     for family in dict.fromkeys(family for page in pages for family in page):
         yield _heading(family)
-        for samples in (page[family] for page in pages if family in page):
-            yield samples.alone if len(pages) == 1 else samples.among_others
+        for block in (block for page in pages for block in page.get(family, ())):
+            yield block.alone if len(pages) == 1 else block.among_others
         yield _LINE_BREAK
 
 

@@ -10,7 +10,7 @@ from ktui.adapters.cluster.replica_sets import replicas_of
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.groups.ends import LeaderRanges
-from ktui.adapters.metrics.text import Family, PageWriter, labels
+from ktui.adapters.metrics.text import Family, PageWriter, Subject, labels
 
 BROKERS: Final = Family("kafka_brokers", "Brokers that are up.")
 BROKER: Final = Family("kafka_broker_info", "1 for each broker that is up.")
@@ -51,6 +51,7 @@ def write_topics(writer: PageWriter, snapshot: ClusterSnapshot, ranges: LeaderRa
     for topic in snapshot.topics:
         if topic.is_deleting:
             continue
+        writer.subject = Subject(topic.name)
         named, count = labels(topic=topic.name), topic.partition_count
         own += (labels(partition=index) for index in range(len(own), count))
         writer.add(PARTITIONS, named, count)

@@ -77,7 +77,7 @@ class Watcher:
         exporter, health = self._exporter, self._health
         is_fresh = exporter is not None and (health.is_up or time.time() - (health.looked_at or 0.0) < KEPT_S)
         own = pack_page(health.page(), self.orders.name)
-        return {**own, **(exporter.page if exporter is not None and is_fresh else {})}
+        return {**own, **(exporter.current_page() if exporter is not None and is_fresh else {})}
 
     async def run(self) -> None:
         """Until it is cancelled."""

@@ -19,7 +19,7 @@ from ktui.adapters.groups.ends import LeaderRanges
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.metrics.exporter import page_of
 from ktui.adapters.metrics.server import MetricsServer
-from ktui.adapters.metrics.text import pack_page
+from ktui.adapters.metrics.text import pack_page, without
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Mode, SandboxSpec
 from tests.benchmarks.process_costs import core_share, resident_mb
@@ -130,8 +130,11 @@ def test_as_many_partitions_of_topics_while_the_next_page_is_written(report: Rep
     what, began = f"{len(keys):,} made-up partitions, {'each' if each else 'sums'}", time.process_time()
     page, is_over = page_of(picture, ranges, 0.0, each_partition=each), threading.Event()
     packed = pack_page(page, "large")
-    lines = sum(one.count(b"\n") for one in page.values())
+    lines = sum(text.count(b"\n") for samples in page.values() for _, text in samples)
     report(f"{what}: writing {lines:,} samples", f"{time.process_time() - began:.2f} s of a core")
+    began = time.process_time()
+    without(packed, {keys[0][0]}, {keys[-1][0]})
+    report(f"{what}: taking out a deleted topic and group", f"{time.process_time() - began:.2f} s of a core")
 
     def write_on() -> None:
         while not is_over.is_set():

@@ -206,6 +206,33 @@ async def test_an_old_page_is_not_served_while_no_new_one_can_be_written(
     assert not exporter.page
 
 
+@pytest.mark.parametrize("block_bytes", [1, 300, 10**6])
+async def test_no_answer_has_what_is_seen_to_be_deleted(
+    monkeypatch: pytest.MonkeyPatch, block_bytes: int
+) -> None:
+    monkeypatch.setattr("ktui.adapters.metrics.text._BLOCK_BYTES", block_bytes)
+    cluster = make_cluster(Target(bootstrap_servers=(Address(HOST, 1),)))
+    exporter, details = Exporter(cluster, "c"), {name: replace(BILLING, name=name) for name in "abx"}
+    picture = ClusterPicture(CLUSTER, groups=view(*map(listed, "abx"), details=details))
+    exporter._write_page(picture, [RANGES], NOW - 1, each_partition=True)
+    monkeypatch.delattr("ktui.adapters.metrics.exporter.page_of")
+
+    def served(snapshot: ClusterSnapshot, groups: str) -> list[str]:
+        """Alone, and among other clusters."""
+        cluster.pictures.picture = ClusterPicture(snapshot, groups=view(*map(listed, groups)))
+        pieces = [*answer([exporter.current_page()]), *answer([exporter.current_page(), {}])]
+        return gzip.decompress(as_gzip(pieces)).decode().splitlines()
+
+    lines = served(CLUSTER, "abx")
+    for deleted, snapshot, groups in (
+        ('topic="old"', kraft([ORDERS]), "abx"),
+        ('group="b"', kraft([ORDERS]), "ax"),
+        ('topic="orders"', kraft([replace(ORDERS, is_deleting=True)]), "ax"),
+    ):
+        before, lines = lines, served(snapshot, groups)
+        assert lines == [line for line in before if deleted not in line] != before
+
+
 def test_before_the_first_look_nothing_is_known_and_no_alerts_are_counted() -> None:
     found = read(Health().page())
     assert (found['ktui_not_known{what="everything"}'], found.get("ktui_alerts_firing")) == (1, None)

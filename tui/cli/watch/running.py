@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import asyncio
 import signal
+import sys
 import time
 from collections.abc import Sequence
 from functools import partial
 from pathlib import Path
+from typing import Final
 
 from ktui.adapters.alerts.model import TEST, Alert
 from ktui.adapters.alerts.receivers import AlertRefused, CommandReceiver, NotDelivered, Receiver, WebReceiver
@@ -26,6 +28,9 @@ from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.watch.choice import Chosen
 from ktui.tui.cli.watch.words import annotate, print_alert, say
 from ktui.tui.text.sanitise import safe
+
+SWITCH_S: Final = 0.001
+"""A request for metrics waits a dozen times for the interpreter; Python's own 5 ms are more than a step of the loop."""
 
 
 @frozen
@@ -58,6 +63,7 @@ def receivers_of(urls: Sequence[str], commands: Sequence[str]) -> list[Receiver]
 async def watch(chosen: Sequence[Chosen], plan: Plan) -> None:
     """Until it is cancelled. BadSettings where the settings of no cluster can be used."""
     watchers = [Watcher(_orders(one, plan)) for one in chosen]
+    sys.setswitchinterval(SWITCH_S)
     MetricsServer(plan.address, {one.orders.name: one.page for one in watchers}).start()
     asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, _wish, watchers)
     running = [asyncio.create_task(watcher.run()) for watcher in watchers]
