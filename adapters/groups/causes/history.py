@@ -22,24 +22,26 @@ class PartHistory:
 
     def __init__(self, seen_from: float) -> None:
         self.seen_from = seen_from
+        self.watched_from = 0.0
+        """Later than the first look where it was committed while nobody looked."""
         self.moves: list[OffsetMove] = []
         self.ends: list[OffsetMove] = []
-        self._committed: int | None = None
+        self.committed: int | None = None
         self._was_asked = False
 
     def take_past(self, commits: Iterable[OffsetMove]) -> None:
         """What the log of commits tells, oldest first; the first one may be older than what is whole."""
         for at, offset in commits:
-            if offset != self._committed:
+            if offset != self.committed:
                 self.moves.append(OffsetMove(at, offset))
-            self._committed = offset
+            self.committed = offset
 
     def take_committed(self, at: float, offset: int | None) -> None:
         """What it is at this moment."""
         if offset is not None:
-            if offset != self._committed and (self._was_asked or self.moves):
+            if offset != self.committed and (self._was_asked or self.moves):
                 self.moves.append(OffsetMove(at, offset))
-            self._committed = offset
+            self.committed = offset
         self._was_asked = True
         old = bisect_left(self.moves, at - KEPT_S, key=attrgetter("at"))
         del self.moves[: max(0, min(old, len(self.moves) - HABIT))]

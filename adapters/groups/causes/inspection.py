@@ -38,6 +38,8 @@ SILENT_S: Final = 12.0
 """A broker that does not answer for less may be busy, or be started anew."""
 PERIOD_S: Final = 1.0
 """Between two looks."""
+UNSEEN_S: Final = 20.0
+"""After a longer pause the log is read again: what was committed meanwhile would seem to be of just now."""
 _MEMBERS: Final = "members"
 _OFFSETS: Final = "offsets"
 _THE_PAST: Final = "the past"
@@ -67,7 +69,7 @@ class Inspection:
         self._snapshot = snapshot
         self._timeout_s = timeout_s
         self._listed: GroupListed | None = None
-        self._began_at = time.time()
+        self._began_at = self._looked_at = time.time()
         self._commits_from = self._began_at
         """From then on it is known what was committed."""
         self._parts: dict[PartKey, PartHistory] = {}
@@ -80,7 +82,7 @@ class Inspection:
     async def look(self) -> GroupFacts:
         """AdapterError when there is no such group, or nobody tells of it."""
         look = _Look(time.time(), self._snapshot())
-        if self._listed is None:
+        if self._listed is None or look.now - self._looked_at > UNSEEN_S:
             self._listed = await self._find(look)
             if self._listed is not None:
                 await self._read_past(await self._ask_coordinator(look, self._listed))
@@ -100,7 +102,7 @@ class Inspection:
         await self._ask_again(look, group, told)
         parts: Sequence[PartFacts] = await in_steps(self._made_parts(look, told, keys))
         parts, unknown = await self._closer.look(look.snapshot, parts, self._members.changed_at)
-        seen = told.seen
+        seen, self._looked_at = told.seen, time.time()
         return GroupFacts(
             self.group,
             look.now,
@@ -161,11 +163,16 @@ class Inspection:
     def _take_past(self, past: GroupPast, offsets: CommittedOffsets) -> Steps[None]:
         pace = StepPace()
         for key in past.commits.keys() | offsets.keys():
+            before = self._parts.get(key)
             history = self._parts[key] = PartHistory(self._commits_from)
             if key in past.commits:
                 history.take_past(past_moves(past.commits[key]))
             else:
                 history.take_committed(self._commits_from, offsets[key].offset)
+            if before is not None:
+                history.watched_from = (
+                    before.watched_from if before.committed == history.committed else time.time()
+                )
             if pace.is_over():
                 yield
                 pace.restart()
@@ -302,7 +309,7 @@ class Inspection:
             moves=tuple(history.moves),
             seen_from=history.seen_from,
             ends=tuple(history.ends),
-            watched_s=look.now - self._began_at,
+            watched_s=look.now - max(self._began_at, history.watched_from),
         )
 
 

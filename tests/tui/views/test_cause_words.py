@@ -92,6 +92,11 @@ def test_masked_keys_are_left_out() -> None:
             group(part(end=105, committed=5, moves=commits(5, 1), unread=unread(5, 1)), watched_s=60),
             "No cause was found: it reads, and 100 records wait.",
         ),
+        (
+            group(part(end=105, committed=5, moves=commits(5, 1, until=NOW_THERE - 30), unread=unread(5, 30)),
+                  watched_s=60),
+            "No cause is known yet: orders-0 has not moved for 30s, and 100 records wait.",
+        ),
     ],
 )  # fmt: skip
 def test_where_there_is_no_cause_it_says_how_far_that_is_known(facts: GroupFacts, said: str) -> None:

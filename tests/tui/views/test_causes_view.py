@@ -75,6 +75,18 @@ async def test_a_stuck_record_and_the_way_there(told: list[GroupFacts | AdapterE
         assert "billing, at orders-1 @ 7" in ui.text
 
 
+async def test_the_cause_of_an_earlier_visit_is_not_shown(told: list[GroupFacts | AdapterError]) -> None:
+    async with console(small(), cluster=CLUSTER) as ui:
+        await open_causes(ui)
+        await ui.until(lambda: "stuck at one record" in ui.text)
+        await ui.press("escape")
+        told[:] = [NoAnswer("it is busy")]
+        await ui.pass_time(causes_view.OLD_S + 1)
+        await ui.press("W")
+        await ui.until(lambda: "it is busy" in ui.text)
+        assert "stuck at one record" not in ui.text
+
+
 async def test_the_record_is_still_known_after_a_look_at_another_group(
     told: list[GroupFacts | AdapterError],
 ) -> None:

@@ -38,6 +38,8 @@ if TYPE_CHECKING:
 
 PERIOD_S: Final = 2.0
 ANSWER_S: Final = 5.0
+OLD_S: Final = 10.0
+"""What was found at an earlier visit is not shown after this time."""
 _KEY_BYTES: Final = 20
 
 
@@ -75,7 +77,7 @@ class CausesView(DetailedTableView):
         self._group = ""
         self._inspection: Inspection | None = None
         self._masks = Masks(state.settings.mask_rules)
-        self._unknown_since = 0.0
+        self._unknown_since = self._took_at = 0.0
         self._stuck: dict[str, tuple[Finding, int | None]] = {}
         """By group: the record that it was stuck at last, and what was committed then."""
         self._reader: FreshReader[Judged] = FreshReader(
@@ -87,6 +89,8 @@ class CausesView(DetailedTableView):
             self._group, self._inspection, self._reader.error = str(place.subject), None, None
             self._unknown_since = self.state.now()
             self._reader.make_stale()
+        if self.state.monotonic() - self._took_at > OLD_S:
+            self._reader.value = None
         super().show_place(place)
 
     async def _look(self, cluster: Cluster) -> Judged:
@@ -100,6 +104,7 @@ class CausesView(DetailedTableView):
         return Judged(facts, without_masked_keys(judge(facts), self._masks), is_unsettled(facts))
 
     def _took(self) -> None:
+        self._took_at = self.state.monotonic()
         stuck = next((one for one in self._found if one.cause is LagCause.STUCK_RECORD), None)
         if stuck is not None:
             self._stuck[self._group] = stuck, self._committed(stuck)

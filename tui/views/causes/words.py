@@ -22,6 +22,7 @@ from ktui.adapters.groups.causes.finding import (
     Nobody,
     StandsStill,
 )
+from ktui.adapters.groups.causes.standing import has_paused
 from ktui.adapters.groups.causes.unsettled import is_unsettled
 from ktui.adapters.groups.model import PartKey
 from ktui.tui.text.formats import age, counted, number, rate
@@ -214,6 +215,12 @@ def all_is_well(facts: GroupFacts) -> str:
         return f"No cause is known; {wait}."
     if lag and is_unsettled(facts):
         return f"It was watched for too short a time to say why {wait}."
+    if paused := next((part for part in facts.parts if has_paused(part, facts.now)), None):
+        where, for_s = (
+            f"{safe(paused.topic)}-{paused.index}",
+            facts.now - (paused.stands_since(facts.now) or 0.0),
+        )
+        return f"No cause is known yet: {where} has not moved for {age(for_s)}, and {wait}."
     if lag:
         return f"No cause was found: it reads, and {wait}."
     if facts.is_partial:

@@ -2,17 +2,21 @@
 
 from __future__ import annotations
 
+from array import array
 from collections.abc import Mapping
 from typing import Any
 
+from ktui.adapters.groups.causes import inspection
 from ktui.adapters.groups.causes.facts import GroupFacts
 from ktui.adapters.groups.causes.inspection import Inspection
 from ktui.adapters.groups.causes.rules import judge
 from ktui.adapters.groups.causes.unsettled import is_unsettled
+from ktui.adapters.groups.past.commits import Commits
+from ktui.adapters.groups.past.model import GroupPast
 from ktui.adapters.protocol.error_codes import Code
 from tests.adapters.connections.stub import METADATA, running
 from tests.adapters.groups import coordinators
-from tests.adapters.groups.coordinators import COMMITTED, RANGES, Coordinator, pool_of, snapshot_of
+from tests.adapters.groups.coordinators import COMMITTED, RANGES, TOPIC, Coordinator, pool_of, snapshot_of
 from tests.support.patience import PATIENCE_S
 
 DESCRIBE_CONFIGS = 32
@@ -56,6 +60,31 @@ async def test_who_deletes_what_it_has_read_has_lost_nothing(monkeypatch: Any) -
 async def test_a_group_whose_coordinator_has_just_changed_is_looked_at_again() -> None:
     facts = await look(Resigning(["g"]))
     assert (judge(facts), is_unsettled(facts)) == ((), True)
+
+
+async def test_what_was_committed_while_nobody_looked_has_the_time_of_the_log(monkeypatch: Any) -> None:
+    log = [(1_000_000, COMMITTED)]
+
+    async def read_past(*_: object, **__: object) -> GroupPast:
+        commits = Commits(*(array("q", column) for column in zip(*log, strict=True)))
+        return GroupPast("g", {(TOPIC, 0): commits}, whole_from=0, read_at=log[-1][0])
+
+    monkeypatch.setattr(inspection, "read_past", read_past)
+    monkeypatch.setattr(inspection, "UNSEEN_S", -1.0)
+    broker = Coordinator(["g"])
+    async with running(broker):
+        brokers = {1: broker.address}
+        pool = pool_of(brokers)
+        try:
+            watching = Inspection(pool, lambda: snapshot_of(brokers), "g", timeout_s=PATIENCE_S)
+            await watching.look()
+            log.append((2_000_000, COMMITTED + 1))
+            monkeypatch.setattr(coordinators, "COMMITTED", COMMITTED + 1)
+            facts = await watching.look()
+        finally:
+            await pool.close()
+    assert facts.parts[0].moved_at == 2_000
+    assert facts.parts[0].watched_s < facts.watched_s
 
 
 async def test_nothing_is_committed_joined_or_made() -> None:
