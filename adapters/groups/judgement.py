@@ -65,11 +65,10 @@ def is_late_since_ever(detail: GroupDetail) -> bool:
 
 
 def lacks_habit(detail: GroupDetail) -> bool:
-    """Whether the log of its commits would tell how often it commits: it was not seen to, and was not looked up."""
+    """Whether the log of its commits would tell how often it commits: that is not known yet."""
     standing = (part.standing for part in detail.parts or () if part.status in _STANDS)
     return is_manned(detail) and any(
-        one is not None and one.paused_s is None and not one.is_logged and one.for_s >= _LONGER_S
-        for one in standing
+        one is not None and one.paused_s is None and one.for_s >= _LONGER_S for one in standing
     )
 
 

@@ -174,8 +174,9 @@ class Series:
         for_s, is_logged = (now_ms - self._still_ms) / 1000, self._moved_ms != _NOT_KNOWN
         if is_logged and behind_s is not None:
             for_s = max(for_s, min(behind_s, (now_ms - self._moved_ms) / 1000))
+        is_whole = is_logged or self._paused_s != _NOT_KNOWN
         return (
-            Standing(for_s, None if self._paused_s < 0 else self._paused_s, is_logged) if for_s > 0 else None
+            Standing(for_s, None if self._paused_s < 0 else self._paused_s, is_whole) if for_s > 0 else None
         )
 
     def part(self, key: PartKey, owner: Member | None, ranges: Ranges, *, is_held: bool) -> GroupPart:

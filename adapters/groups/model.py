@@ -160,8 +160,8 @@ class Standing(NamedTuple):
     """As far as it was seen, or the log of its commits tells."""
     paused_s: float | None = None
     """For so long it did that of late, and then went on; None: it was never seen to go on."""
-    is_logged: bool = False
-    """Whether the log tells since when."""
+    is_whole: bool = False
+    """Whether its beginning was seen, or the log tells it."""
 
 
 NEAR_START: Final = 0.1

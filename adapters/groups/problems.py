@@ -214,10 +214,10 @@ def _problem(kind: Kind, severity: Severity, detail: GroupDetail, since: float |
 
 
 def _stood_since(detail: GroupDetail, parts: Sequence[GroupPart]) -> float | None:
-    """By its last commit, where that was seen, or by the age of what it has not read."""
+    """By its last commit, where that is known, or by the age of what it has not read."""
     ages = [
         part.standing.for_s
-        if part.standing is not None and part.standing.paused_s is not None
+        if part.standing is not None and (part.standing.is_whole or part.standing.paused_s is not None)
         else part.behind_s
         for part in parts
     ]

@@ -40,6 +40,13 @@ def test_one_that_stood_still_before_the_console_opened(
     assert told[0][1].since == pytest.approx(100_000 - 900, abs=1)
 
 
+def test_stuck_again_after_a_skip_counts_from_the_skip(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Not from when its first unread record was written."""
+    group = WatchedGroup(monkeypatch, lambda at: end_at(-900) + (at >= 200))
+    *_, (_, (problem,)) = group.watch(600.0)
+    assert (problem.kind, problem.since) == (Kind.GROUP_STUCK, pytest.approx(100_200, abs=21))
+
+
 @pytest.mark.parametrize("phase", PHASES)
 def test_a_group_that_gets_on_again_is_well(monkeypatch: pytest.MonkeyPatch, phase: float) -> None:
     group = WatchedGroup(monkeypatch, lambda at: end_at(0) if at < 600 else every_five(at))
