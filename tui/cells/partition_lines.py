@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.health import SEVERITY, PartitionClass
@@ -43,10 +43,11 @@ def partition_lines(
     of: int = 0,
     *,
     is_cut: bool = False,
+    means: Mapping[tuple[str, int], str] | None = None,
 ) -> Sequence[Line]:
     """The worst first under their headings; of so many (0: there are no others) those that fit.
 
-    `is_cut`: there are more than were found.
+    `is_cut`: there are more than were found. `means`: what to say of some in place of how they are now.
     """
     ranked = sorted(
         ((SEVERITY.index(_class_of(topic, index)), topic.name, index, topic) for topic, index in found),
@@ -54,7 +55,13 @@ def partition_lines(
     )
     room = max(1, height - 1)
     shown = ranked if max(len(ranked), of) <= room else ranked[: max(1, room - 1)]
-    lines = [_header(width), *(_line(topic, index, states, width) for _, _, index, topic in shown)]
+    lines = [
+        _header(width),
+        *(
+            _line(topic, index, states, width, (means or {}).get((name, index)))
+            for _, name, index, topic in shown
+        ),
+    ]
     left = max(len(ranked), of) - len(shown)
     return (
         (*lines, (_START, Run(f"and {'over ' * is_cut}{number(left)} more", Tone.MUTED)))
@@ -72,7 +79,7 @@ def _header(width: int) -> Line:
     return (*titles, Run("WHAT IT MEANS", Tone.MUTED))
 
 
-def _line(topic: Topic, index: int, states: BrokerStates, width: int) -> Line:
+def _line(topic: Topic, index: int, states: BrokerStates, width: int, means: str | None) -> Line:
     partition, which = partition_at(topic.table, index), _class_of(topic, index)
     cells = (
         Run(f"{safe(topic.name)}-{index}"),
@@ -82,7 +89,7 @@ def _line(topic: Topic, index: int, states: BrokerStates, width: int) -> Line:
         class_run(which),
     )
     tone = Tone.NORMAL if width >= WIDE else CLASS_TONE[which]
-    return (*_row(cells, width), Run(consequence(partition, which, states) or "in sync", tone))
+    return (*_row(cells, width), Run(means or consequence(partition, which, states) or "in sync", tone))
 
 
 def _row(cells: Sequence[Cell], width: int) -> Line:

@@ -20,6 +20,7 @@ from ktui.widgets.text.fitting import wrap_line
 
 _INDENT: Final = Run("   ")
 _HANGING: Final = Run("     ")
+_WOULD: Final = {ReasonKind.OFFLINE: "would be offline", ReasonKind.REFUSES_WRITES: "would refuse writes"}
 LEAST_LISTED: Final = 4
 """Lines: a blank, headings, and two partitions."""
 MOST_LISTED: Final = 200
@@ -43,7 +44,7 @@ def of_one(verdict: Verdict, looked: Looked, move_key: str, width: int) -> Itera
 
 
 def partitions_hit(verdict: Verdict, snapshot: ClusterSnapshot, width: int, height: int) -> Sequence[Line]:
-    """Those that suffer, by name, where there is room for some; as they are now."""
+    """Those that suffer, by name, where there is room for some."""
     reasons = (*verdict.blocks, *verdict.warnings)
     first = dict.fromkeys(islice(chain.from_iterable(reason.partitions for reason in reasons), MOST_LISTED))
     found = [
@@ -55,7 +56,14 @@ def partitions_hit(verdict: Verdict, snapshot: ClusterSnapshot, width: int, heig
         return ()
     total = sum(reason.total for reason in reasons)
     states = BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded)
-    return ((), *partition_lines(found, states, width, height - 1, total if total > MOST_LISTED else 0))
+    means = {
+        key: _WOULD[reason.kind]
+        for reason in reasons
+        if reason.kind in _WOULD
+        for key in islice(reason.partitions, MOST_LISTED)
+    }
+    of = total if total > MOST_LISTED else 0
+    return ((), *partition_lines(found, states, width, height - 1, of, means=means))
 
 
 def of_several(together: Verdict, looked: Looked, width: int) -> Iterator[Line]:

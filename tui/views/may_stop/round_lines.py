@@ -32,6 +32,11 @@ def _advice(
     match turns.advice:
         case Advice.TROUBLE:
             yield "✕", Tone.BAD, f"Stop nobody: {_troubles(turns, problems)}, and no restart explains it."
+            yield (
+                "",
+                Tone.MUTED,
+                f"To go on all the same, put it off: {keys['problems']}, then {keys['put-off']}.",
+            )
         case Advice.STOP if following is not None:
             yield "●", Tone.GOOD, f"Next: {name_of(following)}. Stop it yourself; {_then(following, keys)}."
         case Advice.NOT_YET if following is not None:

@@ -9,6 +9,7 @@ from textual import on
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import ClusterSnapshot, Fault
+from ktui.adapters.problems.model import Problem
 from ktui.adapters.stopping.judge import node_ids
 from ktui.adapters.stopping.model import ReasonKind, Verdict
 from ktui.adapters.stopping.round import Advice, Round, Stage
@@ -105,7 +106,8 @@ class MayStopView(DetailedTableView):
         seen = list(nodes_of(snapshot, sure, None if looked is None else looked.leaders_away))
         restarting = {turn.node.id for turn in self._round.waits_for}
         restarting |= {node.id for node in seen if not node.is_up}
-        wrong = set(unexplained(self.state.problems.wrong, snapshot, restarting))
+        problems = (one for one in self.state.problems.wrong if not _is_older(one, self._round.began_at))
+        wrong = set(unexplained(problems, snapshot, restarting))
         self._round = self._round.after(seen, wrong, self.state.now())
         if self._round.advice is Advice.WAIT:
             self._has_waited = True
@@ -138,7 +140,7 @@ class MayStopView(DetailedTableView):
         self._show_round()
 
     def _show_round(self) -> None:
-        keys = {name: self.state.key(name) for name in ("elect", "put-off")}
+        keys = {name: self.state.key(name) for name in ("elect", "put-off", "problems")}
         problems = self.state.problems.by_key
         lines = round_lines(self._round, problems, keys, self.state.now(), self.size.width)
         if len(lines) != len(self._round_panel.lines):
@@ -253,6 +255,11 @@ class MayStopView(DetailedTableView):
             is_broker = self.state.newest.broker(event.key) is not None
             place = Place(ScreenName.BROKER, event.key) if is_broker else Place(ScreenName.QUORUM)
             self.post_message(Go(place))
+
+
+def _is_older(problem: Problem, than: float) -> bool:
+    """A group may be found stuck minutes after it stopped: no restart that came later did that."""
+    return problem.about.group is not None and problem.since is not None and problem.since < than
 
 
 def named(text: str, snapshot: ClusterSnapshot) -> tuple[set[int], list[str]]:
