@@ -105,6 +105,8 @@ def _name(broker: Broker, state: ConsoleState) -> Iterator[Run]:
     yield Run(f"Broker {broker.id}", Tone.TITLE)
     if not is_up:
         yield Run(f" {absence(broker, state.times, state.now())}", STATE_TONE[broker.state])
+    elif broker.registered_at is not None:
+        yield Run(f" up since {state.times.short(broker.registered_at, state.now())}")
     yield Run(f"  {whereabouts(broker)}".rstrip(), Tone.MUTED)
 
 

@@ -98,6 +98,11 @@ class EventsView(DetailedTableView):
             return "Nothing has been read yet."
         if not self.name_filter.is_empty:
             return super().empty_text(model)
+        brokers = (one for one in self.state.snapshot.brokers if self._broker in (None, one.id))
+        if starts := [(one.registered_at, one.id) for one in brokers if one.registered_at is not None]:
+            (at, last), short, now = max(starts), self.state.times.short, self.state.now()
+            if at < since:
+                return f"Nothing since {short(since, now)}. Before that, broker {last} started last: {short(at, now)}."
         whom = "" if self._broker is None else f" to broker {self._broker}"
         # After a jump, the timeline of a replay begins about half an hour before the moment.
         when = "this console began to watch" if self.state.player is None else self.state.times.clock(since)
