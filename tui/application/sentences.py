@@ -12,7 +12,7 @@ from ktui.tui.text.sanitise import safe
 SHOWN_S: Final = 5.0
 KEPT_S: Final = 3600.0
 READ_S: Final = 1.5
-"""So long a refusal stands at least, whatever is pressed."""
+"""A sentence stands for this long at least, whatever is pressed."""
 REFUSED: Final = "✕ Not done"
 
 
@@ -47,8 +47,8 @@ class SpeakingApp(App[Any]):
     def forget_refusals(self, *, younger_too: bool = False) -> None:
         """The user goes on: what was read may go."""
         for standing in self._standing():
-            is_read = KEPT_S - standing.time_left >= READ_S
-            if standing.title == REFUSED and (is_read or younger_too):
+            is_read = standing.timeout - standing.time_left >= READ_S
+            if is_read or (younger_too and standing.title == REFUSED):
                 self._unnotify(standing)
 
     def _stands(self, text: str) -> bool:
