@@ -44,6 +44,11 @@ def _tail_of(text: str) -> Place:
     return Place(ScreenName.TAIL, topic, tail_filter(rest) or None)
 
 
+def _starts(_: object, typed: str) -> tuple[str, ...]:
+    """Examples of where a tail may begin."""
+    return tuple(start for start in ("earliest", "-1000", "-1h", "latest") if start.startswith(typed))
+
+
 def _seen() -> tuple[Seen, ...]:
     from ktui.tui.actions.rights import READ_TOPIC, THE_SCREEN_SAYS_IT, Seen
 
@@ -64,7 +69,7 @@ KIND: Final = Kind(
         Command("all-partitions", "w", "all partitions", "for an exact key; or only the one it is in",
                 HelpGroup.SHOWING, is_local=True),
         Command("from", "b", "from", "earliest, latest, -100, +offset, -5m, a time", HelpGroup.SHOWING,
-                words=("from",), argument=Argument("WHERE"), is_local=True),
+                words=("from",), argument=Argument("WHERE", names=_starts), is_local=True),
         Command("budget", "", "budget", "of the tail: 20, or none; < > halve, double", HelpGroup.SHOWING,
                 words=("budget",), argument=Argument("MB/s"), is_local=True),
         Command("find-elsewhere", "F", "where else", "the key or trace here, in other topics",

@@ -50,7 +50,7 @@ KIND: Final = Kind(
                words=("schema", "subjects"), argument=TOPICS_FILTER, in_replay=False),
     ),
     (
-        Command("schema-here", "v", "schema", "by which the record here was written", HelpGroup.MOVING,
+        Command("schema-here", "v", "schema", "of the record or the topic here", HelpGroup.MOVING,
                 leads=_schema_of_record, is_local=True, in_replay=False),
         Command("set-compatibility", "", "compatibility", "what a new version must keep; also e on it",
                 HelpGroup.CHANGING, words=("compatibility",), operation="set-compatibility",

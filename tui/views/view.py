@@ -151,8 +151,9 @@ class View(Vertical):
         return Place(ScreenName.TAIL, self.topic_here())
 
     def schema_here(self) -> Place | None:
-        """The schema of the record under the cursor."""
-        return None
+        """The schema of the record under the cursor, or the schemas of the topic."""
+        topic = self.topic_here()
+        return None if topic is None else Place(ScreenName.SCHEMAS, topic)
 
     def history_here(self) -> Place | None:
         """Where the history of what is under the cursor or shown stands."""

@@ -166,6 +166,8 @@ class SchemasView(DetailedTableView):
         if self._sought is not None:
             self.set_filter("")
             self.state.schemas_met.add(self._sought)
+        elif place.subject is not None:
+            self.set_filter(str(place.subject))
         super().show_place(place)
 
     def _go_to_sought(self) -> None:

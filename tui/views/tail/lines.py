@@ -301,6 +301,8 @@ def _count_segments(view: TailSnapshot, written: Callable[[int], str]) -> tuple[
         found = f"{written(counts.matched)} of {found}"
     then = ", then live" if view.spec.follows and view.state is not TailState.ENDED else ""
     parts = [StatusSegment((Run(found), Run(f": {safe(start_words(view.spec.start))}{then}", Tone.MUTED)))]
+    if is_filtered and counts.matched and isinstance(view.spec.start, Back):
+        parts.append(StatusSegment((Run("b looks further back", Tone.WARN),), rank=4))
     if counts.dropped:
         parts.append(
             StatusSegment((Run(f"the newest {written(counts.shown)} are kept", Tone.MUTED),), rank=1)

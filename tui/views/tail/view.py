@@ -54,13 +54,13 @@ class TailView(View):
         "filter": "search",
         "from": "from when",
         "follow": "follow",
-        "open": "whole record",
+        "open": "record",
+        "produce": "write",
         "find-elsewhere": "where else",
         "schema-here": "schema",
         "all-partitions": "all partitions",
         "export": "save",
         "copy": "copy",
-        "produce": "write",
     }
 
     class Arrived(Message):

@@ -94,7 +94,7 @@ class TopicView(TabbedView):
         return self._tab.name_filter.remark
 
     def offers(self) -> frozenset[str]:
-        offered = {"next-tab", "copy", *self._tab.offers()}
+        offered = {"next-tab", "copy", "schema-here", *self._tab.offers()}
         if self._tab.HAS_FILTER:
             offered.add("filter")
         if self._topic is not None:
