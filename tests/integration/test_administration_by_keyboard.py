@@ -150,7 +150,7 @@ def test_several_topics_and_one_made_again_by_keyboard(real: Real) -> None:
         go(terminal, "topics batch", has("batch.1", "batch.2", "batch.kept"))
         terminal.press("space")
         terminal.wait_for("1 marked", PATIENCE_S)
-        terminal.press("down", "space")
+        terminal.press("space")
         terminal.wait_for("2 marked", PATIENCE_S)
         terminal.press("ctrl+d")
         terminal.wait_for(has("batch.1", "batch.2", "delete 2 topics"), PATIENCE_S)

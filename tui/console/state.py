@@ -61,6 +61,8 @@ class ConsoleState:
         self.pace = 1.0
         self.refreshes = 0
         """How often everything was to be asked anew: what is asked beside the feed compares it with the last time."""
+        self.changes_done = 0
+        """How many changes were made from here: marks end with the change that they were for."""
         self.schemas_met: set[tuple[int | UUID, str]] = set()
         """By which schemas records that were looked at were written, each with its topic."""
         self._put_off = PutOff(default_path() if player is None and not is_served() else None, clock)

@@ -136,6 +136,7 @@ class ChangeDialog(ConfirmName):
                 lambda cluster: cluster.operator.apply(plan, typed=self._typed_text, report=self._report),
             )
             self.is_done = outcome.is_done
+            self._state.changes_done += outcome.is_done
             self._end(outcome_lines(outcome), went_well=went_well(outcome))
         except AdapterError as error:
             self._end(((Run(safe(str(error)), Tone.BAD),),), went_well=False)

@@ -16,7 +16,7 @@ _ORDER: Final = (
     "tail-here", "sort", "create", "delete", "edit-config", "produce", "cancel-move", "clear-throttle", "elect", "move",
     "chart", "shorter", "longer", "history", "connected", "describe", "add-partitions", "problems-only",
     "all-partitions", "schema-here", "mark", "unmark", "internal", "export", "copy", "pause", "create-like", "reverse",
-    "utc", "refresh", "scale",
+    "utc", "refresh",
 )  # fmt: skip
 """The most useful first, behind what a view has to say of its own."""
 _CREATE: Final = "create"
@@ -46,23 +46,23 @@ def bar(
     has_way_back: bool,
     first: Mapping[str, str] = NOTHING_FIRST,
 ) -> tuple[KeyEntry, ...]:
-    """The entries that fit into so many cells: a wider line never shows less.
+    """The entries that fit into `width` cells: a wider line never shows less.
 
     `first`: the commands that a view puts before all others, and what they do there.
     """
     is_of_topics = _DELETE in offered and _OF_OTHERS.isdisjoint(offered)
-    own = {**({} if is_of_topics else {_CREATE: "new topic"}), **first}
+    strange = {_CREATE: not is_of_topics, "chart": "tail-here" not in offered}
 
     def entry(name: str) -> KeyEntry:
         command = BY_NAME[name]
-        return key_text(command, keymap), own.get(name, command.title)
+        return key_text(command, keymap), first.get(name, command.title)
 
     always = [*map(entry, _ALWAYS), (entry("quit")[0], "back" if has_way_back else "quit")]
     while len(always) > 1 and not _fits(always, width):
         always.pop(0)
     kept: list[KeyEntry] = []
     for name in dict.fromkeys((*first, *_ORDER)):
-        if name not in offered:
+        if name not in offered or (strange.get(name) and name not in first):
             continue
         if not _fits([*kept, entry(name), *always], width):
             break

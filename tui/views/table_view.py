@@ -48,6 +48,8 @@ class TableView(View):
         self.rebuild: Rebuild[RowModel] = Rebuild(self, self.build, self.show_model)
         self._made_with = (state.rates, state.groups)
         self._made_at = -SAME_ROWS_S
+        self._changes_done = state.changes_done
+        self._is_filtered_anew = False
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
         """Those with so many cells for a sparkline; always as many, in the same order."""
@@ -77,7 +79,13 @@ class TableView(View):
 
     def show_model(self, model: RowModel) -> None:
         self.table.empty_text = self.empty_text(model)
+        before = self.table.cursor_key
         self.table.show(model)
+        if self._is_filtered_anew:
+            self._is_filtered_anew = False
+            # Who types a whole name means that row, not one whose name merely has it.
+            if not self.table.move_to_key(self.name_filter.text.strip()) and self.table.cursor_key != before:
+                self.table.move_to_index(0)
         self.show_title()
 
     def empty_text(self, model: RowModel) -> str:
@@ -91,6 +99,7 @@ class TableView(View):
         return "There is nothing here."
 
     def update_view(self) -> None:
+        self._end_used_marks()
         if self.marks and self.state.newest.is_loaded:
             self.marks = frozenset(filter(self._is_there, self.marks))
         super().update_view()
@@ -100,6 +109,7 @@ class TableView(View):
     def tick(self) -> None:
         rates, groups = self._made_with
         is_same = groups is self.state.groups and self.state.rates.is_like(rates)
+        is_same = is_same and self._changes_done == self.state.changes_done
         if self.rows_tell_time or not is_same or self.state.monotonic() - self._made_at >= SAME_ROWS_S:
             self.update_view()
         else:
@@ -129,6 +139,7 @@ class TableView(View):
     def set_filter(self, text: str) -> None:
         if text != self.name_filter.text:
             self.name_filter = NameFilter(text)
+            self._is_filtered_anew = not self.name_filter.is_empty
             self.rebuild_from_start()
 
     def set_sort(self, column: str, is_descending: bool) -> None:
@@ -156,7 +167,15 @@ class TableView(View):
         return (Run(f"sort: {title} {'↓' if is_descending else '↑'}", Tone.MUTED),)
 
     def mark_remark(self) -> Line:
+        if hidden := len(self.marks) - len(self.shown_marks):
+            return (Run(f"{len(self.shown_marks):,} marked, {hidden:,} hidden", Tone.WARN),)
         return (Run(f"{len(self.marks):,} marked", Tone.ACCENT),) if self.marks else ()
+
+    @property
+    def shown_marks(self) -> frozenset[Hashable]:
+        """Those that count: a change is never about rows that the filter hides."""
+        matches = self.name_filter.matches
+        return frozenset(key for key in self.marks if matches(str(key[0] if isinstance(key, tuple) else key)))
 
     def remarks(self) -> Sequence[Line]:
         return tuple(filter(None, (self.mark_remark(), self.sort_remark())))
@@ -170,7 +189,12 @@ class TableView(View):
     def _mark(self, event: BigTable.MarkToggled) -> None:
         event.stop()
         if self.CAN_MARK:
+            self._end_used_marks()
             self.set_marks(self.marks ^ {event.key})
+
+    def _end_used_marks(self) -> None:
+        if self._changes_done != self.state.changes_done:
+            self._changes_done, self.marks = self.state.changes_done, frozenset()
 
     def _is_there(self, marked: Hashable) -> bool:
         """Whether the cluster still has this topic or partition."""

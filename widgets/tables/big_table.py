@@ -372,6 +372,7 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     def action_mark(self) -> None:
         if self._index >= 0:
             self.post_message(self.MarkToggled(self, self._key))
+            self.move_to_index(self._index + 1)
 
     def on_click(self, event: events.Click) -> None:
         offset = event.get_content_offset(self)

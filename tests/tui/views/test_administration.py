@@ -214,7 +214,7 @@ async def test_a_marked_partition_is_given_back_to_its_preferred_leader(stage: S
     async with on_topics(stage) as ui:
         await ui.press("G", "enter")
         await ui.until(lambda: "[partitions]" in ui.text)
-        await ui.press("space", "j", "space")
+        await ui.press("space", "space")
         await ui.until(lambda: "2 marked" in ui.text)
         await opened(ui, "E")
         await ui.until(lambda: "payments-1   leader 2 → 1" in ui.text)
@@ -305,7 +305,7 @@ async def test_a_setting_of_marked_topics_is_one_change(stage: Stage) -> None:
 
 async def test_what_changes_one_topic_is_not_opened_for_the_first_of_several(stage: Stage) -> None:
     async with on_topics(stage) as ui:
-        await ui.press("j", "space", "j", "space", "G", "plus")
+        await ui.press("j", "space", "space", "G", "plus")
         await ui.until(lambda: "2 topics are marked, but this changes one at a time" in ui.text)
         assert len(ui.app.screen_stack) == 1
 

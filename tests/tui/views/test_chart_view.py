@@ -80,7 +80,7 @@ async def test_marked_partitions_are_series_too() -> None:
     async with console(small()) as ui:
         await ui.press("4")
         await ui.move(busy())
-        await ui.press("G", "k", "k", "k", "space", "up", "space", "c")
+        await ui.press("G", "k", "k", "k", "space", "up", "up", "space", "c")
         assert "Messages a second: payments-10 payments-11" in ui.text
         assert ui.feed.pinned == ("payments",)
 

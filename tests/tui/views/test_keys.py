@@ -14,6 +14,7 @@ GLOBAL = {
 }
 TOPICS = GLOBAL | {
     "open", "filter", "sort", "reverse", "delete", "describe", "internal", "problems-only", "copy", "create-like",
+    "tail-here",
 }  # fmt: skip
 
 
@@ -31,7 +32,7 @@ def shown(
 
 def test_the_line_says_what_can_be_done_here() -> None:
     assert shown(TOPICS, 80) == (
-        "enter open  / filter  s sort  n new  ^d delete  c chart  : go  ? help  q quit"
+        "enter open  / filter  t tail  s sort  n new  ^d delete  : go  ? help  q quit"
     )
     assert shown(TOPICS, 80, way_back=True).endswith("q back")
 
@@ -50,14 +51,11 @@ def test_a_wider_line_never_shows_less() -> None:
 
 
 @pytest.mark.parametrize("deletion", ["delete-group", "delete-rule"])
-def test_what_is_new_is_named_where_it_is_not_what_the_screen_shows(deletion: str) -> None:
-    offered = GLOBAL | {"open", "delete", deletion}
-    assert "n new topic" in shown(offered, 200)
-    assert not any("n new  " in shown(offered, width) for width in range(60, 200))
-
-
-def test_what_is_new_is_named_where_no_topic_is_selected() -> None:
-    assert "n new topic" in shown(GLOBAL | {"chart"}, 200)
+def test_keys_of_topics_take_no_room_on_screens_of_other_things(deletion: str) -> None:
+    line = shown(GLOBAL | {"open", "delete", deletion, "chart"}, 200)
+    assert "n new" not in line
+    assert "c chart" not in line
+    assert "n new topic" in shown(GLOBAL, 200, first={"create": "new topic"})
 
 
 @pytest.mark.parametrize("width", range(20, 200, 7))
@@ -74,7 +72,7 @@ def test_nothing_is_offered_that_does_not_work() -> None:
 
 
 def test_keys_of_the_users_own() -> None:
-    assert "f3 chart" in shown(GLOBAL, 80, keymap={"chart": "f3,x"})
+    assert "f3 pause" in shown(GLOBAL, 80, keymap={"pause": "f3,x"})
 
 
 async def test_every_screen_can_be_saved_as_a_picture(

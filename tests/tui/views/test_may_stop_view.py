@@ -155,7 +155,7 @@ async def test_who_goes_while_another_screen_is_shown_is_seen_all_the_same(broke
 async def test_several_are_asked_about_together(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "─ Broker 1: yes" in ui.text)
-        await ui.press("space", "down", "space")
+        await ui.press("space", "space")
         await look(ui)
         await ui.until(lambda: "Nodes 1 and 2 together: no" in ui.text)
         assert "PARTITION " in ui.text
@@ -230,11 +230,11 @@ async def test_it_fits(brokers: Brokers, size: tuple[int, int]) -> None:
 async def test_what_was_said_of_some_does_not_count_for_others(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "─ Broker 1: yes" in ui.text)
-        await ui.press("space", "down", "space")
+        await ui.press("space", "space")
         await look(ui)
         await ui.until(lambda: "Nodes 1 and 2 together: no" in ui.text)
         brokers.is_held = True
-        await ui.press("space", "G", "space")
+        await ui.press("up", "space", "G", "space")
         await ui.until(lambda: "Nodes 1 and 101 together: asking" in ui.text)
         brokers.is_held = False
 

@@ -162,7 +162,7 @@ async def test_the_cursor_stays_on_its_topic() -> None:
 async def test_a_topic_that_is_gone_is_not_marked_nor_is_the_next_of_its_name() -> None:
     topics = list(small().topics)
     async with console(small()) as ui:
-        await ui.press("3", "space", "j")
+        await ui.press("3", "space")
         assert "1 marked" in ui.lines[2]
         left = [one for one in topics if one.name != "audit.log"]
         await ui.give(replace(small(), revision=2, topics=TopicMap.of(left)))
@@ -225,3 +225,18 @@ async def test_a_click_on_the_last_line_presses_the_key_and_a_filter_stands_besi
         await ui.type("pay")
         await ui.press("enter")
         assert ui.lines[2].startswith("Topics  1 of 5  /pay  esc shows all")
+
+
+async def test_marks_that_the_filter_hides_decide_nothing_and_all_end_with_a_change() -> None:
+    async with console(kraft([topic(name) for name in ("a", "b", "old-orders", "orders")])) as ui:
+        await ui.press("3", "space", "space", "slash")
+        view = ui.app.pages.view
+        assert view.chosen().topics == ("a", "b")
+        await ui.type("orders")
+        await ui.press("enter")
+        assert view.chosen().topics == ("orders",)
+        assert "0 marked, 2 hidden" in ui.lines[2]
+        ui.app.state.changes_done += 1
+        await ui.press("escape")
+        await ui.pass_time(1)
+        assert "marked" not in ui.lines[2]

@@ -261,7 +261,9 @@ async def test_messages_tell_key_and_index() -> None:
         await show(pilot, Names(LETTERS))
         app.heard.clear()
         await pilot.press("j", "enter", "space")
-        highlighted, selected, marked = app.heard
+        highlighted, selected, marked, moved_on = app.heard
+        assert isinstance(moved_on, BigTable.Highlighted)
+        assert moved_on.index == 2
         assert isinstance(highlighted, BigTable.Highlighted)
         assert (highlighted.key, highlighted.index) == ("a1", 1)
         assert isinstance(selected, BigTable.Selected)

@@ -55,6 +55,7 @@ class OverviewView(View):
     KEYS: ClassVar[Mapping[str, str]] = {
         "open": "open",
         "next-tab": "next panel",
+        "create": "new topic",
         "chart": "chart",
         "elect": "leaders back",
     }

@@ -166,9 +166,10 @@ class PartitionTableView(TableView):
 
     def chosen(self) -> Selection:
         """The marked partitions; else the one under the cursor."""
-        keys = self.marks or {self.table.cursor_key}
+        keys = self.shown_marks or {self.table.cursor_key}
         return Selection(
-            partitions=by_topic(key for key in keys if isinstance(key, tuple)), is_marked=bool(self.marks)
+            partitions=by_topic(key for key in keys if isinstance(key, tuple)),
+            is_marked=bool(self.shown_marks),
         )
 
     def looked_at(self) -> Collection[str]:
@@ -327,6 +328,6 @@ class BrokerView(PartitionTableView):
 
     def chosen(self) -> Selection:
         """The broker, and what is marked on it."""
-        if self.marks:
+        if self.shown_marks:
             return replace(super().chosen(), thing=BrokerHere(self._broker))
         return Selection(thing=BrokerHere(self._broker, self.topic_here()))

@@ -118,9 +118,10 @@ class MovesView(TableView):
         return offered
 
     def chosen(self) -> Selection:
-        keys = self.marks or ({self.table.cursor_key} if self.table.cursor_key is not None else set())
+        keys = self.shown_marks or ({self.table.cursor_key} if self.table.cursor_key is not None else set())
         return Selection(
-            partitions=by_topic(key for key in keys if isinstance(key, tuple)), is_marked=bool(self.marks)
+            partitions=by_topic(key for key in keys if isinstance(key, tuple)),
+            is_marked=bool(self.shown_marks),
         )
 
     def topic_here(self) -> str | None:

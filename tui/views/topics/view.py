@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Hashable, Sequence
+from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from dataclasses import replace
-from typing import Final
+from typing import ClassVar, Final
 
 from textual import on
 
@@ -63,8 +63,12 @@ class TopicsView(DetailedTableView):
             ("LAST WRITE", "the newest time that a record has; Kafka 3.0 and later"),
             *HEALTH,
         ),
-        (*TOPIC_NEXT, ("sort", "by another column"), ("filter", "by name")),
+        (*TOPIC_NEXT, ("mark", "several, for one change"), ("schema-here", "its schemas")),
     )
+    KEYS: ClassVar[Mapping[str, str]] = {
+        "filter": "filter", "tail-here": "tail", "mark": "mark", "edit-config": "edit", "create": "new",
+        "delete": "delete", "open": "open", "sort": "sort", "schema-here": "schema",
+    }  # fmt: skip
     COLUMNS = rows.COLUMNS
     SORTS = rows.SORTS
     GREATEST_FIRST = rows.GREATEST_FIRST
@@ -279,7 +283,7 @@ class TopicsView(DetailedTableView):
     def offers(self) -> frozenset[str]:
         offered = super().offers() | {"internal", "problems-only"}
         if self.table.cursor_key is not None:
-            offered |= {"open", "describe", "create-like", "delete", *CHANGES}
+            offered |= {"open", "describe", "schema-here", "create-like", "delete", *CHANGES}
         return frozenset(offered)
 
     def run_command(self, name: str) -> None:
@@ -312,7 +316,9 @@ class TopicsView(DetailedTableView):
     def chosen(self) -> Selection:
         """The marked topics that are still there; else the one under the cursor."""
         topics = self.state.newest.topics
-        marked = sorted(key for key in self.marks if isinstance(key, str) and topics.get(key) is not None)
+        marked = sorted(
+            key for key in self.shown_marks if isinstance(key, str) and topics.get(key) is not None
+        )
         return Selection(topics=tuple(marked), is_marked=True) if marked else super().chosen()
 
     def looked_at(self) -> Collection[str]:
