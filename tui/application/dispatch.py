@@ -276,7 +276,10 @@ class Dispatch:
         """The header and the tabs read the same list."""
         if (reason := why_not(self._host, BY_NAME["put-off"])) is not None:
             raise NotUnderstood(reason)
-        self._host.remark(self._host.pages.view.run_typed("put-off", how_long))
+        if how_long:
+            self._host.remark(self._host.pages.view.run_typed("put-off", how_long))
+        else:
+            self._host.pages.view.run_command("put-off")
         self._host.show_all()
 
     def _export(self) -> None:

@@ -197,7 +197,9 @@ class View(Vertical):
 
     def run_typed(self, name: str, argument: str) -> str:
         """A command with an argument that only some views know; says what it did. NotUnderstood."""
-        raise NotUnderstood(f":{name} is for a tail.")
+        raise NotUnderstood(
+            f"{BY_NAME[name].spoken} is for {'a problem' if name == 'put-off' else 'a tail'}."
+        )
 
     def change_pace(self, factor: float) -> str | None:
         """Read less (above 1) or more, and say so; None where that means the whole console."""

@@ -13,6 +13,8 @@ import pytest
 from ktui.adapters.cluster.model import ClusterSnapshot, Quorum
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.problems.book import ProblemsView
+from ktui.adapters.problems.model import About, Kind, Problem, Severity
 from ktui.adapters.stopping.judge import judge
 from ktui.adapters.stopping.model import Judgement, Reason, ReasonKind, Role, Verdict
 from ktui.adapters.stopping.round import SETTLED_S
@@ -159,7 +161,7 @@ async def test_several_are_asked_about_together(brokers: Brokers) -> None:
         await look(ui)
         await ui.until(lambda: "Nodes 1 and 2 together: no" in ui.text)
         assert "PARTITION " in ui.text
-        await ui.press("u")
+        await ui.press("u", "up")
         await ui.until(lambda: "─ Broker 2: yes" in ui.text)
 
 
@@ -263,3 +265,18 @@ def test_only_the_first_of_many_partitions_are_listed_and_none_that_the_picture_
     reason = Reason(ReasonKind.OFFLINE, 5_000, (("orders", tuple(range(5_000))),))
     told = partitions_hit(Verdict(1, Role.BROKER, (reason,)), kraft([topic("orders", 3)]), 80, 20)
     assert plain(told[-1]).strip() == "and 4,997 more"
+
+
+@pytest.mark.parametrize(("since", "holds_up"), [(NOW - 300, False), (NOW + 1, True)])
+async def test_a_group_that_stopped_before_the_round_does_not_hold_it_up(
+    brokers: Brokers, since: float, holds_up: bool
+) -> None:
+    async with opened(small()) as ui:
+        await ui.until(lambda: "Next: broker 1." in ui.text)
+        stuck = Problem(Kind.GROUP_STUCK, About(group="reports"), Severity.RED, since)
+        assert ui.feed.on_picture is not None
+        ui.feed.on_picture(replace(ui.feed.picture, problems=ProblemsView((stuck,))))
+        await ui.until(lambda: "reports is stuck" in ui.header)
+        await look(ui)
+        await ui.until(lambda: all(worker.is_finished for worker in ui.app.workers))
+        assert ("put it off: 5, then x." in ui.text) is holds_up

@@ -30,7 +30,7 @@ from ktui.tui.text.formats import counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import DetailedTableView, heading
 from ktui.tui.views.help_page import HEALTH, REPLICAS, HelpPage
-from ktui.tui.views.messages import Go
+from ktui.tui.views.messages import Go, Say
 from ktui.tui.views.problems import by_topic as topic_problems
 from ktui.tui.views.problems import listed
 from ktui.tui.views.problems import rows as problems
@@ -226,6 +226,10 @@ class ProblemsView(DetailedTableView):
         if name == "next-tab":
             self._shown = _ORDER[(_ORDER.index(self._shown) + 1) % len(_ORDER)]
             self.rebuild_from_start()
+        elif name == "put-off" and (problem := self._problem) is not None:
+            self.state.put_off(problem)
+            if not problem.is_put_off:
+                self.post_message(Say("Put off until it heals or gets worse. For a time: :not-now 2h"))
         else:
             super().run_command(name)
 
@@ -233,12 +237,8 @@ class ProblemsView(DetailedTableView):
         problem = self._problem
         if name != "put-off" or problem is None:
             return super().run_typed(name, argument)
-        self.state.put_off(problem, _seconds_off(argument) if argument else None)
-        if argument:
-            return f"Put off for {safe(argument)}, unless it gets worse."
-        if not self.state.problems.by_key[problem.key].is_put_off:
-            return "It counts again."
-        return "Put off until it heals or gets worse. For a time: :not-now 2h"
+        self.state.put_off(problem, _seconds_off(argument))
+        return f"Put off for {safe(argument)}, unless it gets worse."
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
