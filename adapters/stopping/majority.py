@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode, QuorumReplica
-from ktui.adapters.cluster.problems.controllers import majority, silent
+from ktui.adapters.cluster.problems.controllers import majority, surely_gone
 from ktui.adapters.cluster.problems.quorum_lag import has_log
 from ktui.adapters.stopping.model import Reason, ReasonKind, Unseen
 from ktui.frozen import frozen
@@ -47,7 +47,7 @@ class Controllers:
 
 def controllers_of(snapshot: ClusterSnapshot) -> Controllers:
     asked = frozenset(each.id for each in snapshot.controllers if each.id is not None)
-    gone = frozenset(each.id for each in silent(snapshot.controllers) if each.id is not None)
+    gone = frozenset(each.id for each in surely_gone(snapshot.controllers) if each.id is not None)
     if snapshot.has_no_controller:
         nobody_decides = Reason(ReasonKind.NO_MAJORITY, waits_for=tuple(sorted(gone)), is_so_now=True)
         return Controllers(asked, silent=gone, general=nobody_decides)

@@ -10,6 +10,7 @@ from ktui.adapters.cluster.broker_shares import NOTHING
 from ktui.adapters.cluster.health import kinds_to_judge
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, QuorumReplica
 from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.problems.controllers import surely_gone
 from ktui.adapters.cluster.problems.quorum_lag import has_log
 from ktui.adapters.cluster.replica_sets import replicas_of
 from ktui.adapters.cluster.topics import TopicMap
@@ -84,8 +85,9 @@ def _controllers(snapshot: ClusterSnapshot) -> Iterator[tuple[int, bool]]:
         for voter in snapshot.quorum.voters:
             yield voter.id, voter.id == snapshot.quorum.leader_id or _follows(snapshot, voter)
         return
+    gone = surely_gone(snapshot.controllers)
     for asked in snapshot.controllers:
-        if asked.id is not None:
+        if asked.id is not None and (asked.answers is not False or asked in gone):
             yield asked.id, asked.answers is not False
 
 

@@ -56,6 +56,11 @@ def silent(asked: Sequence[AskedController]) -> list[AskedController]:
     return [each for each in asked if each.answers is False]
 
 
+def surely_gone(asked: Sequence[AskedController]) -> list[AskedController]:
+    """The silent ones, unless none of several answers: a firewall between here and them looks the same."""
+    return silent(asked) if len(asked) == 1 or any(each.answers for each in asked) else []
+
+
 def majority(voters: int) -> int:
     """This many are needed to decide anything."""
     return voters // 2 + 1
@@ -126,6 +131,4 @@ def _behind(snapshot: ClusterSnapshot) -> Iterator[Problem]:
 
 def _said_nothing(snapshot: ClusterSnapshot, voter: QuorumReplica) -> AskedController | None:
     """As it was asked itself; None: it answers, or no controller can be reached from here."""
-    if not any(asked.answers for asked in snapshot.controllers):
-        return None
-    return next((asked for asked in silent(snapshot.controllers) if asked.id == voter.id), None)
+    return next((asked for asked in surely_gone(snapshot.controllers) if asked.id == voter.id), None)

@@ -249,6 +249,12 @@ def test_that_no_controller_is_active_is_told_once() -> None:
     assert said(verdict(snapshot, 101)) == ("block no-majority 102",)
 
 
+def test_controllers_behind_a_firewall_are_not_taken_for_stopped() -> None:
+    asked = tuple(AskedController(node, f"c:{node}", False) for node in (101, 102, 103))
+    found = verdict(kraft([], quorum=None, controller=None, has_no_controller=True, controllers=asked), 102)
+    assert (found.is_away, found.may_stop) == (False, False)
+
+
 def test_a_verdict_counts_the_controllers_that_stay() -> None:
     assert verdict(kraft([], quorum=voters(0, 0.1, 9, 0.1, 0.1)), 102).controllers_left == (3, 5)
 

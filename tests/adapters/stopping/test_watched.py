@@ -67,6 +67,8 @@ def test_controllers_by_the_quorum_and_without_one_by_their_own_answers() -> Non
         (101, False, False),
         (102, True, False),
     ]
+    behind_a_firewall = tuple(replace(each, answers=False) for each in asked)
+    assert controllers(quorum=None, controller=None, controllers=behind_a_firewall) == []
 
 
 def test_with_zookeeper_the_controller_is_a_broker() -> None:
