@@ -13,7 +13,7 @@ from time import monotonic
 from typing import Final
 
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp
-from ktui.adapters.cluster.model import Broker, Mode
+from ktui.adapters.cluster.model import Broker, BrokerState, Mode
 from ktui.adapters.cluster.source import Sink
 from ktui.adapters.common.errors import AdapterError, NoAnswer
 from ktui.adapters.connections.lane import LaneTraffic
@@ -71,7 +71,7 @@ class PollState:
     """How far the metadata log is, which is the better source of what it holds."""
     allowance: Allowance | None = None
     """None: what is asked is limited by its pace only."""
-    _told: dict[tuple[str, str], str] = field(default_factory=dict)
+    _told: dict[tuple[str, str], tuple[str, bool]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
         if self.target.traffic_bytes_per_s is not None:
@@ -115,6 +115,11 @@ class PollState:
         self.heard_at = time.monotonic()
         self.sink(events)
 
+    @property
+    def up(self) -> list[int]:
+        """The ids of the brokers that are up."""
+        return [broker.id for broker in self.brokers.values() if broker.state is BrokerState.UP]
+
     def works(self, what: str, where: str) -> None:
         """A part works: a fault that was told of it is over."""
         if self._told.pop((what, where), None) is not None:
@@ -131,8 +136,8 @@ class PollState:
         is_urgent: bool = False,
     ) -> None:
         """A part failed, or will; the same words are told once."""
-        if self._told.get((what, where)) != reason:
-            self._told[what, where] = reason
+        if self._told.get((what, where)) != (reason, is_urgent):
+            self._told[what, where] = reason, is_urgent
             self.sink([SourceState(self.stamp(), what, where, reason, blocks, until, is_urgent)])
 
     def troubled(self, what: str) -> list[str]:

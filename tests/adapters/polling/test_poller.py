@@ -54,6 +54,13 @@ async def test_one_missing_answer_is_no_fault_because_somebody_else_is_asked_at_
     assert told.reasons("the weather") == ["silent", None]
 
 
+async def test_a_fault_that_becomes_urgent_is_told_again_in_the_same_words() -> None:
+    room, told = state()
+    for is_urgent in (False, False, True, True):
+        room.failed("certificate", "broker 1", "ends in 7 days", is_urgent=is_urgent)
+    assert told.reasons("certificate") == ["ends in 7 days"] * 2
+
+
 async def test_faults_of_places_that_are_gone_end() -> None:
     room, told = state()
     room.failed("log dirs", "broker 1", "no answer")
