@@ -213,11 +213,13 @@ async def open_cluster(
     with_settings: bool = False,
     with_connectors: bool = False,
     counts_hidden: bool = False,
+    at_any_size: bool = False,
     ahead: HeadStart | None = None,
 ) -> AsyncIterator[OpenCluster]:
     """Connect, and close again whatever happens. Without settings only those of topics with problems are known.
 
-    `counts_hidden`: also how many topics may not be described, where that can be told.
+    `counts_hidden`: also how many topics may not be described, where that can be told; in a large cluster only
+    with `at_any_size`, as every broker then lists all of its replicas.
     """
     changed = asyncio.Event()
     pictures = PictureMaker(lambda picture: changed.set())
@@ -230,6 +232,7 @@ async def open_cluster(
         counts_hidden=counts_hidden,
         ahead=ahead,
     )
+    made.poll.topics.hidden.counts_at_any_size = at_any_size
     # A broker thinks about the next question while we take in what was answered before.
     pictures.is_held = lambda: made.poll.settings.has_more_to_ask
     cluster = OpenCluster(made, changed, with_connectors=with_connectors)

@@ -12,7 +12,7 @@ from math import inf
 from time import monotonic
 from typing import Final
 
-from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD, BrokerState
+from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD
 from ktui.adapters.common.errors import AdapterError, NotPermitted
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.polling.poller import QUICK_S, PollState
@@ -22,6 +22,8 @@ from ktui.adapters.requests.metadata.missing import MissingNames, missing_names
 LOOK_S: Final = 10.0
 SMALL_BYTES: Final = 100_000
 """Of an answer about all topics. Disks with more are not asked for this alone."""
+LARGE_DISKS_S: Final = 10.0
+"""Time for their answer where they are asked all the same."""
 NAMES_AT_ONCE: Final = 2_000
 _NO_TOPIC: Final = "__cluster_metadata"
 """Has a directory, and is none that Metadata would tell."""
@@ -35,6 +37,8 @@ class HiddenTopics:
     def __init__(self, state: PollState, *, asks_disks: bool = False) -> None:
         """`asks_disks`: nobody else asks for them."""
         self.names: set[str] = set()
+        self.counts_at_any_size = False
+        """For a command that must not miss any; the disks of a large cluster are asked once then."""
         self._state = state
         self._asks_disks = asks_disks
         self._looked_at = -inf
@@ -60,8 +64,11 @@ class HiddenTopics:
         with suppress(TimeoutError):  # topics may be told before it is known whom to ask for disks
             async with asyncio.timeout(QUICK_S):
                 await self._state.is_oriented.wait()
-        may_ask = not is_any or (self._asks_disks and answer_bytes < SMALL_BYTES)
+        is_large = answer_bytes >= SMALL_BYTES
+        may_ask = not is_any or (self._asks_disks and not is_large)
         try:
+            if is_large and self.counts_at_any_size:
+                await self._note_disks()
             await self._find(told, may_ask=may_ask)
         except NotPermitted:
             self._tell(is_any, None)
@@ -79,18 +86,25 @@ class HiddenTopics:
         self.names &= untold
         self.names.update((await self.sort_out(untold - self.names)).hidden)
 
+    async def _note_disks(self) -> None:
+        """Ask the brokers that have not told theirs yet. NotPermitted."""
+        unknown = [broker for broker in self._state.up if broker not in self._state.on_disk]
+        answers = await asyncio.gather(*(self._ask_disks(broker, LARGE_DISKS_S) for broker in unknown))
+        self._state.on_disk |= {
+            broker: names for broker, names in zip(unknown, answers, strict=True) if names
+        }
+
     async def _names_on_disk(self, *, may_ask: bool) -> list[Collection[str]]:
         """By broker, of those that told it to somebody else before, or tell it now. NotPermitted."""
-        up = [broker.id for broker in self._state.brokers.values() if broker.state is BrokerState.UP]
-        known = self._state.on_disk
+        up, known = self._state.up, self._state.on_disk
         if may_ask:
             unknown = [broker for broker in up if broker not in known]
             answers = await asyncio.gather(*map(self._ask_disks, unknown))
             known = {**known, **dict(zip(unknown, answers, strict=True))}
         return [known.get(broker, ()) for broker in up]
 
-    async def _ask_disks(self, broker: int) -> Collection[str]:
-        link = self._state.pool.link(broker, Lane.BULK, timeout_s=QUICK_S)
+    async def _ask_disks(self, broker: int, timeout_s: float = QUICK_S) -> Collection[str]:
+        link = self._state.pool.link(broker, Lane.BULK, timeout_s=timeout_s)
         try:
             return (await describe_log_dirs(link)).replica_bytes.keys()
         except NotPermitted:

@@ -68,7 +68,7 @@ class TopicsPoller(Poller):
         `counts_hidden`: brokers' disks are asked for topics that may not be described, if nobody else asks them.
         """
         super().__init__(state)
-        self._hidden = HiddenTopics(state, asks_disks=counts_hidden)
+        self.hidden = HiddenTopics(state, asks_disks=counts_hidden)
         self._missing: set[str] = set()
         """Names that answers leave out, and of which nobody has said that they are gone."""
         self._on_part = self._note if names_come_first else None
@@ -134,8 +134,8 @@ class TopicsPoller(Poller):
             return
         removed = [*left.gone, *left.hidden]
         self.news += bool(answer.changed or removed)
-        seen_again = _among(self._hidden.names, answer.changed)
-        self._hidden.names -= seen_again
+        seen_again = _among(self.hidden.names, answer.changed)
+        self.hidden.names -= seen_again
         for start in range(0, len(answer.changed) or len(removed), NOTED_AT_ONCE):
             self._note(answer.changed[start : start + NOTED_AT_ONCE], () if start else removed)
             await asyncio.sleep(0)
@@ -147,9 +147,9 @@ class TopicsPoller(Poller):
                 by_rights=(*left.hidden, *seen_again),
             )
         )  # fmt: skip
-        self._hidden.names.update(left.hidden)
+        self.hidden.names.update(left.hidden)
         self._tell_errors(answer.topic_errors)
-        await self._hidden.look(self._ids.keys(), self.bytes)
+        await self.hidden.look(self._ids.keys(), self.bytes)
 
     async def _left_out(self, answer: WholeMetadata) -> MissingNames:
         """What became of topics that are not in the answer: a missing right looks there like a deletion."""
@@ -158,7 +158,7 @@ class TopicsPoller(Poller):
         if not self._missing:
             return MissingNames()
         try:
-            left = await self._hidden.sort_out(self._missing)
+            left = await self.hidden.sort_out(self._missing)
         except NotSupported:  # before Kafka 0.11 a question by name may create the topic
             left = MissingNames(list(self._missing))
         except AdapterError:

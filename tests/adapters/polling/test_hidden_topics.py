@@ -194,3 +194,17 @@ async def test_disks_that_somebody_else_asks_are_not_asked_again(monkeypatch: py
     await login.look()
     assert login.faults == {HIDDEN: "needs Describe on Topic of 1 more topic"}
     assert brokers.asked_disks == []
+
+
+async def test_a_large_cluster_is_asked_once_where_no_topic_may_be_missed(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    login = Login(Brokers({"a", "orders"}, {"orders"}), monkeypatch)
+    monkeypatch.setattr(hidden_topics, "SMALL_BYTES", 0)
+    await login.look()
+    assert not login.brokers.asked_disks
+    login.question.hidden.counts_at_any_size = True
+    for _ in range(2):
+        await login.look()
+        assert login.faults == {HIDDEN: "needs Describe on Topic of 1 more topic"}
+    assert login.brokers.asked_disks == [1, 2, 3]

@@ -56,7 +56,9 @@ async def may_stop(
     wait = _Wait(wait_s)
     while True:
         try:
-            async with open_cluster(target, with_settings=True, counts_hidden=True) as cluster:
+            async with open_cluster(
+                target, with_settings=True, counts_hidden=True, at_any_size=True
+            ) as cluster:
                 found = await _judged(cluster, ids, rack, margin, wait)
             break
         except (Refused, NotSupported) as error:
