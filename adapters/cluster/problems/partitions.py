@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.health import SEVERITY
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.problems.brokers import AWAY, UNREACHABLE, effect_of
-from ktui.adapters.cluster.problems.lacking import Lack, Lacks, lacks_among, lacks_in, lacks_of
+from ktui.adapters.cluster.problems.lacking import STOPPED, Lack, Lacks, lacks_among, lacks_in, lacks_of
 from ktui.adapters.cluster.problems.storage import failed_directories
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
@@ -27,14 +27,14 @@ _ACTS: Final = {
 
 
 def unexplained(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Iterator[Problem]:
-    gone = frozenset(broker.id for broker in snapshot.brokers if broker.state in AWAY)
-    left = _without(lacks_of(snapshot.topics), gone)
+    is_left = _left_over(snapshot, limits)
+    left = {lack: times for lack, times in lacks_of(snapshot.topics).items() if is_left(lack)}
     if not left:
         return
     disks, chooses = failed_directories(snapshot), limits.chooses_among(*_ACTS)
     told: Counter[Lack] = Counter()
     rows = 0
-    for topic, some in _topics(snapshot, gone):
+    for topic, some in _topics(snapshot, is_left):
         if rows == MOST_TOPICS and not chooses:
             break
         lacks = Counter(lack for _, lack in some)
@@ -72,26 +72,32 @@ def _problem(about: About, lacks: Lacks, since: float | None, disks: Mapping[int
 
 
 def _topics(
-    snapshot: ClusterSnapshot, gone: frozenset[int]
+    snapshot: ClusterSnapshot, is_left: Callable[[Lack], bool]
 ) -> Iterator[tuple[Topic, list[tuple[int, Lack]]]]:
     """The worst first: not all of them have a row with their name."""
     chunks = [
         chunk
         for chunk in snapshot.topics.chunks
-        if chunk.health.troubled and _without(lacks_among(chunk), gone)
+        if chunk.health.troubled and any(map(is_left, lacks_among(chunk)))
     ]
     for which in SEVERITY[:-1]:
         for chunk in chunks:
             for topic in chunk.topics if chunk.health.of_class(which) else ():
                 if topic.health.worst is which:
-                    some = [(index, lack) for index, lack in lacks_in(topic) if gone.isdisjoint(lack.out)]
+                    some = [(index, lack) for index, lack in lacks_in(topic) if is_left(lack)]
                     if some:
                         yield topic, some
 
 
-def _without(lacks: Lacks, gone: frozenset[int]) -> Lacks:
-    """What no broker that is away explains."""
-    return {lack: times for lack, times in lacks.items() if gone.isdisjoint(lack.out)}
+def _left_over(snapshot: ClusterSnapshot, limits: OwnLimits) -> Callable[[Lack], bool]:
+    """What no broker that is away explains. One that the user ignores must not hide that clients are stopped."""
+    gone = {broker.id: AWAY[broker.state] for broker in snapshot.brokers if broker.state in AWAY}
+    listed = {
+        broker
+        for broker, kind in gone.items()
+        if not limits.ignores(Problem(kind, About(broker=broker), Severity.AMBER))
+    }
+    return lambda lack: (listed if lack.which in STOPPED else gone.keys()).isdisjoint(lack.out)
 
 
 def _less(lacks: Lacks, told: Lacks) -> Lacks:

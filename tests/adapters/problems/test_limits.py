@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.connections.target import Target
 from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.problems.limits import OwnLimits
 from ktui.adapters.problems.model import About, Kind, Problem, Severity
-from tests.tui.builders import NOW, kraft, partition, topic
+from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 HOUR = 3_600.0
 LIMITS = OwnLimits((("nightly-*", 12 * HOUR),), ("one-copy:test-*",))
@@ -62,3 +63,15 @@ async def test_a_cluster_obeys_those_of_its_profile() -> None:
     seen = kraft([topic("test-a", [partition(0, (1,))]), topic("audit", [partition(0, (1,))])])
     told = made.pictures.problems.look(seen, now=NOW).problems
     assert [problem.key for problem in told] == ["one-copy:audit"]
+
+
+def test_a_broker_that_is_ignored_does_not_hide_partitions_that_refuse_writes() -> None:
+    topics = [
+        topic("audit", [partition(0, (1, 2, 3), isr=(1, 2))]),
+        topic("orders", [partition(0, (1, 2, 3), isr=(1,))]),
+    ]
+    seen = kraft(topics, brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
+    assert [one.key for one in ProblemWatch().look(seen, now=NOW).wrong] == ["broker-missing:3"]
+    watch = ProblemWatch()
+    watch.limits = OwnLimits(ignore=("broker-missing:3",))
+    assert [one.key for one in watch.look(seen, now=NOW).wrong] == ["under-min-isr:orders"]
