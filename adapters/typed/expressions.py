@@ -10,9 +10,10 @@ import re
 import sys
 import threading
 import warnings
+from bisect import bisect_right
 from functools import lru_cache
 from importlib import import_module
-from math import factorial
+from math import comb
 from typing import TYPE_CHECKING, Final
 
 if TYPE_CHECKING:
@@ -81,7 +82,10 @@ def _prepared(source: str, flags: int) -> tuple[re.Pattern[str], int]:
     if _REPEATED_GROUP.search(bare):
         return expression, 0
     parts = len(_REPEAT.findall(bare)) + 1
-    return expression, sys.maxsize if parts == 1 else int((_QUICK_STEPS * factorial(parts)) ** (1 / parts))
+    if parts == 1:
+        return expression, sys.maxsize
+    lengths = range(1, _QUICK_STEPS)
+    return expression, bisect_right(lengths, _QUICK_STEPS, key=lambda length: comb(length + parts, parts))
 
 
 def _is_found_within(limit_s: float, expression: re.Pattern[str], text: str) -> bool:

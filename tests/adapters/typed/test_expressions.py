@@ -25,6 +25,8 @@ def test_a_search_without_end_ends(expression: str, text: str) -> None:
         (r"\w+@", "a" * 2_000_000),
         ("a?" * 40 + "a" * 40 + "b", "a" * 79),
         (r"a*a*a*a*a*a*a*b", "a" * 249),
+        (r"\w*" * 30 + "!", "customer_profiles"),
+        ("|".join(rf"team{number}\..*" for number in range(200)), "orders"),
     ],
 )
 def test_what_python_would_try_for_ever_is_answered(expression: str, text: str) -> None:
