@@ -36,6 +36,10 @@ class ConnectMembers:
         """Whether every group that is needed answered last time."""
         self._workers: dict[str, frozenset[str]] = {}
         """By group, as they were last told."""
+        self._untold: set[str] = set()
+        """Groups that did not tell them this time."""
+        self._left: dict[str, frozenset[str]] = {}
+        """By cluster of Kafka Connect: the workers that were gone when its group last told."""
 
     async def marked(self, connectors: Sequence[Connector]) -> tuple[Connector, ...]:
         """With the workers that are gone; the same connectors where that is not known. Never an AdapterError."""
@@ -46,18 +50,21 @@ class ConnectMembers:
         self._is_found = True
         await self._describe_all()
         gone = {
-            connect: self._gone([each for each in connectors if each.connect == connect])
+            connect: self._gone(connect, [each for each in connectors if each.connect == connect])
             for connect in {each.connect for each in connectors}
         }
         return tuple(without_workers(each, gone[each.connect]) for each in connectors)
 
-    def _gone(self, connectors: Iterable[Connector]) -> frozenset[str]:
+    def _gone(self, connect: str, connectors: Iterable[Connector]) -> frozenset[str]:
         """Of one cluster of Kafka Connect, whose group is the one that has any of its workers."""
         named = {worker for each in connectors for worker in each.workers}
-        known = named | {urlsplit(each.connect).netloc for each in connectors}
-        living = [workers for workers in self._workers.values() if workers & known]
+        known = named | {urlsplit(connect).netloc}
+        living = {name: workers for name, workers in self._workers.items() if workers & known}
         self._is_found = self._is_found and bool(living)
-        return frozenset(named.difference(*living)) if living else frozenset()
+        gone = frozenset(named.difference(*living.values()) if living else ())
+        if self._untold.isdisjoint(living):  # Otherwise a worker that has joined since would look gone.
+            self._left[connect] = gone
+        return gone.intersection(self._left.get(connect, ()))
 
     async def _describe_all(self) -> None:
         names: defaultdict[int, list[str]] = defaultdict(list)
@@ -88,6 +95,7 @@ class ConnectMembers:
         except AdapterError:
             told = dict.fromkeys(names)
         self._is_found = self._is_found and None not in told.values()
+        self._untold = self._untold - told.keys() | {name for name in told if told[name] is None}
         self._workers |= {name: workers for name, workers in told.items() if workers is not None}
 
 

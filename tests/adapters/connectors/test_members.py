@@ -77,3 +77,12 @@ async def test_a_worker_that_is_gone_is_an_event_until_another_takes_over() -> N
     )
     (step,) = told.follow(FOUND)
     assert (step.state, step.is_over) == ("RUNNING", True)
+
+
+async def test_a_worker_that_joins_while_its_group_does_not_tell_is_not_gone() -> None:
+    pool = Pool()
+    members = members_of(pool)
+    await members.marked(FOUND)
+    pool.broker.answers |= connect_group(state="PreparingRebalance")
+    moved = (Connector("a", "sink", "RUNNING", "three:8083", connect="http://one:8083"),)
+    assert await members.marked(moved) == moved
