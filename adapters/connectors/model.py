@@ -191,6 +191,8 @@ class ConnectorsView:
     """Why there is nothing newer."""
     since: float = 0.0
     """When that began."""
+    is_whole: bool = False
+    """Whether other workers tell all that the silent ones would."""
 
     @cached_property
     def by_name(self) -> Mapping[str, Connector]:

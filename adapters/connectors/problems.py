@@ -22,8 +22,8 @@ def connector_problems(view: ConnectorsView, now: float) -> Iterator[Problem]:
 
 
 def are_known(view: ConnectorsView) -> bool:
-    """Whether every worker that was named tells; where none was, there is nothing to know."""
-    return not view.is_asked or (view.connectors is not None and view.reason is None)
+    """Whether a worker of each cluster of Kafka Connect tells; where none was named, there is nothing to know."""
+    return not view.is_asked or (view.connectors is not None and (view.reason is None or view.is_whole))
 
 
 def keys_by_group(view: ConnectorsView) -> Mapping[str, tuple[str, ...]]:

@@ -167,4 +167,5 @@ def joined(views: Sequence[ConnectorsView], pairs: Pairs | None = None) -> Conne
         told_apart(tuple(chain.from_iterable(known))) if known else None,
         "; ".join(str(view.reason) for view in silent) or None,
         min((view.since for view in silent), default=0.0),
+        is_whole=bool(silent) and all(view.reason is None for view in told),
     )

@@ -15,6 +15,7 @@ from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors import clusters
 from ktui.adapters.connectors.clusters import ask_all, worker_at, worker_for_new, worker_with, workers_of
 from ktui.adapters.connectors.model import Connector, ConnectorsView
+from ktui.adapters.connectors.problems import are_known
 from ktui.adapters.connectors.watch import ConnectorWatches, Pairs, joined
 from tests.adapters.connectors.stub_worker import StubWorker
 
@@ -83,6 +84,8 @@ def test_two_workers_of_one_cluster_stay_one_while_they_tell_different_things(fi
     assert {each.connect for each in now.connectors or ()} == {newest}
     assert [each.key for each in now.connectors or ()][:2] == ["s", "t"]
     assert now.reason == first.reason
+    assert are_known(now)
+    assert not are_known(joined([told_by("a", "a is silent", s="a"), told_by("b", t="b")]))
 
 
 def test_two_that_answer_and_share_nothing_are_two_clusters() -> None:
