@@ -83,8 +83,9 @@ class EachControllerPoller(Poller):
             self._is_wanted.clear()
         if None in self._voters.values() or not self._voters:
             await self._look_up()
-        asked = [*self._voters.items(), *((None, address) for address in self._others if not self._voters)]
-        told = tuple(await asyncio.gather(*(self._ask_one(*each) for each in sorted(asked, key=str))))
+        others = [] if self._voters else sorted(self._others, key=str)
+        asked = [*sorted(self._voters.items()), *((None, address) for address in others)]
+        told = tuple(await asyncio.gather(*(self._ask_one(*each) for each in asked)))
         if told != self._told:
             self._told = told
             self.state.sink([ControllersAsked(self.state.stamp(), told)])

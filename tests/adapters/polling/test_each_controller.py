@@ -108,6 +108,19 @@ async def test_a_lost_quorum_is_told_controller_by_controller(controllers: Contr
     }
 
 
+async def test_controllers_are_in_the_order_of_their_numbers(controllers: Controllers) -> None:
+    room, told = state()
+    question = EachControllerPoller(room)
+    places = dict(zip((11, 9, 10), HERE.values(), strict=True))
+    voters = tuple(QuorumReplica(node, 10, 0, 0.25) for node in places)
+    question.learn(
+        QuorumAnswer(Quorum(9, 7, 10, voters, ()), {node: {"C": at} for node, at in places.items()})
+    )
+    question.learn(None)
+    await question.ask()
+    assert list(told_last(told)) == [9, 10, 11]
+
+
 async def test_what_is_the_same_is_told_once_and_who_is_back_is_dated(controllers: Controllers) -> None:
     room, told = state()
     question = EachControllerPoller(room)
