@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import re
+import shlex
 import ssl
 from enum import Enum, auto
 from pathlib import Path
@@ -17,9 +18,9 @@ _BLOCK: Final = re.compile(r"-{5}BEGIN ([A-Z0-9 ]+)-{5}(.*?)-{5}END \1-{5}", re.
 _LINE: Final = 64
 _CERTIFICATES: Final = frozenset({"CERTIFICATE", "X509 CERTIFICATE"})
 _OTHER_FORMS: Final = {
-    "TRUSTED CERTIFICATE": "openssl x509 -in {path} -out {stem}.pem",
-    "PKCS7": "openssl pkcs7 -print_certs -in {path} -out {stem}.pem",
-    "CMS": "openssl pkcs7 -print_certs -in {path} -out {stem}.pem",
+    "TRUSTED CERTIFICATE": "openssl x509 -in {path} -out {pem}",
+    "PKCS7": "openssl pkcs7 -print_certs -in {path} -out {pem}",
+    "CMS": "openssl pkcs7 -print_certs -in {path} -out {pem}",
 }
 """PEM blocks with certificates that the ssl module does not read, and what converts them."""
 _JKS: Final = (b"\xfe\xed\xfe\xed", b"\xce\xce\xce\xce")
@@ -60,7 +61,9 @@ def checked_pem(text: str, what: str, role: StorePurpose, *, path: str = "FILE")
     labels = [label for label, _ in _BLOCK.findall(text)]
     for label in labels:
         if label in _OTHER_FORMS:
-            how = _OTHER_FORMS[label].format(path=path, stem=f"{Path(path).stem}-plain")
+            how = _OTHER_FORMS[label].format(
+                path=_for_shell(path), pem=_for_shell(f"{Path(path).stem}-plain.pem")
+            )
             raise BadSettings(f"{what}: BEGIN {label} is not read here; convert it ({how})")
     normal = normal_pem(text, what)
     has_certificate = not _CERTIFICATES.isdisjoint(labels)
@@ -72,6 +75,11 @@ def checked_pem(text: str, what: str, role: StorePurpose, *, path: str = "FILE")
             f"{what}: there is a certificate in it, but not its private key; one PEM file must hold both"
         )
     return normal
+
+
+def _for_shell(path: str) -> str:
+    """As one word of a command that is pasted; a shell does not expand ~ inside of quotes."""
+    return shlex.quote(str(Path(path).expanduser()))
 
 
 def normal_pem(text: str, what: str) -> str:
@@ -130,7 +138,7 @@ def _der_kind(data: bytes) -> StoreKind:
 
 def advice_for(kind: StoreKind, path: str, given_type: str | None, *, has_key: bool) -> str:
     """What it is and what to do, after the file's name; `has_key`: a private key is wanted from it."""
-    pem = f"{Path(path).stem}.pem"
+    source, pem = _for_shell(path), _for_shell(f"{Path(path).stem}.pem")
     match kind:
         case StoreKind.EMPTY:
             return "is empty"
@@ -139,12 +147,12 @@ def advice_for(kind: StoreKind, path: str, given_type: str | None, *, has_key: b
         case StoreKind.CERTIFICATE:
             return "is a certificate in DER form, without its private key; one PEM file must hold both"
         case StoreKind.KEY:
-            how = f"openssl pkey -inform DER -in {path} -out {pem}"
+            how = f"openssl pkey -inform DER -in {source} -out {pem}"
             return (
                 f"is a private key in DER form; convert it ({how}) and add its certificate to the .pem file"
             )
         case StoreKind.PKCS7:
-            how = f"openssl pkcs7 -inform DER -print_certs -in {path} -out {pem}"
+            how = f"openssl pkcs7 -inform DER -print_certs -in {source} -out {pem}"
             return f"is a PKCS7 file; convert it ({how}) and name the .pem file"
         case _:
             return _conversion(kind, path, given_type, pem, has_key=has_key)
@@ -152,8 +160,9 @@ def advice_for(kind: StoreKind, path: str, given_type: str | None, *, has_key: b
 
 def _conversion(kind: StoreKind, path: str, given_type: str | None, pem: str, *, has_key: bool) -> str:
     name = (given_type or "JKS").upper() if kind is StoreKind.OTHER else kind.name
-    pkcs12 = path if kind is StoreKind.PKCS12 else f"{Path(path).stem}.p12"
-    to_pkcs12 = f"keytool -importkeystore -srckeystore {path} -destkeystore {pkcs12} -deststoretype PKCS12"
+    source = _for_shell(path)
+    pkcs12 = source if kind is StoreKind.PKCS12 else _for_shell(f"{Path(path).stem}.p12")
+    to_pkcs12 = f"keytool -importkeystore -srckeystore {source} -destkeystore {pkcs12} -deststoretype PKCS12"
     to_pem = f"openssl pkcs12 {'' if has_key else '-nokeys '}-in {pkcs12} -out {pem}"
     steps = to_pem if kind is StoreKind.PKCS12 else f"{to_pkcs12}; {to_pem}"
     how = f"convert it ({steps}) and name the .pem file with type PEM"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import random
+import shlex
 import ssl
 import subprocess
 from pathlib import Path
@@ -74,14 +75,15 @@ def complaint(folder: Path, data: bytes, role: StorePurpose) -> str:
 
 
 def test_the_command_that_is_advised_makes_a_store_that_is_read(tmp_path: Path) -> None:
-    pem = AUTHORITY.encode()
+    pem, folder = AUTHORITY.encode(), tmp_path / "Application Support"
+    folder.mkdir()
     for data in (
         openssl("x509", "-trustout", given=pem),
         openssl("crl2pkcs7", "-nocrl", "-certfile", "/dev/stdin", given=pem),
         openssl("crl2pkcs7", "-nocrl", "-certfile", "/dev/stdin", "-outform", "DER", given=pem),
     ):
-        told = complaint(tmp_path, data, StorePurpose.TRUST)
-        command = told[told.index("(openssl") + 1 : told.index(".pem)") + 4].split()
+        told = complaint(folder, data, StorePurpose.TRUST)
+        command = shlex.split(told[told.index("(openssl") + 1 : told.index(".pem)") + 4])
         subprocess.run(command, check=True, capture_output=True, cwd=tmp_path)
         assert read_pem_store(str(tmp_path / command[-1]), "x", StorePurpose.TRUST) == AUTHORITY
     key = openssl("pkey", "-outform", "DER", given=CLIENT.encode())
