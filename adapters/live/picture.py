@@ -140,6 +140,9 @@ class PictureMaker:
     def listen(self, listener: PictureListener) -> None:
         self._listeners.append(listener)
 
+    def stop_telling(self, listener: PictureListener) -> None:
+        self._listeners = [each for each in self._listeners if each is not listener]
+
     def snapshot(self) -> ClusterSnapshot:
         """The newest, before it is in a picture."""
         return self.reducer.snapshot

@@ -120,6 +120,7 @@ class Session:
 
     def finish(self) -> None:
         """Write what waits, and close. OSError."""
+        self._cluster.pictures.stop_telling(self._recorder)
         self._recorder.close()
 
 

@@ -10,9 +10,30 @@ import pytest
 
 from ktui.adapters.live.picture import PictureMaker
 from ktui.adapters.rates.store import RateStore
+from ktui.adapters.rates.view import EMPTY_VIEW
+from ktui.adapters.recordings.recorder import Recorder
 from ktui.adapters.recordings.session import Session
 from ktui.adapters.recordings.writer import RecordingFile
 from tests.support.patience import PATIENCE_S
+
+
+def made_up_session(folder: Path, pictures: PictureMaker) -> Session:
+    poll = SimpleNamespace(rates=SimpleNamespace(store=RateStore(), pin=lambda topics: None))
+    cluster: Any = SimpleNamespace(poll=poll, last_error=lambda: None, period_s=lambda: 1.0)
+    cluster.pictures, cluster.heard_at = pictures, lambda: None
+    return Session(cluster, RecordingFile(folder / "made-up.ktui", limit_bytes=1 << 20), "made-up")
+
+
+async def test_a_recorder_that_has_finished_is_told_nothing_more(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    pictures, told = PictureMaker(), list[object]()
+    monkeypatch.setattr(Recorder, "rates", told.append)
+    session = made_up_session(tmp_path, pictures)
+    pictures.take_rates(EMPTY_VIEW)
+    session.finish()
+    pictures.take_rates(EMPTY_VIEW)
+    assert told == [EMPTY_VIEW]
 
 
 async def test_a_recording_is_as_long_as_asked_for_when_the_clock_is_set_back(
@@ -20,10 +41,7 @@ async def test_a_recording_is_as_long_as_asked_for_when_the_clock_is_set_back(
 ) -> None:
     monkeypatch.setattr("ktui.adapters.recordings.session.FRAME_S", 0.01)
     monkeypatch.setattr(time, "time", lambda: 0.0)
-    poll = SimpleNamespace(rates=SimpleNamespace(store=RateStore(), pin=lambda topics: None))
-    cluster: Any = SimpleNamespace(poll=poll, last_error=lambda: None, period_s=lambda: 1.0)
-    cluster.pictures, cluster.heard_at = PictureMaker(), lambda: None
-    session = Session(cluster, RecordingFile(tmp_path / "made-up.ktui", limit_bytes=1 << 20), "made-up")
+    session = made_up_session(tmp_path, PictureMaker())
     async with asyncio.timeout(PATIENCE_S):
         await session.record(lambda: None, until=time.monotonic() + 0.02)
     session.finish()
