@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
 from math import inf
+from operator import is_
 from typing import Final
 
 from ktui.adapters.cluster.min_isr import any_strict
@@ -77,7 +78,7 @@ class ProblemWatch:
     ) -> ProblemsView:
         """`now`: seconds since the epoch."""
         seen = (snapshot, groups, connectors)
-        is_same = len(self._seen) == len(seen) and all(map(_is, self._seen, seen))
+        is_same = len(self._seen) == len(seen) and all(map(is_, self._seen, seen))
         if is_same and now < self.changes_at:
             return self._book.view
         if not self._seen or self._seen[0] is not snapshot:
@@ -98,10 +99,6 @@ class ProblemWatch:
             found += [problem for rule in in_turn(BY_TOPIC) for problem in rule(snapshot, limits)]
             self._of_cluster = found
         self._judged = snapshot
-
-
-def _is(one: object, other: object) -> bool:
-    return one is other
 
 
 def _not_known(snapshot: ClusterSnapshot) -> Sequence[str]:

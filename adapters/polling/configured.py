@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import AdapterError, BadSettings, NoAnswer
 from ktui.adapters.connections.link import Lane
@@ -43,8 +42,7 @@ async def configured_controllers(state: PollState) -> Configured:
 
 
 def _brokers(state: PollState) -> Iterator[int]:
-    up = [broker.id for broker in state.brokers.values() if broker.state is BrokerState.UP]
-    yield from state.nearest_first(up)[:_ASKED]
+    yield from state.nearest_first(state.up)[:_ASKED]
 
 
 def voters_in(text: str) -> dict[int, Address]:

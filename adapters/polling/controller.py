@@ -14,7 +14,7 @@ from typing import Final
 
 from ktui import old_names_of
 from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, QuorumObserved
-from ktui.adapters.cluster.model import BrokerState, Controller, Mode
+from ktui.adapters.cluster.model import Controller, Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, NotPermitted, NotSupported, Refused
 from ktui.adapters.connections.link import Lane
@@ -212,7 +212,7 @@ class ControllerPoller(Poller):
     def _witnesses(self) -> list[ControllerNode]:
         named = [each for each in self.state.target.bootstrap_controllers if each not in self.foreign]
         controllers = [*named, *self._endpoints.values(), *self._configured]
-        up = [broker.id for broker in self.state.brokers.values() if broker.state is BrokerState.UP]
+        up = self.state.up
         shift = self._rounds % len(up) if up else 0
         self._rounds += 1
         return [*dict.fromkeys(controllers), *(up[shift:] + up[:shift])[:WITNESSES]]

@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import Final
 
 from ktui import old_names_of
-from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.common.errors import AdapterError, NoAnswer, NotPermitted
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
@@ -35,9 +34,8 @@ class DefaultsPoller(Poller):
 
     async def ask(self) -> None:
         await self.state.is_oriented.wait()
-        up = [broker.id for broker in self.state.brokers.values() if broker.state is BrokerState.UP]
         error: AdapterError = NoAnswer("no broker is up")
-        for broker in self.state.nearest_first(up)[:ASKED]:
+        for broker in self.state.nearest_first(self.state.up)[:ASKED]:
             link = self.state.pool.link(broker, Lane.BULK, timeout_s=QUICK_S)
             try:
                 self.state.log.defaults = await describe_broker_defaults(link, broker)

@@ -6,7 +6,6 @@ import asyncio
 from typing import Final
 
 from ktui.adapters.cluster.events import LogDirsObserved
-from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.polling.poller import QUICK_S, Poller
@@ -25,8 +24,7 @@ class DisksPoller(Poller):
 
     async def ask(self) -> None:
         await self.state.is_oriented.wait()
-        up = [broker.id for broker in self.state.brokers.values() if broker.state is BrokerState.UP]
-        await asyncio.gather(*map(self._ask_one, up))
+        await asyncio.gather(*map(self._ask_one, self.state.up))
 
     async def _ask_one(self, broker: int) -> None:
         link = self.state.pool.link(broker, Lane.BULK, timeout_s=QUICK_S)

@@ -11,7 +11,7 @@ from time import monotonic
 from typing import Final
 
 from ktui.adapters.cluster.events import ClusterIdentified, LogDirsObserved, MovingChanged, VersionsInferred
-from ktui.adapters.cluster.model import VERSIONS, BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import VERSIONS, ClusterSnapshot, Mode
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer, NotPermitted
 from ktui.adapters.connections.answer_times import timed
 from ktui.adapters.connections.link import Lane, Link
@@ -37,10 +37,6 @@ AT_ONCE: Final = 8
 
 OnSizes = Callable[[int, Mapping[str, Mapping[int, int]], float], Awaitable[None]]
 """Is called with a broker, the bytes of its replicas by topic and partition index, and `time.monotonic()` of them."""
-
-
-def _up(state: PollState) -> list[int]:
-    return [broker.id for broker in state.brokers.values() if broker.state is BrokerState.UP]
 
 
 class MovesPoller(Poller):
@@ -108,7 +104,7 @@ class EachBrokerPoller(Poller):
         super().hurry()
 
     async def ask_each(self) -> None:
-        up, now = _up(self.state), monotonic()
+        up, now = self.state.up, monotonic()
         is_whole = now - self._all_asked_at >= self.whole_period_s() * self.state.pace
         due = up if is_whole or self._is_hurried or not self._silent else [b for b in up if b in self._silent]
         if due is up:
@@ -156,7 +152,7 @@ class ModePoller(EachBrokerPoller):
         if self.state.mode is Mode.UNKNOWN:
             self._tell_mode(await api_versions(self.state.any_broker()), None)
             await self.state.is_oriented.wait()
-        brokers = _up(self.state)
+        brokers = self.state.up
         self._modes = {broker: mode for broker, mode in self._modes.items() if broker in brokers}
         await self.ask_each()
         self._on_releases(self._releases.values())
@@ -165,7 +161,7 @@ class ModePoller(EachBrokerPoller):
 
     async def refusing(self) -> frozenset[int]:
         """Brokers that are called up and refuse connections, while others answer: their cluster misses them later."""
-        up = _up(self.state)
+        up = self.state.up
         suspects = [broker for broker in up if broker in self._refusing]
         await asyncio.gather(*(self._try_again(broker) for broker in suspects))
         is_any_heard = any(broker not in self._silent for broker in up)
@@ -233,7 +229,7 @@ class LogDirsPoller(EachBrokerPoller):
 
     async def ask(self) -> None:
         await self.state.is_oriented.wait()
-        brokers = _up(self.state)
+        brokers = self.state.up
         self._bytes = {broker: self._bytes.get(broker, 0) for broker in brokers}
         await self.ask_each()
 

@@ -9,7 +9,7 @@ import asyncio
 from collections.abc import Callable, Collection, Sequence
 from typing import Final
 
-from ktui.adapters.cluster.model import THROTTLE, BrokerState
+from ktui.adapters.cluster.model import THROTTLE
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer, Refused
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.polling.poller import Poller, PollState
@@ -54,7 +54,7 @@ class ThrottlesPoller(Poller):
     async def ask(self) -> None:
         await self.state.is_oriented.wait()
         await asyncio.gather(*(question.first_round.wait() for question in self._before))
-        up = [broker.id for broker in self.state.brokers.values() if broker.state is BrokerState.UP]
+        up = self.state.up
         limited = dict(zip(up, await asyncio.gather(*map(self._lists_of, up)), strict=True))
         before = self._silent
         self._silent = [f"broker {broker}" for broker, named in limited.items() if named is None]
