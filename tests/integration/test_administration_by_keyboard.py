@@ -180,7 +180,7 @@ def test_groups_by_keyboard(real: Real) -> None:
         terminal.wait_for("● OK", 60)
         go(terminal, f"group {group.name}", has(group.topic, "Empty"))
         terminal.press("R")
-        ask(terminal, "Set the offsets of")
+        ask(terminal, "Set the offsets of", "left")
         answer(terminal, "3 → 0", "yes", "Set the offsets of")
         assert group.offsets() == {0: 0, 1: 2}
 

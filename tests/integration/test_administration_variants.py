@@ -147,7 +147,7 @@ def test_by_keyboard_a_principal_with_few_rights_is_told_before(guarded: Guarded
         terminal.wait_gone("╭", 30)
         terminal.press("R")
         terminal.wait_for("Set the offsets of", 30)
-        terminal.press("ctrl+s")
+        terminal.press("left", "ctrl+s")
         terminal.wait_for("needs the right Read on group", 30)
     assert guarded.committed() == {f"{TOPIC}-0": 1}
 

@@ -89,8 +89,8 @@ def test_a_reset_is_a_dry_run_unless_told_otherwise(group: Group) -> None:
     told = group.real.ktui("group", "reset", group.name, "--to-earliest")
     assert told.returncode == 0, told.stderr
     first, second = told.stdout.splitlines()
-    assert first.startswith(f"{group.topic} 0   3 → 0   lag 10 then   next 20")
-    assert second.startswith(f"{group.topic} 1   2 → 0   lag 10 then   next 20")
+    assert first.startswith(f"{group.topic} 0   3 → 0   lag 10 afterwards   next: 20")
+    assert second.startswith(f"{group.topic} 1   2 → 0   lag 10 afterwards   next: 20")
     assert "nothing was changed" in told.stderr
     assert group.offsets() == {0: 3, 1: 2}
     assert not (group.real.state / "ktui" / "audit.jsonl").exists()
@@ -156,7 +156,7 @@ def test_a_group_is_deleted(group: Group) -> None:
     [
         (["reset", "nobody", "--to-earliest"], 1, "There is no group nobody"),
         (["delete", "nobody", "--confirm", "nobody"], 1, "There is no group nobody"),
-        (["reset", "G"], 2, "Give one of --to-earliest"),
+        (["reset", "G"], 2, "Give one of --skip-record"),
         (["reset", "G", "--to-time", "soon"], 2, "--to-time: write a time as"),
         (["reset", "G", "--to-latest", "--execute", "--read-only"], 3, "Read-only"),
         (["delete", "G", "--confirm", "G", "--expect-cluster-id", "other"], 3, "other"),

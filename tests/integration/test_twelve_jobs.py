@@ -169,6 +169,7 @@ def look_around(hands: Hands, real: Real) -> None:
     hands.press("6", until="mailer")
     hands.press("W", until="Why is mailer behind?")
     hands.press("R", until="Set the offsets of mailer")
+    hands.press("left", until="◂ the first record")
     hands.press("ctrl+s", until="Type yes")
     hands.confirm("1 → 0", "Set the offsets of mailer in 3 partitions")
     hands.home()

@@ -152,6 +152,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         unread = await unread_words(context.admin, topics, places, aimed.ends, words)
         skipped = (
             f"{change.group} will not read {part_text(key)} offset {record.offset:,}: {words(record)}."
+            f"{_gap(there.offsets[key], record.offset)}"
             for key, record in aimed.skipped.items()
         )
         return Draft(
@@ -290,6 +291,15 @@ async def _aimed(
     return _Aimed(aimed, end, skipped, warnings)
 
 
+def _gap(committed: int, skipped: int) -> str:
+    """Why the offset moves by more than one: markers of transactions, and what was aborted, compacted or deleted."""
+    return (
+        f" From offset {committed:,} up to it there is no other record to read."
+        if committed < skipped
+        else ""
+    )
+
+
 def _facts(
     moves: Sequence[Move], ends: Mapping[PartKey, int], scope: int, next_records: Mapping[PartKey, str]
 ) -> Iterator[str]:
@@ -297,8 +307,8 @@ def _facts(
         before = "nothing" if move.before is None else f"{move.before:,}"
         key = (move.topic, move.index)
         lag, record = ends[key] - move.after, next_records.get(key)
-        then = "" if record is None else f"   next {record}"
-        yield f"{move.topic} {move.index}   {before} → {move.after:,}   lag {lag:,} then{then}"
+        then = "" if record is None else f"   next: {record}"
+        yield f"{move.topic} {move.index}   {before} → {move.after:,}   lag {lag:,} afterwards{then}"
     if len(moves) > _MOST_FACTS:
         yield f"and {len(moves) - _MOST_FACTS:,} partitions more"
     if len(moves) < scope:

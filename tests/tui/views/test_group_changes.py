@@ -65,7 +65,7 @@ async def test_offsets_are_set_after_each_was_shown(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         assert "Set the offsets of a group: billing" in ui.text
-        await ui.press("right", "right", "tab")
+        await ui.press("left", "left", "left", "tab")
         await ui.type("7x")
         await ui.press("tab")
         assert "must be a whole number" in ui.text
@@ -79,12 +79,20 @@ async def test_offsets_are_set_after_each_was_shown(stage: Stage) -> None:
         assert list(stage.groups.offsets["billing"].values()) == [7, 7]
 
 
+async def test_what_the_form_opens_on_rewinds_nothing(stage: Stage) -> None:
+    async with on_billing(stage) as ui:
+        await opened(ui, "R")
+        assert "skip one record" in ui.line_with("To  ")
+        await ui.press("ctrl+s")
+        await ui.until(lambda: "Say in which partition" in ui.text)
+
+
 async def test_on_a_partition_only_this_one_is_meant(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await ui.press("enter", "j")
         await opened(ui, "R")
         assert "orders:1" in ui.text
-        await ui.press("ctrl+s")
+        await ui.press("left", "ctrl+s")
         await ui.until(lambda: "orders 1   4 → 0" in ui.text)
         assert "orders 0" not in ui.text
 
@@ -107,7 +115,7 @@ async def test_offsets_are_saved_and_set_again(
         assert file.read_text() == "orders,0,900\norders,1,1000\n"
         file.write_text("orders;0;9\r\norders;1;x\r\n")
         await opened(ui, "R")
-        await ui.press("left", "tab")
+        await ui.press("left", "left", "tab")
         await ui.type(file.name)
         await ui.press("ctrl+s")
         await ui.until(lambda: "line 2: 'x' is not an offset" in ui.text)
@@ -134,9 +142,7 @@ async def test_a_page_in_a_browser_does_not_read_the_files_of_the_server(
     monkeypatch.setenv("TEXTUAL_DRIVER", "textual.drivers.web_driver:WebDriver")
     async with on_billing(stage) as ui:
         await opened(ui, "R")
-        await ui.press("left")
-        assert "skip one record" in ui.line_with("To  ")
-        await ui.press("left")
+        assert "the first record" in ui.text
         assert "a file" not in ui.text
 
 
@@ -144,7 +150,7 @@ async def test_offsets_are_set_to_a_time_of_the_zone_that_is_shown(stage: Stage)
     async with on_billing(stage) as ui:
         ui.app.state.times = Times(zone=timezone(timedelta(hours=-5)))
         await opened(ui, "R")
-        await ui.press("right", "right", "right", "tab")
+        await ui.press("right", "right", "tab")
         await ui.type("2025-01-31 09:00")
         await ui.press("ctrl+s")
         await ui.until(lambda: "To the first record of 2025-01-31 09:00:00 UTC-05:00 or later." in ui.text)
@@ -154,7 +160,7 @@ async def test_a_time_is_counted_from_when_it_is_sent(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         ui.feed.clocks.passed += 600
-        await ui.press("right", "right", "right", "tab")
+        await ui.press("right", "right", "tab")
         await ui.type("5m ago")
         await ui.press("ctrl+s")
         sent = datetime.fromtimestamp(NOW + 300, UTC)

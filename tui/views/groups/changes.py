@@ -6,14 +6,10 @@ from ktui.adapters.changes.registry import BY_NAME
 from ktui.tui.actions.selected import Selection
 from ktui.tui.dialogs.host import DialogHost
 from ktui.tui.dialogs.opening import ask
-from ktui.tui.kinds.groups import GroupHere
 
 
 async def reset(app: DialogHost, chosen: Selection) -> None:
-    """Of the topic or partition under the cursor, if there is one; where the group is stuck, past that record."""
+    """Of the topic or partition under the cursor, if there is one."""
     indexes = ",".join(map(str, chosen.partitions.get(chosen.topic or "", ())))
     offered = {"only": f"{chosen.topic}:{indexes}" if indexes else chosen.topic or ""}
-    group = chosen.one(GroupHere)
-    if group is not None and group.is_stuck:
-        offered["aim"] = "skip one record"
     await ask(app, BY_NAME["reset-offsets"], chosen, offered)

@@ -124,7 +124,7 @@ async def test_only_some_partitions_and_topics_without_offsets(stage: Stage) -> 
     assert plan.command.startswith(
         "ktui group reset billing --to-latest --topic orders:1 --topic others --execute"
     )
-    assert "others 0   nothing → 10   lag 0 then" in plan.facts
+    assert "others 0   nothing → 10   lag 0 afterwards" in plan.facts
 
 
 async def test_the_records_that_would_be_read_next_are_told(
@@ -136,13 +136,16 @@ async def test_the_records_that_would_be_read_next_are_told(
 
     monkeypatch.setattr(partition_reads, "next_record", next_record)
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.OFFSET, 5, only=(("orders", (0,)),)))
-    assert plan.facts == ("orders 0   3 → 5   lag 5 then   next 1970-01-01 00:00:06 UTC, key c42",)
+    assert plan.facts == ("orders 0   3 → 5   lag 5 afterwards   next: 1970-01-01 00:00:06 UTC, key c42",)
     stage.operator = Operator(stage.admin, Target(mask_rules=(MaskRule("*", part=RecordPart.KEY),)))
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.SKIP, only=(("orders", (0,)),)))
     assert isinstance(plan.change, ResetOffsets)
     # The record at offset 3 is gone by compaction: the next one is at 4.
     assert plan.change.moves == (Move("orders", 0, 3, 5),)
-    assert plan.warnings[0] == "billing will not read orders 0 offset 4: 1970-01-01 00:00:04 UTC, key ***."
+    assert plan.warnings[0] == (
+        "billing will not read orders 0 offset 4: 1970-01-01 00:00:04 UTC, key ***."
+        " From offset 3 up to it there is no other record to read."
+    )
     assert "--skip-record --topic orders:0 --execute" in plan.command
 
 
@@ -223,7 +226,7 @@ async def test_a_group_gets_offsets_before_it_starts(stage: Stage, monkeypatch: 
     stage.groups.errors[Api.FIND_COORDINATOR] = [15]  # the topic of the offsets is only being made
     plan = await stage.plan(ResetOffsets("later", ResetTarget.OFFSET, 7, only=(("orders", (1,)),)))
     assert plan.warnings[0] == "There is no group later yet: this makes it. Check its name."
-    assert plan.facts == ("orders 1   nothing → 7   lag 3 then",)
+    assert plan.facts == ("orders 1   nothing → 7   lag 3 afterwards",)
     outcome = await stage.operator.apply(plan, typed="yes")
     assert outcome.sentence == "Set the offsets of later in 1 partition."
     assert stage.groups.offsets["later"] == {("orders", 1): 7}

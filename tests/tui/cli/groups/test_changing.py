@@ -124,7 +124,7 @@ async def test_no_group_is_set_when_one_has_members(
 ) -> None:
     changes = resets_of(["audit", "billing"], **{**NOWHERE, "to_offset": 9})
     assert await reset_groups(Target(), changes, exports=False, executes=False) == 0
-    assert capsys.readouterr().out.splitlines()[:2] == ["audit:", "orders 0   3 → 9   lag 1 then"]
+    assert capsys.readouterr().out.splitlines()[:2] == ["audit:", "orders 0   3 → 9   lag 1 afterwards"]
     groups.members["billing"] = [MEMBER]
     with pytest.raises(Refused, match="stop them first"):
         await reset_groups(Target(), changes, exports=False, executes=True)
