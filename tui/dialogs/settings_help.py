@@ -6,6 +6,7 @@ import re
 from collections.abc import Mapping
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.changes.topics.configs import for_people
 from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
@@ -33,7 +34,7 @@ def about(key: str, known: Known, *, tells_value: bool = True) -> str:
     words = whole_sentences(safe(" ".join(_TAG.sub("", value.documentation or "").split())))
     if not tells_value:
         return f"{safe(key)}{_kind(value, ' is')}. {words}".strip()
-    now = "***" if value.is_sensitive else safe(value.value or "(none)")
+    now = "***" if value.is_sensitive else safe(for_people(key, value.value or "(none)"))
     return f"{safe(key)} is {now} ({value.source.value}){_kind(value, ',')}. {words}".strip()
 
 

@@ -78,9 +78,10 @@ async def test_a_setting_is_shown_with_its_documentation_and_its_difference(stag
     async with on_topics(stage) as ui:
         await opened(ui, "G", "e")
         assert "Settings of payments" in ui.text
-        await ui.type("retention.ms")
+        await ui.type("ret")
         await ui.until(lambda: "What retention.ms does." in ui.text)
-        assert "retention.ms is 1000 (topic)" in ui.text
+        assert "retention.ms is 1s (topic)" in ui.text
+        assert "no such setting" not in ui.text
         await ui.press("tab", "tab")
         await ui.type("5000")
         await ui.press("ctrl+s")

@@ -48,14 +48,14 @@ class EditConfigForm(FormScreen):
         value = self._known.get(key or "")
         text = "" if value is None or value.is_sensitive or value.value is None else value.value
         self._offered = text
-        names = tuple(sorted(self._known, key=lambda name: (name not in _MEANT_FIRST, name)))
+        names = self._names = tuple(sorted(self._known, key=lambda name: (name not in _MEANT_FIRST, name)))
         fields: tuple[FieldSpec, ...] = (
             FieldSpec(
                 "key", "Setting", value=key or "", required=True, suggestions=names,
-                hint="→ takes what is suggested",
+                hint="its beginning is enough: what is suggested counts",
             ),
             FieldSpec("what", "Do", kind=FieldKind.CHOICE, choices=(SET, RESET, SEVERAL), value=SET),
-            FieldSpec("value", "Value", value=text),
+            FieldSpec("value", "Value", value=text, hint="times and sizes also as 2d, 36h, 1 GiB"),
             replace(line_of(SETTINGS), required=False, suggestions=names, when=("what", frozenset({SEVERAL}))),
         )  # fmt: skip
         if first.kind is ResourceType.BROKER:
@@ -72,6 +72,14 @@ class EditConfigForm(FormScreen):
             action="Show the difference",
             intro=(line(Run("Only what you name changes; all other settings stay.", Tone.MUTED)),),
         )
+
+    def values(self) -> dict[str, str]:
+        """The beginning of a name stands for the name that is suggested."""
+        values = super().values()
+        key = values["key"].strip()
+        if key and key not in self._known:
+            values["key"] = next((name for name in self._names if name.startswith(key)), key)
+        return values
 
     def faults(self, values: Values) -> Values:
         key = values["key"].strip()
