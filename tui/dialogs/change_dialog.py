@@ -12,6 +12,7 @@ from textual.message import Message
 from ktui.adapters.changes.change import Change, ConfirmKind
 from ktui.adapters.changes.plan import ChangeProgress, Plan
 from ktui.adapters.changes.registry import operation_of
+from ktui.adapters.changes.topics.several import MOST
 from ktui.adapters.common.errors import AdapterError, NotSupported
 from ktui.tui.console.asking import on_feed
 from ktui.tui.console.state import ConsoleState
@@ -63,12 +64,14 @@ class ChangeDialog(ConfirmName):
     ) -> None:
         operation = operation_of(change)
         asked = operation.confirmation(change)
-        self._subject = operation.subject(change).text
+        subject = operation.subject(change)
+        self._subject = subject.text
+        names = (line(safe(", ".join(subject.names[:MOST]))),) if len(subject.names) > 1 else ()
         settings = state.settings
         blanks = ", with the blanks at its ends:" if asked.has_blanks_at_ends else ":"
         super().__init__(
             title,
-            (where_line(self._subject, settings.name, settings.environment), READING),
+            (where_line(self._subject, settings.name, settings.environment), *names, READING),
             expected=safe(asked.expected),
             action=action,
             prompt=prompt or f"{_PROMPTS[asked.kind]}{blanks}",

@@ -13,6 +13,8 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 
 Result = TypeVar("Result")
 LEAST_BODY_HEIGHT = 2
+WIDE_FROM = 140
+"""Columns of a terminal in which a dialog is wider, unless something stands to its left."""
 
 
 class Dialog(ModalScreen[Result]):
@@ -24,12 +26,13 @@ class Dialog(ModalScreen[Result]):
         width: 76; max-width: 100%; height: auto; max-height: 100%;
         padding: 0 1; border: round $border; background: $background; color: $foreground;
     }
+    Dialog > #box.wide:first-child { width: 120; }
     Dialog #buttons { height: 1; margin-top: 1; }
     Dialog LinesPanel { height: auto; }
     """
 
     def make_box(self, title: str, *parts: Widget) -> Vertical:
-        box = Vertical(*parts, id="box")
+        box = Vertical(*parts, id="box", classes="wide" if self.app.size.width >= WIDE_FROM else "")
         box.border_title = Content(title)
         return box
 

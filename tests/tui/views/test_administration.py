@@ -142,6 +142,8 @@ async def test_several_marked_topics_are_listed_and_deleted_by_phrase(stage: Sta
         assert "Delete 2 topics" in ui.text
         assert "payments   12 partitions" in ui.text
         assert "delete 2 topics" in ui.text
+        await ui.press("ctrl+y")
+        assert ui.app.clipboard.startswith("ktui topic delete ")
         await ui.type("delete 3 topics")
         await ui.press("enter")
         assert "Nothing was done" in ui.text
@@ -151,6 +153,17 @@ async def test_several_marked_topics_are_listed_and_deleted_by_phrase(stage: Sta
         await ui.press("enter")
         await ui.until(lambda: "Deleted 2 topics." in ui.text)
         assert len(stage.admin.sent) == 2
+
+
+async def test_marked_topics_are_named_before_their_plan_is_there(
+    stage: Stage, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(stage.cluster.operator, "plan", lambda change: asyncio.Event().wait())
+    async with on_topics(stage) as ui:
+        await ui.press("G", "space", "g", "space")
+        await opened(ui, "ctrl+d")
+        assert "Reading what would be changed" in ui.text
+        assert ", payments" in ui.text or "payments, " in ui.text
 
 
 async def test_marks_are_taken_away_at_once(stage: Stage) -> None:

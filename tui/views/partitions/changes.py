@@ -53,6 +53,9 @@ async def move(app: DialogHost, chosen: Selection) -> None:
 
     notes: list[str] = []
     offered = {"topics": ", ".join(map(safe, chosen.topics))}
+    topics = filter(None, map(app.state.newest.topics.get, chosen.topics or chosen.partitions))
+    if {topic.replication_factor for topic in topics} == {1}:
+        offered["how replication factor"] = "2"
     if (broker := chosen.one(BrokerHere)) is not None:
         offered |= {"how": OFF_BROKER, "how broker": str(broker.id), "topics": safe(broker.topic or "")}
     count = sum(map(len, chosen.partitions.values()))
