@@ -115,7 +115,7 @@ def with_advice(error: AdapterError) -> str:
     if isinstance(error, Refused) and error.name == "MISMATCHED_ENDPOINT_TYPE":
         return f"{error}; try: a broker's address with -b, a controller's with --bootstrap-controller"
     helps = _by_words(str(error)) if isinstance(error, NoAnswer) else None
-    return f"{error}; try: {helps}" if helps else str(error)
+    return f"{str(error).rstrip('.')}; try: {helps}" if helps else str(error)
 
 
 def _by_words(reason: str, known: Sequence[tuple[str, str]] = _BY_WORDS) -> str | None:

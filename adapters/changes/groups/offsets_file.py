@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import csv
 import io
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -32,25 +32,40 @@ def offsets_text(offsets: Mapping[str, Mapping[PartKey, int]]) -> str:
     return stream.getvalue()
 
 
-def read_offsets(path: str | Path, groups: Sequence[str]) -> GroupOffsets:
-    """Those of these groups; BadSettings names the line that cannot be used."""
+def read_offsets(
+    path: str | Path, groups: Sequence[str], tell: Callable[[str], object] = lambda _: None
+) -> GroupOffsets:
+    """Those of these groups; BadSettings names the line that cannot be used. `tell` hears of other groups."""
     found: GroupOffsets = {group: {} for group in groups}
+    others: dict[str, int] = {}
     for number, line in enumerate(read_text(path).split("\n"), 1):
         cells = _cells(line)
         if not any(cells) or _is_heading(cells):
             continue
         try:
             group, key, offset = _entry(cells, groups)
+            group = _with_blanks(group, line, groups)
             if found.get(group, {}).get(key, offset) != offset:
                 raise ValueError(f"{key[0]} {key[1]} has another offset further up")
         except ValueError as error:
             raise BadSettings(f"{path}: line {number}: {error}.") from None
         if group in found:
             found[group][key] = offset
+        else:
+            others.setdefault(group, number)
+    for group, number in list(others.items())[:1]:
+        more = f", and those of {len(others) - 1} more" if len(others) > 1 else ""
+        tell(f"{path}: the lines of group {group!r} (first: line {number}) are passed over{more}")
     missing = next((group for group, parts in found.items() if not parts), None)
     if missing is not None:
         raise BadSettings(f"{path} has no offsets for {missing}.")
     return found
+
+
+def _with_blanks(group: str, line: str, groups: Sequence[str]) -> str:
+    """Blanks around a cell are dropped, unless they are part of a name that was asked for."""
+    named = (one for one in groups if one.strip() == group and line.lstrip('"').startswith(one))
+    return max(named, key=len, default=group)
 
 
 def _cells(line: str) -> list[str]:

@@ -104,13 +104,18 @@ def load_definition(path: Path) -> CreateTopic:
 
 
 def newest_definition(folder: Path, name: str | None, cluster_id: str | None) -> CreateTopic | None:
-    """The last saved of this cluster, of the topic with this name or of any; None: there is none."""
+    """The last saved of this cluster, of the topic with this name or of any; None: there is none.
+
+    BadSettings where the newest file of this name is damaged: an older one would be taken for it.
+    """
     files = sorted(folder.glob("*.json"), key=lambda path: path.stat().st_mtime_ns, reverse=True)
     for path in files:
         try:
             document = _document(path)
             is_wanted = document["cluster_id"] == cluster_id and name in (None, document["name"])
         except (BadSettings, KeyError):
+            if name is not None and re.match(rf"{re.escape(name)}-\d{{8}}T", path.name):
+                load_definition(path)
             continue
         if is_wanted:
             return load_definition(path)

@@ -47,6 +47,7 @@ def test_a_sentence_ends_with_it() -> None:
     assert with_advice(NobodyReached([refused, refused])).count("; try: ") == 1
     closed = ConnectionBroke("b:9092: SASL: closed; perhaps a login is wanted")
     assert "; try: SASL_SSL" in with_advice(closed)
+    assert "wanted; try: " in with_advice(ConnectionBroke(f"{closed}."))
     assert with_advice(ConnectionBroke("b:9092: no answer within 5 s")) == "b:9092: no answer within 5 s"
     assert with_advice(BadAnswer("does not speak TLS")) == "does not speak TLS"
     assert "try: a broker's address with -b" in with_advice(refusal(Code.MISMATCHED_ENDPOINT_TYPE))

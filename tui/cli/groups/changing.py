@@ -48,7 +48,9 @@ def resets_of(groups: Sequence[str], **given: Any) -> list[ResetOffsets]:
         return changes
     if given["only"]:
         raise click.UsageError("The file names the topics; leave out --topic.")
-    return [reset_to_file(group, file, offsets) for group, offsets in read_offsets(file, groups).items()]
+    return [
+        reset_to_file(group, file, offsets) for group, offsets in read_offsets(file, groups, note).items()
+    ]
 
 
 async def reset_groups(

@@ -17,7 +17,7 @@ def test_one_group_without_its_name_several_with() -> None:
     assert offsets_text({"a,b": {("t", 1): 2}, "c": {("t", 0): 3}}) == '"a,b",t,1,2\nc,t,0,3\n'
 
 
-@pytest.mark.parametrize("groups", [("billing",), ("a,b", 'quoted "c"', "d;e")])
+@pytest.mark.parametrize("groups", [("billing",), ("a,b", 'quoted "c"', "d;e"), ("report", "report ", " x")])
 def test_what_was_written_is_read(tmp_path: Path, groups: tuple[str, ...]) -> None:
     file = tmp_path / "offsets.csv"
     offsets = {
@@ -30,7 +30,9 @@ def test_what_was_written_is_read(tmp_path: Path, groups: tuple[str, ...]) -> No
 def test_of_other_groups_nothing_is_taken(tmp_path: Path) -> None:
     file = tmp_path / "offsets.csv"
     file.write_text("billing,orders,0,5\nother,orders,0,6\n")
-    assert read_offsets(file, ["other"]) == {"other": {("orders", 0): 6}}
+    notes: list[str] = []
+    assert read_offsets(file, ["other"], notes.append) == {"other": {("orders", 0): 6}}
+    assert notes == [f"{file}: the lines of group 'billing' (first: line 1) are passed over"]
 
 
 @pytest.mark.parametrize(

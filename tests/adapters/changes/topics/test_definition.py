@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 from pathlib import Path
 
 import pytest
@@ -31,3 +32,13 @@ def test_a_damaged_file_is_told_and_passed_over(tmp_path: Path, text: str, why: 
     with pytest.raises(BadSettings, match=why):
         load_definition(damaged)
     assert newest_definition(tmp_path, None, "a") == ORDERS
+
+
+def test_an_older_file_does_not_stand_in_for_one_that_was_edited_wrongly(tmp_path: Path) -> None:
+    older = tmp_path / "orders-20260101T000000000000Z-no-id.json"
+    older.write_text(SAVED)
+    os.utime(older, (0, 0))
+    (tmp_path / "orders-20260102T000000000000Z-no-id.json").write_text(SAVED[:-1] + ",}")
+    with pytest.raises(BadSettings, match=r"orders-20260102T\S+ is not JSON: line 1"):
+        newest_definition(tmp_path, "orders", "a")
+    assert newest_definition(tmp_path, "order", "a") is None
