@@ -30,6 +30,12 @@ class Newer(NamedTuple):
     last: tuple[Record, ...]
     is_all: bool
     """False: the end was not reached in time, an open transaction hides it, or some records could not be read."""
+    end: int | None = None
+    """Where the next look goes on; None: not known."""
+
+    def then(self, later: Newer) -> Newer:
+        """With what a look from `end` on has found."""
+        return later._replace(found=self.found + later.found, last=(*self.last, *later.last)[-_KEPT:])
 
 
 async def whole(cluster: TailedCluster, record: Record) -> Record:
@@ -60,4 +66,6 @@ async def newer_of(cluster: TailedCluster, record: Record) -> Newer:
                     last.extend(some[-_KEPT:])
     counts = engine.state.counts()
     has_missed = bool(counts.lost or counts.damaged or counts.held_back)
-    return Newer(counts.matched, tuple(last), engine.state.stopped is StopReason.END and not has_missed)
+    is_all = engine.state.stopped is StopReason.END and not has_missed
+    cursor = engine.state.cursors.get(record.partition)
+    return Newer(counts.matched, tuple(last), is_all, cursor.position if is_all and cursor else None)

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
 from typing import ClassVar, Final
 
 from textual.app import ComposeResult
@@ -41,6 +43,8 @@ _BESIDE: Final = 60
 _BESIDE_VALUE: Final = 13
 """Rows of the form that are neither headers nor value, with those for what differs."""
 _LOOK_S: Final = 1.0
+AGAIN_S: Final = 3.0
+"""Between two looks for newer records."""
 
 
 class SendAgainForm(FormScreen):
@@ -128,15 +132,22 @@ class SendAgainForm(FormScreen):
                 yield (Run(f"{record.offset:,}  ", Tone.MUTED), Run(text))
 
     async def _look_for_newer(self) -> None:
-        try:
-            self._newer = await on_feed(
-                self._state.feed, lambda cluster: newer_of(cluster, self._draft.original)
-            )
-            await self._decoder.prepare(self._newer.last)
-        finally:
-            self._newer = self._newer or Newer(0, (), is_all=False)
-        self._fit()
-        self._follow_values()
+        """For as long as the form is open, each time from where the last look ended."""
+        known, behind = Newer(0, (), is_all=False), self._draft.original
+        while True:
+            try:
+                known = known.then(await on_feed(self._state.feed, partial(newer_of, record=behind)))
+                await self._decoder.prepare(known.last)
+            except AdapterError:
+                known = known._replace(is_all=False, end=None)
+            finally:
+                self._newer = known
+            self._fit()
+            self._follow_values()
+            if known.end is None:
+                return
+            behind = behind._replace(offset=known.end - 1)
+            await asyncio.sleep(AGAIN_S)
 
     def _edited(self, values: Mapping[str, str]) -> Edited:
         """Once for what is typed: the form asks several times."""

@@ -23,7 +23,7 @@ def sent(monkeypatch: pytest.MonkeyPatch) -> list[NewRecord | None]:
     async def write(cluster: object, change: Produce) -> None:
         records.extend([one async for one in change.records])
 
-    async def newer_of(cluster: object, original: Record) -> Newer:
+    async def newer_of(cluster: object, **_: Record) -> Newer:
         return Newer(3, (record(495),), is_all=True)
 
     monkeypatch.setattr(form, "write", write)
@@ -79,6 +79,22 @@ async def test_newer_records_count_only_on_its_own_partition(
         await ui.press("shift+tab", "shift+tab", "shift+tab", "0")
         await ui.until(lambda: "partition: 1 → 0" in ui.text)
         assert "newer records" not in ui.text
+
+
+async def test_records_that_come_while_the_form_is_open_count(
+    tails: Tails, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    answers = {PAID.offset: Newer(0, (), True, 900), 899: Newer(1, (), True, 950), 949: Newer(1, (), True)}
+
+    async def newer_of(cluster: object, record: Record) -> Newer:
+        return answers[record.offset]
+
+    monkeypatch.setattr(form, "newer_of", newer_of)
+    monkeypatch.setattr(form, "AGAIN_S", 0)
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, [PAID])
+        await ui.press("P")
+        await ui.until(lambda: "This key has 2 newer records" in ui.text)
 
 
 async def test_a_read_only_console_opens_no_form(tails: Tails) -> None:
