@@ -183,6 +183,8 @@ class TailView(View):
         view = run.take() if run is not None else None
         if view is not None:
             self._tail = view
+            if view.filter_revision != self._list.revision:
+                self._record_shown = None
             self._list.show(view)
         super().update_view()
         self._show_counts()

@@ -30,6 +30,14 @@ async def test_the_record_beside_the_list_is_one_of_this_topic(tails: Tails) -> 
         assert '"from": "orders"' not in ui.text
 
 
+async def test_the_record_beside_the_list_goes_with_its_filter(tails: Tails) -> None:
+    async with tail_of(tails, size=(160, 45)) as ui:
+        await give(ui, tails.last, [record(0, b"c46", b'{"of":"c46"}')])
+        assert '"of": "c46"' in ui.text
+        await give(ui, tails.last, filter_revision=1)
+        assert "c46" not in ui.text
+
+
 async def test_the_record_beside_the_list_is_decoded_when_its_schema_comes(tails: Tails) -> None:
     with StubRegistry() as stub:
         stub.add(7, {}, "JSON")
