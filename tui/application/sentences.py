@@ -14,6 +14,8 @@ KEPT_S: Final = 3600.0
 READ_S: Final = 1.5
 """A sentence stands for this long at least, whatever is pressed."""
 REFUSED: Final = "✕ Not done"
+UNFINISHED: Final = "▲ Needs a look"
+"""Of a change that was made, and did not have the result that was wanted."""
 
 
 class SpeakingApp(App[Any]):
@@ -36,19 +38,20 @@ class SpeakingApp(App[Any]):
         self._remarked = text
         self.say(sentence)
 
-    def refuse(self, sentence: str) -> None:
+    def refuse(self, sentence: str, *, was_made: bool = False) -> None:
         """Why something is not done."""
         text = safe(sentence)
         if not self._stands(text):
             self.forget_refusals(younger_too=True)
             stays_s = KEPT_S if hasattr(self, "_unnotify") else 2 * SHOWN_S
-            self.notify(text, title=REFUSED, severity="error", timeout=stays_s, markup=False)
+            title = UNFINISHED if was_made else REFUSED
+            self.notify(text, title=title, severity="error", timeout=stays_s, markup=False)
 
     def forget_refusals(self, *, younger_too: bool = False) -> None:
         """The user goes on: what was read may go."""
         for standing in self._standing():
             is_read = standing.timeout - standing.time_left >= READ_S
-            if is_read or (younger_too and standing.title == REFUSED):
+            if is_read or (younger_too and standing.title in (REFUSED, UNFINISHED)):
                 self._unnotify(standing)
 
     def _stands(self, text: str) -> bool:

@@ -52,6 +52,8 @@ def next_runs(problem: Problem, key: HintOf) -> Line:
     pressed = key(step.command)
     if pressed is None:
         return (Run(key("open") or "", Tone.KEY), Run(" look"))
+    if pressed and problem.next is Act.RESTART:  # `A restart` reads as English.
+        return (Run("press "), Run(pressed, Tone.KEY), Run(" to restart"))
     if pressed:
         return (Run(pressed, Tone.KEY), Run(f" {step.words}"))
     before, command, about = step.words.partition(step.command)

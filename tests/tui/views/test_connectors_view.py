@@ -87,13 +87,13 @@ async def test_the_overview_names_it_and_leads_there(ui: Console) -> None:
     await ui.until(lambda: "─▌▲ connector bad has failed tasks ─" in ui.text)
     assert "3 of 4 tasks run" in ui.text
     assert "no bucket orders" in ui.text
-    assert "Next: A restart" in ui.text
+    assert "Next: press A to restart" in ui.text
     assert "Nothing is wrong" not in ui.text
     await ui.press("enter")
     await ui.until(lambda: CAUSE in ui.text)
     await ui.press("5")
     await ui.until(lambda: "1 thing is wrong" in ui.text)
-    assert "A restart" in ui.line_with("3 of 4 tasks run")
+    assert "press A to restart" in ui.line_with("3 of 4 tasks run")
     await ui.press("tab")
     await ui.until(lambda: "No partition is in trouble" in ui.text)
 
@@ -144,6 +144,8 @@ async def test_what_fails_again_says_so(stub: StubWorker, ui: Console) -> None:
     await go(ui, "connectors", CAUSE)
     await ui.press("A")
     await ui.until(lambda: "bad was restarted and failed again" in ui.text)
+    assert "Needs a look" in ui.text
+    assert "Not done" not in ui.text
 
 
 async def test_pausing_acts_at_once_and_deleting_asks_for_the_name(stub: StubWorker, ui: Console) -> None:

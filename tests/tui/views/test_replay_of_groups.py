@@ -84,7 +84,9 @@ async def test_a_replay_advises_no_key_that_needs_a_cluster(tmp_path: Path) -> N
         for key, part in (("1", "enter look"), ("5", "enter look"), ("6", "commits nothing")):
             await running.press(key)
             await shows(running, "reports", part)
-            assert not [hint for hint in ("A restart", "W why", "W says why") if hint in running.text]
+            assert not [
+                hint for hint in ("A restart", "press A", "W why", "W says why") if hint in running.text
+            ]
 
 
 async def test_a_replay_claims_no_more_than_it_knows(tmp_path: Path) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.changes.connectors.connector_operation import ConnectorChange
@@ -63,7 +64,7 @@ def _at_once(kind: Kind, doing: str) -> Open:
         app.opens_no_more()
         app.say(f"{doing} {safe(here.name)}…")
         outcome = await on_feed(app.state.feed, make)
-        tell = app.say if outcome.is_done else app.refuse
+        tell = app.say if outcome.is_done else partial(app.refuse, was_made=True)
         tell(safe(" ".join((outcome.sentence, *outcome.notes))))
 
     return change
