@@ -40,6 +40,8 @@ PARTITION: Final = Field("partition", "Partition", "Default: by the key, as Java
 _OF_LINES: Final = (
     Field("key_separator", "Separator", r"What stands before the first S of a line is its key; \t is a tab. Blank "
           "lines are passed over.", option="--key-separator", metavar="S", may_be_blank=True),
+    Field("null_marker", "Null", "A key or a value that is this text is null; a null value is a tombstone.",
+          option="--null-marker", metavar="TEXT", may_be_blank=True),
     Field("as_json", "JSON", "Lines as `ktui tail --json` writes them.", option="--json", is_flag=True),
     Field("keep_partition", "Same partition", "With --json: into the partition that each line names.",
           option="--keep-partition", is_flag=True),
@@ -52,6 +54,10 @@ _OF_LINES: Final = (
           first=str(JAVA_LIMIT)),
     Field("schema_registry", "Registry", "Confluent-compatible: write by its newest schemas.",
           option="--schema-registry", metavar="URL"),
+    Field("value_subject", "Value's subject", "The subject of the values' schema.  [default: T-value]",
+          option="--value-subject", metavar="SUBJECT"),
+    Field("key_subject", "Key's subject", "The subject of the keys' schema.  [default: T-key]",
+          option="--key-subject", metavar="SUBJECT"),
     Field("message", "Message", "Of a schema of Protobuf: which message.  [default: the first one]",
           option="--message", metavar="NAME"),
     Field("names_in_headers", "Schema in headers", "Name schemas in headers and not before the content, as newer "

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from pathlib import PurePath
@@ -14,7 +15,8 @@ from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
 from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused
-from ktui.adapters.common.text_files import read_text
+from ktui.adapters.common.text_files import commented_json, read_text
+from ktui.adapters.records.decoding.schema_files import is_avro_only
 from ktui.adapters.schemas.check import Candidate, check
 from ktui.adapters.schemas.references import read_uses
 from ktui.adapters.schemas.subjects import (
@@ -31,8 +33,12 @@ _KINDS: Final = {".avsc": "AVRO", ".json": "JSON", ".proto": "PROTOBUF"}
 
 
 def kind_of(values: Values) -> str | None:
-    """As it was typed, else as the file is called."""
-    return values["kind"] or _KINDS.get(PurePath(values["file"]).suffix.lower())
+    """As it was typed, else as the file is called; Avro is often saved as `.json`."""
+    by_name = _KINDS.get(PurePath(values["file"]).suffix.lower())
+    with suppress(ValueError, RecursionError):
+        if by_name == "JSON" and is_avro_only(commented_json(read_text(values["file"]))):
+            by_name = "AVRO"
+    return values["kind"] or by_name
 
 
 @frozen

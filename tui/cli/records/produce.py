@@ -33,10 +33,13 @@ def produce_as_given(target: Target, given: dict[str, Any]) -> None:
     topic, largest, url, message, in_headers = map(
         values.pop, ("topic", "largest_record", "schema_registry", "message", "names_in_headers")
     )
+    subjects = values.pop("key_subject"), values.pop("value_subject")
     lines = lines_of(**values)
     if url is None and (message is not None or in_headers):
         raise BadSettings("--message and --schema-in-headers go with --schema-registry")
-    by = None if url is None else Registry(url, message, in_headers)
+    if url is None and any(subjects):
+        raise BadSettings("--key-subject and --value-subject go with --schema-registry")
+    by = None if url is None else Registry(url, message, in_headers, *subjects)
     run_command(
         lambda: produce_lines(target, topic, lines, largest_record=largest, as_json=values["as_json"], by=by)
     )
@@ -52,6 +55,7 @@ def lines_of(
     keep_partition: bool,
     keep_timestamp: bool,
     keep_bytes: bool = False,
+    null_marker: str | None = None,
 ) -> InputLines:
     """How lines are read; BadSettings for options that exclude each other."""
     key_bytes = None if key is None else _bytes(key)
@@ -59,8 +63,10 @@ def lines_of(
     if as_json:
         if key_separator is not None:
             raise BadSettings("--key-separator is for lines of text; with --json the key is in the line")
-        if keep_bytes:
-            raise BadSettings("--keep-bytes is for lines of text, not for --json")
+        if keep_bytes or null_marker is not None:
+            raise BadSettings(
+                f"{'--keep-bytes' if keep_bytes else '--null-marker'} is for lines of text, not for --json"
+            )
         if keep_partition and partition is not None:
             raise BadSettings("--partition and --keep-partition exclude each other")
         return JsonLines(
@@ -74,7 +80,8 @@ def lines_of(
         if not key_separator:
             raise BadSettings("--key-separator must not be empty")
     separator = None if key_separator is None else _bytes(key_separator.replace(r"\t", "\t"))
-    return TextLines(key_bytes, separator, given, partition, keep_bytes)
+    null = None if null_marker is None else _bytes(null_marker)
+    return TextLines(key_bytes, separator, given, partition, keep_bytes, null=null)
 
 
 def _bytes(text: str) -> bytes:

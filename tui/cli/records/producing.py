@@ -62,6 +62,8 @@ def _encoders(target: Target, topic: str, by: Registry | None) -> TopicEncoders 
         topic,
         by.message,
         in_headers=by.names_in_headers,
+        key_subject=by.key_subject,
+        value_subject=by.value_subject,
     )
 
 

@@ -12,3 +12,5 @@ class Registry(NamedTuple):
     message: str | None = None
     names_in_headers: bool = False
     """Whether schemas are named in headers, and not before the content."""
+    key_subject: str | None = None
+    value_subject: str | None = None

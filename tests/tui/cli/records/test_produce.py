@@ -166,3 +166,11 @@ def test_only_a_registry_that_was_typed_is_written_by(
     monkeypatch.setattr(produce, "run_command", lambda work: work())
     command_line().main(words, standalone_mode=False)
     assert asked == [None if url is None else Registry(url)]
+
+
+def test_a_marker_stands_for_null() -> None:
+    lines = lines_of(**{**DEFAULTS, "key_separator": ":", "null_marker": "null"})  # type: ignore[arg-type]
+    assert [lines.record(line, 1) for line in (b"null:nulls", b"k:null")] == [
+        NewRecord(b"nulls", None),
+        NewRecord(None, b"k"),
+    ]

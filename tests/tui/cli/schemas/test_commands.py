@@ -240,3 +240,11 @@ def test_what_is_registered_has_a_type(stub: StubRegistry, tmp_path: Path) -> No
     assert "Say with --type what kind of schema this is" in done.stderr
     done = run(stub, "register", "new-value", str(tmp_path / "order.avsc"))
     assert "cannot be read" in done.stderr
+
+
+def test_avro_in_a_file_that_is_called_json(tmp_path: Path) -> None:
+    file = tmp_path / "order.json"
+    file.write_text(json.dumps(order()))
+    with LivingRegistry() as registry:
+        assert run(registry, "register", "new-value", str(file)).returncode == 0
+        assert [version.schema for version in registry.versions] == [{"schema": json.dumps(order())}]
