@@ -14,6 +14,7 @@ from ktui.adapters.changes.quotas.quota_fields import TO_SET
 from ktui.adapters.changes.reassignments.wanted import parse_moves, parse_partitions
 from ktui.adapters.changes.spec import parse_assignment, parse_configs, plain_value
 from ktui.adapters.common.addresses import Address, parse_addresses
+from ktui.adapters.common.errors import BadSettings
 from ktui.adapters.records.filters.filter_operands import partitions_of
 from ktui.adapters.records.tail_start import EARLIEST, Back, Offset, parse_start
 from ktui.adapters.typed.durations import duration_ms
@@ -130,7 +131,7 @@ def test_it_means_the_same_however_it_is_typed(name: str) -> None:
         ("retention.ms", "14d", "1209600000"), ("retention.ms", "3 days", "259200000"),
         ("retention.ms", "forever", "-1"), ("retention.ms", "5000", "5000"), ("retention.ms", "soon", "soon"),
         ("log.retention.ms", "forever", "-1"), ("log.retention.hours", "2 weeks", "336"),
-        ("log.retention.hours", "90m", "90m"), ("log.retention.minutes", "1.5h", "90"), ("retention.ms", "6M", "6M"),
+        ("log.retention.hours", "90m", "90m"), ("log.retention.minutes", "1.5h", "90"),
         ("leader.replication.throttled.rate", "20M", "20000000"),
         ("segment.bytes", "1 GiB", "1073741824"), ("cleanup.policy", "compact", "compact"),
     ],
@@ -138,3 +139,10 @@ def test_it_means_the_same_however_it_is_typed(name: str) -> None:
 def test_settings_take_durations_and_sizes(name: str, text: str, plain: str) -> None:
     assert plain_value(name, text) == plain
     assert parse_configs([f"{name}={text}"]) == {name: plain}
+
+
+@pytest.mark.parametrize(("text", "advice"), [("6M", "a month as 30d"), ("7,5d", "write 7d, 36h")])
+def test_a_duration_that_no_broker_would_take(text: str, advice: str) -> None:
+    assert plain_value("retention.ms", text) == text
+    with pytest.raises(BadSettings, match=advice):
+        parse_configs([f"retention.ms={text}"])

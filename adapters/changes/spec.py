@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Mapping
 from dataclasses import field
 from typing import Final
@@ -139,6 +140,11 @@ def parse_configs(pairs: Iterable[str]) -> dict[str, str]:
         if name in configs:
             raise BadSettings(f"Configuration {name} is given twice.")
         configs[name] = plain_value(name, value.strip())
+        if name.endswith(".ms") and re.fullmatch(r"\d[\d.,]* ?[A-Za-z]+", configs[name]):
+            try:
+                duration_ms(configs[name])
+            except ValueError as error:
+                raise BadSettings(f"Configuration {name}={configs[name]}: {error}.") from None
     return configs
 
 

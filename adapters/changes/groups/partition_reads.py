@@ -121,7 +121,7 @@ def record_words(record: Record, masks: Masks, zone: tzinfo | None) -> str:
     at = "no time" if record.timestamp < 0 else written(record.timestamp, zone)
     if record.key is None or has_schema_prefix(record.key):
         return at
-    text = Decoder(masks=masks).read(record.key, record.topic, RecordPart.KEY).text
+    text = Decoder(masks=masks).read(record.key, record.topic, RecordPart.KEY, headers=record.headers).text
     return f"{at}, key {text if len(text) <= _LONGEST_KEY else text[: _LONGEST_KEY - 1] + '…'}"
 
 

@@ -44,8 +44,8 @@ from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
 from ktui.adapters.changes.topic_checks import counted, topic_there
 from ktui.adapters.common.errors import BadSettings, Refused
-from ktui.adapters.common.masking import Masks
 from ktui.adapters.connections.link import Lane, Link
+from ktui.adapters.dead_letters.masks import LetterMasks
 from ktui.adapters.groups.model import PartKey
 from ktui.adapters.groups.requests.commit_offsets import commit_offsets
 from ktui.adapters.groups.requests.group_offsets import fetch_offsets
@@ -148,7 +148,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             warnings.append(_HIDDEN_STAY)
         stays = {key: at for key, at in aimed.offsets.items() if there.offsets.get(key) == at}
         places = {(move.topic, move.index): move.after for move in moves[:_MOST_FACTS]}
-        words = partial(record_words, masks=Masks(context.target.mask_rules), zone=change.zone)
+        words = partial(record_words, masks=LetterMasks(context.target.mask_rules), zone=change.zone)
         unread = await unread_words(context.admin, topics, places, aimed.ends, words)
         skipped = (
             f"{change.group} will not read {part_text(key)} offset {record.offset:,}: {words(record)}."

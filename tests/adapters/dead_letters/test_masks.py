@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import json
+from datetime import UTC
 
 import pytest
 
+from ktui.adapters.changes.groups.partition_reads import record_words
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dead_letters.masks import LetterMasks
@@ -48,3 +50,10 @@ async def test_a_copy_of_the_value_in_a_header() -> None:
     again = draft.edited(draft.texts).record
     assert again is not None
     assert again.headers == headers
+
+
+def test_the_key_of_a_letter_that_a_group_is_to_skip() -> None:
+    letter = record(topic="dlq", headers=connect_headers("orders", 0, 1, "X", "no"))
+    assert record_words(letter, LetterMasks((MaskRule("orders", part=RecordPart.KEY),)), UTC).endswith(
+        "key ***"
+    )
