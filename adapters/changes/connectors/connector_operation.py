@@ -12,7 +12,14 @@ from functools import partial
 from typing import ClassVar, Final, TypeVar
 
 from ktui.adapters.changes.admin_client import AdminClient
-from ktui.adapters.changes.change import Change, ConfirmKind, Subject, SubjectKind
+from ktui.adapters.changes.change import (
+    NO_CONFIRMATION,
+    Change,
+    Confirmation,
+    ConfirmKind,
+    Subject,
+    SubjectKind,
+)
 from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
@@ -46,6 +53,10 @@ class ConnectorOperation(Operation[C]):
     """Of the command: `pause`."""
     request: ClassVar[tuple[str, str]]
     """Method, and what follows the connector in the path."""
+    undone_by: ClassVar[str] = ""
+    """The verb that takes it back."""
+    no_undo: ClassVar[str] = ""
+    """What the plan says where none does."""
 
     def subject(self, change: C) -> Subject:
         return Subject(SubjectKind.CONNECTOR, (change.connector,))
@@ -71,8 +82,11 @@ class ConnectorOperation(Operation[C]):
     def refuse(self, found: Connector) -> None:
         """Refused where there is nothing to do."""
 
-    @abstractmethod
-    def undo(self, change: C, target: Target) -> str: ...
+    def confirmation(self, change: C) -> Confirmation:
+        return Confirmation.name(change.connector) if self.typed_again == NAME_AGAIN else NO_CONFIRMATION
+
+    def undo(self, change: C, target: Target) -> str:
+        return again(self.undone_by, change, target) if self.undone_by else self.no_undo
 
     def parameters(self, plan: Plan, change: C) -> Mapping[str, object]:
         return {"worker": change.worker.url, "facts": list(plan.facts)}

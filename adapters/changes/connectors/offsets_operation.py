@@ -7,7 +7,6 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final, TypeVar
 
-from ktui.adapters.changes.change import Confirmation
 from ktui.adapters.changes.connectors.connector_operation import (
     NAME_AGAIN,
     ConnectorChange,
@@ -41,9 +40,6 @@ C = TypeVar("C", bound=ConnectorOffsetsChange)
 
 class ConnectorOffsetsOperation(ConnectorOperation[C]):
     typed_again = NAME_AGAIN
-
-    def confirmation(self, change: C) -> Confirmation:
-        return Confirmation.name(change.connector)
 
     def refuse(self, found: Connector) -> None:
         if found.state != STOPPED:

@@ -11,7 +11,6 @@ from ktui.adapters.changes.connectors.configured import has_values, refuse_inval
 from ktui.adapters.changes.connectors.connector_operation import (
     CONNECTOR,
     ConnectorChange,
-    again,
     refuse_other_cluster,
 )
 from ktui.adapters.changes.connectors.running_operation import RunningOperation
@@ -19,7 +18,6 @@ from ktui.adapters.changes.endings import Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.common.errors import Refused
-from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.config_file import read_config, read_initial_state
 from ktui.adapters.connectors.configuration import Values
 from ktui.adapters.connectors.worker import NOT_FOUND
@@ -43,6 +41,7 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
     done = "created"
     verb = "create"
     request = ("POST", "")
+    undone_by = "delete"
     fields = (CONNECTOR, Field("file", "File", metavar="FILE", is_needed=True, is_for_shell=True))
 
     def asked(self, values: Mapping[str, Any]) -> CreateConnector:
@@ -71,9 +70,6 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
             undo=self.undo(change, context.target),
             facts=(*begins, *(f"{name}   {value}" for name, value in sorted(own.shown(values).items()))),
         )
-
-    def undo(self, change: CreateConnector, target: Target) -> str:
-        return again("delete", change, target)
 
     async def send(self, context: ApplyContext, plan: Plan, change: CreateConnector) -> str | None:
         context.sent(plan)

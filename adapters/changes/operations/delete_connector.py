@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from ktui.adapters.changes.change import Confirmation, DocumentedChange
+from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.connectors.connector_operation import (
     NAME_AGAIN,
     ConnectorChange,
     ConnectorOperation,
 )
-from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.model import Connector
 
 
@@ -26,13 +25,7 @@ class DeleteConnectorOperation(ConnectorOperation[DeleteConnector]):
     verb = "delete"
     typed_again = NAME_AGAIN
     request = ("DELETE", "")
-
-    def confirmation(self, change: DeleteConnector) -> Confirmation:
-        return Confirmation.name(change.connector)
-
-    def undo(self, change: DeleteConnector, target: Target) -> str:
-        del change, target
-        return "none: its configuration is gone. Its offsets stay: a new one of this name goes on from them."
+    no_undo = "none: its configuration is gone. Its offsets stay: a new one of this name goes on from them."
 
     def has_taken_effect(self, found: Connector | None) -> bool:
         return found is None

@@ -3,8 +3,7 @@
 from __future__ import annotations
 
 from ktui.adapters.changes.change import DocumentedChange
-from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation, again
-from ktui.adapters.connections.target import Target
+from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
 from ktui.adapters.connectors.model import PAUSED, Connector
 
 
@@ -21,9 +20,7 @@ class PauseConnectorOperation(ConnectorOperation[PauseConnector]):
     done = "paused"
     verb = "pause"
     request = ("PUT", "/pause")
-
-    def undo(self, change: PauseConnector, target: Target) -> str:
-        return again("resume", change, target)
+    undone_by = "resume"
 
     def has_taken_effect(self, found: Connector | None) -> bool:
         return found is not None and found.state == PAUSED and not found.running

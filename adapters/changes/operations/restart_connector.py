@@ -12,7 +12,6 @@ from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.common.errors import AdapterError, NothingToDo
-from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.model import Connector
 
 
@@ -30,6 +29,7 @@ class RestartConnectorOperation(RunningOperation[RestartConnector]):
     fails = "failed again"
     verb = "restart"
     request = ("POST", "/restart?includeTasks=true&onlyFailed=true")
+    no_undo = "none is needed: it goes on from its last offsets."
 
     def refuse(self, found: Connector) -> None:
         if not found.can_restart:
@@ -59,7 +59,3 @@ class RestartConnectorOperation(RunningOperation[RestartConnector]):
     def proof(self, change: RestartConnector) -> Proof[bool]:
         """Something of it had failed, which does not mend itself."""
         return Proof(True, partial(self.has_come, change))
-
-    def undo(self, change: RestartConnector, target: Target) -> str:
-        del change, target
-        return "none is needed: it goes on from its last offsets."

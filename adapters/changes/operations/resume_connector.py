@@ -5,12 +5,11 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.changes.change import DocumentedChange
-from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation, again
+from ktui.adapters.changes.connectors.connector_operation import ConnectorChange, ConnectorOperation
 from ktui.adapters.changes.connectors.running_operation import settled
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.plan import Plan
-from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.model import BETWEEN, PAUSED, STOPPED, Connector
 
 _STILL_FAILED: Final = "Something of it has failed, and does not run until it is restarted."
@@ -29,9 +28,7 @@ class ResumeConnectorOperation(ConnectorOperation[ResumeConnector]):
     done = "resumed"
     verb = "resume"
     request = ("PUT", "/resume")
-
-    def undo(self, change: ResumeConnector, target: Target) -> str:
-        return again("pause", change, target)
+    undone_by = "pause"
 
     def has_taken_effect(self, found: Connector | None) -> bool:
         if found is None or found.state in (PAUSED, STOPPED, *BETWEEN):

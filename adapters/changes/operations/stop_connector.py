@@ -2,14 +2,12 @@
 
 from __future__ import annotations
 
-from ktui.adapters.changes.change import Confirmation, DocumentedChange
+from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.connectors.connector_operation import (
     NAME_AGAIN,
     ConnectorChange,
     ConnectorOperation,
-    again,
 )
-from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.model import STOPPED, Connector
 
 
@@ -27,12 +25,7 @@ class StopConnectorOperation(ConnectorOperation[StopConnector]):
     verb = "stop"
     typed_again = NAME_AGAIN
     request = ("PUT", "/stop")
-
-    def confirmation(self, change: StopConnector) -> Confirmation:
-        return Confirmation.name(change.connector)
-
-    def undo(self, change: StopConnector, target: Target) -> str:
-        return again("resume", change, target)
+    undone_by = "resume"
 
     def has_taken_effect(self, found: Connector | None) -> bool:
         return found is not None and found.state == STOPPED and not found.tasks
