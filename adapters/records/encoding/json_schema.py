@@ -51,7 +51,7 @@ _KEYWORDS: Final = {
 }
 """The library takes patterns for Python's. With a version each of these stands for its `$schema` from now on."""
 _DRAFTS: Final = {
-    draft: extend(getattr(jsonschema, f"Draft{draft}Validator"), _KEYWORDS, version=f"draft{draft}")  # type: ignore[no-untyped-call]
+    draft: extend(getattr(jsonschema, f"Draft{draft}Validator"), _KEYWORDS, version=f"draft{draft}")
     for draft in (4, 6, 7, 201909, 202012)
 }
 
