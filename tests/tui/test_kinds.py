@@ -29,14 +29,8 @@ OF_ALL = {"kinds.cluster", "kinds.topics", "overview", "problems", "events", "to
 """What all kinds have in common: the cluster as a whole, and the topic under the cursor."""
 LISTS = {"actions/permissions.py", "views/keys.py"}
 """The page of the manual; the order in which keys of all kinds get room in the last line."""
-KNOWN = {
-    "actions/selected.py": {"partitions", ".tail_here", ".schema_here"},
-    "views/view.py": {"chart", "tail", ".tail_here", ".schema_here"},
-    "views/help_page.py": {"chart", "tail-here"},
-    "views/breadcrumbs.py": {"broker"},
-    "console/state.py": {".connectors", ".ConnectorsView"},
-}
-"""What a file names all the same."""
+KNOWN = {"console/state.py": {".connectors", ".ConnectorsView"}, "actions/selected.py": {"partitions"}}
+"""A part of the picture of the cluster; the field of a change that is called like a screen."""
 
 
 def names_in(path: Path) -> set[str]:

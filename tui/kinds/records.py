@@ -11,7 +11,7 @@ from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
-from ktui.tui.actions.selected import Thing
+from ktui.tui.actions.selected import Shown, Thing
 from ktui.tui.kinds import ScreenName
 from ktui.tui.kinds.topics import names_from
 
@@ -49,6 +49,10 @@ def _starts(_: object, typed: str) -> tuple[str, ...]:
     return tuple(start for start in ("earliest", "-1000", "-1h", "latest") if start.startswith(typed))
 
 
+def _tail_here(view: Shown) -> Place:
+    return view.leads("tail-here") or Place(ScreenName.TAIL, view.topic_here())
+
+
 def _seen() -> tuple[Seen, ...]:
     from ktui.tui.actions.rights import READ_TOPIC, THE_SCREEN_SAYS_IT, Seen
 
@@ -64,7 +68,7 @@ KIND: Final = Kind(
     ),
     (
         Command("tail-here", "t", "tail", "what is in the topic under the cursor", HelpGroup.MOVING,
-                leads=lambda view: view.tail_here(), needs_topic=True, in_replay=False),
+                leads=_tail_here, needs_topic=True, in_replay=False),
         Command("follow", "f", "follow", "the newest records, or stand still", HelpGroup.SHOWING, is_local=True),
         Command("all-partitions", "w", "all partitions", "for an exact key; or only the one it is in",
                 HelpGroup.SHOWING, is_local=True),

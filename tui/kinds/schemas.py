@@ -8,12 +8,13 @@ from typing import TYPE_CHECKING, Any, Final
 from ktui.frozen import frozen
 from ktui.tui.actions.command_kinds import Command, HelpGroup
 from ktui.tui.actions.kind import Kind
+from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selected import Shown, Thing
+from ktui.tui.kinds import ScreenName
 from ktui.tui.kinds.topics import TOPICS_FILTER
 
 if TYPE_CHECKING:
-    from ktui.tui.actions.page_stack import Place
     from ktui.tui.actions.rights import Seen
 
 
@@ -29,8 +30,10 @@ class SubjectHere(Thing):
         return {"subject": self.name}
 
 
-def _schema_of_record(view: Shown) -> Place | None:
-    return view.schema_here()
+def _schema_here(view: Shown) -> Place | None:
+    """That of the record under the cursor, else those of the topic."""
+    topic = view.topic_here()
+    return view.leads("schema-here") or (None if topic is None else Place(ScreenName.SCHEMAS, topic))
 
 
 def _seen() -> tuple[Seen, ...]:
@@ -51,7 +54,7 @@ KIND: Final = Kind(
     ),
     (
         Command("schema-here", "v", "schema", "of the record or the topic here", HelpGroup.MOVING,
-                leads=_schema_of_record, is_local=True, in_replay=False),
+                leads=_schema_here, is_local=True, in_replay=False),
         Command("set-compatibility", "", "compatibility", "what a new version must keep; also e on it",
                 HelpGroup.CHANGING, words=("compatibility",), operation="set-compatibility",
                 opens="views.schemas.changes.set_compatibility", stands_for="edit-config", is_local=True),

@@ -9,7 +9,7 @@ from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
-from ktui.tui.actions.selected import Selection
+from ktui.tui.actions.selected import Selection, Shown
 from ktui.tui.kinds import ScreenName
 
 if TYPE_CHECKING:
@@ -42,6 +42,16 @@ def _of_topic(name: str) -> Selection:
 
 def topic_page(name: str) -> Place:
     return Place(ScreenName.TOPIC, name)
+
+
+def _chart_here(view: Shown) -> Place:
+    """Of what is marked, else of the broker or the topic here; of the cluster where there is nothing."""
+    from ktui.tui.text.chart_data import subject_of
+
+    chosen = view.chosen()
+    if chosen.is_marked:
+        return Place(ScreenName.CHART, subject_of(chosen.topics, chosen.partitions))
+    return view.leads("chart") or Place(ScreenName.CHART, chosen.values.get("broker", view.topic_here()))
 
 
 def _in_chart(place: Place) -> tuple[str, ...]:
@@ -89,7 +99,7 @@ KIND: Final = Kind(
         Screen("topic", "topic.view.TopicView", "", "everything about one topic", ("topics", "topic-settings"),
                argument=TOPIC, under="topics"),
         Screen("chart", "chart.view.ChartView", "c", "throughput over time, marked rows or here", ("topics",),
-               argument=TOPICS, leads=lambda view: view.charted(), pins=_in_chart),
+               argument=TOPICS, leads=_chart_here, pins=_in_chart),
     ),
     (
         _order("busiest", "topics by messages a second"),

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from ktui.tui.actions.kinds import KINDS
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screens import BY_NAME
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, Run, Tone
@@ -30,6 +30,6 @@ def _words(place: Place) -> str:
     if place.subject is None:
         return BY_NAME[place.screen].tab[0] or place.screen
     if place.screen in _THINGS:
-        kind = "broker " if place.screen == ScreenName.BROKER else ""
+        kind = f"{place.screen} " if isinstance(place.subject, int) else ""  # a number alone says little
         return kind + cut_start(safe(str(place.subject)), NAME)
     return BY_NAME[place.screen].short or place.screen

@@ -26,8 +26,3 @@ HEALTH: Final = (
     ("under min ISR", "can be read; writes with acks=all are refused"),
     ("at min ISR", "works, but the next replica lost stops such writes"),
 )
-TOPIC_NEXT: Final = (
-    ("open", "everything about the topic"),
-    ("tail-here", "its records"),
-    ("chart", "its history"),
-)

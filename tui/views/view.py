@@ -19,7 +19,6 @@ from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
-from ktui.tui.text.chart_data import subject_of
 from ktui.tui.text.faults import SHOWN, fault_lines
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
@@ -146,14 +145,9 @@ class View(Vertical):
         """The topic under the cursor or shown."""
         return None
 
-    def tail_here(self) -> Place:
-        """The tail of what is under the cursor or shown."""
-        return Place(ScreenName.TAIL, self.topic_here())
-
-    def schema_here(self) -> Place | None:
-        """The schema of the record under the cursor, or the schemas of the topic."""
-        topic = self.topic_here()
-        return None if topic is None else Place(ScreenName.SCHEMAS, topic)
+    def leads(self, command: str) -> Place | None:
+        """Where a command leads from the row here, if the view knows it better than the kind of that command."""
+        return None
 
     def history_here(self) -> Place | None:
         """Where the history of what is under the cursor or shown stands."""
@@ -164,13 +158,6 @@ class View(Vertical):
         """What a change would be about."""
         topic = self.topic_here()
         return Selection() if topic is None else Selection(topics=(topic,))
-
-    def charted(self) -> Place:
-        """The chart of what is marked, else under the cursor or shown; of the cluster where there is nothing."""
-        chosen = self.chosen()
-        if chosen.is_marked:
-            return Place(ScreenName.CHART, subject_of(chosen.topics, chosen.partitions))
-        return Place(ScreenName.CHART, self.topic_here())
 
     def pinned(self) -> Collection[str]:
         """Topics whose partitions keep their history, in sight or not: those that are marked here."""

@@ -10,7 +10,7 @@ from textual.widget import Widget
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.requests.config_values import ConfigValue
-from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.kinds.brokers import BrokerHere
@@ -112,6 +112,3 @@ class BrokerSettingsView(TableView):
             thing=BrokerHere(self._broker),
             setting=key if isinstance(key, str) else None,
         )
-
-    def charted(self) -> Place:
-        return Place(ScreenName.CHART, self._broker)

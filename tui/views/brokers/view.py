@@ -159,10 +159,6 @@ class BrokersView(DetailedTableView):
         key = self.table.cursor_key
         return Place(ScreenName.EVENTS, key) if isinstance(key, int) else None
 
-    def charted(self) -> Place:
-        key = self.table.cursor_key
-        return Place(ScreenName.CHART, key if isinstance(key, int) else None)
-
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
         event.stop()

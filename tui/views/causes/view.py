@@ -210,10 +210,10 @@ class CausesView(DetailedTableView):
     def topic_here(self) -> str | None:
         return None if self._selected is None else self._selected.topic
 
-    def tail_here(self) -> Place:
-        """The partition from where the group stands."""
+    def leads(self, command: str) -> Place | None:
+        """A tail reads the partition from where the group stands."""
         place = None if self._selected is None else rows.leads_to(self._selected, self._group)
-        return place if place is not None and place.screen == ScreenName.TAIL else super().tail_here()
+        return place if command == "tail-here" and place and place.screen == ScreenName.TAIL else None
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:

@@ -236,10 +236,10 @@ class DeadLettersView(DetailedTableView):
         offered = super().offers() - {"history"}
         return offered if self._letter_here() is None else offered | {"open", "send-back"}
 
-    def tail_here(self) -> Place:
+    def leads(self, command: str) -> Place | None:
         letter = None if self._cause is None else self._letter_here()
-        if letter is None:
-            return super().tail_here()
+        if letter is None or command != "tail-here":
+            return None
         return Place(ScreenName.TAIL, self._topic, f"partition={letter.id[0]}", start=f"+{letter.id[1]}")
 
     def topic_here(self) -> str | None:
@@ -258,5 +258,9 @@ class DeadLettersView(DetailedTableView):
     def _open(self, event: BigTable.Selected) -> None:
         event.stop()
         self.post_message(
-            Go(Place(SCREEN, self._topic, str(event.key)) if self._cause is None else self.tail_here())
+            Go(
+                Place(SCREEN, self._topic, str(event.key))
+                if self._cause is None
+                else self.leads("tail-here") or Place(ScreenName.TAIL, self._topic)
+            )
         )

@@ -161,13 +161,15 @@ class GroupView(TabbedView):
         key = self.table.cursor_key
         return key[0] if isinstance(key, tuple) else None
 
-    def tail_here(self) -> Place:
-        """From where the group goes on in the partition under the cursor."""
+    def leads(self, command: str) -> Place | None:
+        """A tail begins where the group goes on in the partition under the cursor."""
+        if command != "tail-here":
+            return None
         key = self.table.cursor_key
         parts = self._detail.parts if self._detail is not None else None
         part = next((part for part in parts or () if (part.topic, part.index) == key), None)
         if part is None:
-            return super().tail_here()
+            return None
         start = "" if part.committed is None else f"+{part.committed}"
         return Place(ScreenName.TAIL, part.topic, f"partition={part.index}", start)
 

@@ -145,10 +145,10 @@ class OverviewView(View):
         selected = self._board.selected
         return selected.place if isinstance(selected, Opens) else None
 
-    def charted(self) -> Place:
+    def leads(self, command: str) -> Place | None:
         place = self._place
         has_rate = place is not None and place.screen in (ScreenName.TOPIC, ScreenName.BROKER)
-        return Place(ScreenName.CHART, place.subject if place is not None and has_rate else None)
+        return Place(ScreenName.CHART, place.subject) if command == "chart" and place and has_rate else None
 
     def topic_here(self) -> str | None:
         place = self._place

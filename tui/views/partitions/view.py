@@ -274,9 +274,6 @@ class BrokerView(PartitionTableView):
     def picker(self) -> PartitionsKept:
         return partition_questions.on_broker(self._broker, self._ask)
 
-    def charted(self) -> Place:
-        return super().charted() if self.marks else Place(ScreenName.CHART, self._broker)
-
     def history_here(self) -> Place | None:
         return Place(ScreenName.EVENTS, self._broker)
 

@@ -29,7 +29,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.views.keys import WHILE_FILTERING_RECORDS
 from ktui.tui.views.messages import Say
 from ktui.tui.views.pacing import Pacing
-from ktui.tui.views.tail import lines as present
+from ktui.tui.views.tail import lines as tail_lines
 from ktui.tui.views.tail import search_lines
 from ktui.tui.views.tail.by_schema import schema_place, schemas_met
 from ktui.tui.views.tail.elsewhere import ask_where_else
@@ -48,7 +48,7 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 
 class TailView(View):
-    ABOUT = present.ABOUT
+    ABOUT = tail_lines.ABOUT
     FILTER_HINTS = WHILE_FILTERING_RECORDS
     KEYS: ClassVar[Mapping[str, str]] = {
         "filter": "search",
@@ -202,8 +202,8 @@ class TailView(View):
 
     def _show_counts(self) -> None:
         view, run = self._tail, self._run
-        self._counts.show(present.counts_line(view, width=self.room) if view is not None else ())
-        lines = present.end_lines(view, self.away or (run.failure if run is not None else None))
+        self._counts.show(tail_lines.counts_line(view, width=self.room) if view is not None else ())
+        lines = tail_lines.end_lines(view, self.away or (run.failure if run is not None else None))
         lines = (*search_lines.outlook(view, self.state.key("stop-reading")), *lines)
         if self._ends.display != bool(lines):
             self._ends.display = bool(lines)
@@ -241,13 +241,13 @@ class TailView(View):
 
     def title(self) -> Line:
         masked = any(self.decoder.is_masked(self.topic_here() or "", part) for part in RecordPart)
-        title = present.title(self._topic, self._tail, self._filter_text, is_masked=masked)
+        title = tail_lines.title(self._topic, self._tail, self._filter_text, is_masked=masked)
         return (*title, *search_lines.extent(self._tail))
 
     def remarks(self) -> Sequence[Line]:
         if self._filter_error:
             return ((Run(safe(self._filter_error), Tone.BAD),),)
-        remark = present.state_remark(
+        remark = tail_lines.state_remark(
             self._tail, is_following=self.lines.is_following, newer=self.lines.newer
         )
         return (remark,)
@@ -258,7 +258,7 @@ class TailView(View):
             offered |= {"open", "copy", "find-elsewhere"}
         if self._tail is not None and self._tail.state is not TailState.ENDED:
             offered.add("stop-reading")
-        if self.schema_here() is not None:
+        if self.leads("schema-here") is not None:
             offered.add("schema-here")
         if self._tail is not None and self._tail.spec.filter.exact_key is not None:
             offered.add("all-partitions")
@@ -307,7 +307,7 @@ class TailView(View):
     def _set_budget(self, budget: int | None) -> str:
         if self._run is not None:
             self._run.want(replace(self._run.spec, bytes_per_s=budget))
-        return present.budget_sentence(budget)
+        return tail_lines.budget_sentence(budget)
 
     def _turn_following(self) -> None:
         view, run = self._tail, self._run
@@ -331,8 +331,8 @@ class TailView(View):
         record = self._asked_of or self._record_here()
         return super().chosen() if record is None else Selection((record.topic,), thing=RecordHere(record))
 
-    def schema_here(self) -> Place | None:
-        return schema_place(self._record_here(), self.decoder)
+    def leads(self, command: str) -> Place | None:
+        return schema_place(self._record_here(), self.decoder) if command == "schema-here" else None
 
     # The filter: what is typed is tried while it is typed, and used when it is kept
 
@@ -384,7 +384,7 @@ class TailView(View):
         if record is not None and record.size <= MOST_COPIED:
             return for_clipboard(copied_value(record, RecordLook(self.decoder, self.state.times)))
         if record is not None:
-            self.post_message(Say(present.TOO_LARGE))
+            self.post_message(Say(tail_lines.TOO_LARGE))
         return None
 
     async def _export(self, view: TailSnapshot) -> None:

@@ -25,7 +25,7 @@ from ktui.tui.text.formats import number
 from ktui.tui.text.verdict import NO_TOPICS
 from ktui.tui.tty.charset import Charset
 from ktui.tui.views.detailed_table import DetailedTableView
-from ktui.tui.views.help_page import HEALTH, TOPIC_NEXT, HelpPage
+from ktui.tui.views.help_page import HEALTH, HelpPage
 from ktui.tui.views.messages import Go
 from ktui.tui.views.overview.traffic import changes_of_late
 from ktui.tui.views.topics import rows
@@ -63,7 +63,13 @@ class TopicsView(DetailedTableView):
             ("LAST WRITE", "the newest time that a record has; Kafka 3.0 and later"),
             *HEALTH,
         ),
-        (*TOPIC_NEXT, ("mark", "several, for one change"), ("schema-here", "its schemas")),
+        (
+            ("open", "everything about the topic"),
+            ("tail-here", "its records"),
+            ("chart", "its history"),
+            ("mark", "several, for one change"),
+            ("schema-here", "its schemas"),
+        ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "filter": "filter", "tail-here": "tail", "mark": "mark", "edit-config": "edit", "create": "new",
