@@ -173,6 +173,8 @@ def _settings_of(target: Target, called: str, config: Config, lock: Lock) -> Con
 
 def leave_console(app: OwnApp[None], feed: Stoppable) -> NoReturn:
     """End the process; an error of the console's own is reported."""
+    if isinstance(app.failure, BrokenPipeError) and terminal.is_served():  # `ktui serve` has ended
+        terminal.leave(terminal.HANGUP_CODE, feed)
     code = app.return_code or 0
     terminal.leave(code if app.failure is None else failed_unexpectedly(app.failure), feed)
 

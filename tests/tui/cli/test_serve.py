@@ -14,12 +14,14 @@ from collections.abc import AsyncIterator, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
+from unittest.mock import Mock
 
 import psutil
 import pytest
 
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import BadSettings
+from ktui.tui.cli.console import leave_console
 from ktui.tui.cli.root import command_line
 from ktui.tui.cli.serve import command_of, serve
 from tests.support.network import sshd, strangers
@@ -124,6 +126,17 @@ def test_a_profile_that_asks_for_its_password_is_refused_before_anybody_comes(tm
     with Terminal(ktui("serve", "-p", "a"), env=env) as terminal:
         terminal.wait_for("asks for a secret, and there is nobody to ask")
         assert terminal.wait_exit() == 2
+
+
+@pytest.mark.parametrize(("error", "code"), [(BrokenPipeError(), 129), (KeyError(), 2)])
+def test_a_server_that_is_gone_is_not_an_error_of_the_console(
+    error: Exception, code: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("TEXTUAL_DRIVER", "textual.drivers.web_driver:WebDriver")
+    monkeypatch.setattr("ktui.tui.tty.terminal.leave", lambda code, _: sys.exit(code))
+    monkeypatch.setattr("ktui.tui.cli.console.failed_unexpectedly", lambda _: 2)
+    with pytest.raises(SystemExit, match=f"^{code}$"):
+        leave_console(Mock(failure=error), Mock())
 
 
 def run(*arguments: str) -> subprocess.CompletedProcess[str]:
