@@ -11,12 +11,13 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.sandbox.spec import Mode
-from tests.benchmarks.peers import commands, consoles, least
+from tests.benchmarks.peers import commands, consoles, exporters, least, many
 from tests.benchmarks.peers.curves import CURVES, picture
 from tests.benchmarks.peers.figures import Figures
-from tests.benchmarks.peers.places import PLACES, Place
+from tests.benchmarks.peers.places import PLACES, READY_S, Place
 from tests.benchmarks.peers.table import lines, with_figures
 from tests.benchmarks.peers.tools import FOLDER, Tool, found
+from tests.support.clients.independent import wait_until
 from tests.support.programs.terminal import ROOT
 
 PAGE: Final = ROOT / "docs" / "benchmarks.md"
@@ -65,6 +66,12 @@ def measure(tools: Mapping[str, Tool], place: Place, figures: Figures, say: Call
         least.of_offsets(figures)
     say(f"{place.name}: consoles")
     consoles.measure([tools[name] for name in consoles.CONSOLES if name in tools], place, figures, runs)
+    if place.is_small and place.mode is Mode.KRAFT:
+        say(f"{place.name}: many clusters, metrics, many topics")
+        wait_until(place.is_in_sync, READY_S, "all replicas are in sync again")
+        many.clusters(tools, place, figures, runs)
+        exporters.measure(tools, place, figures)
+        many.topics(tools, place, figures, runs)
 
 
 def write(measured: Path) -> None:

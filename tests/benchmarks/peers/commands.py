@@ -89,7 +89,7 @@ def run(words: Sequence[str], *, pipe_to: Sequence[str] = ()) -> Ran | str:
 
 def whole_cluster(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
     """In turn; the first round is not counted."""
-    _in_turn(
+    in_turn(
         {name: (*tools[name].words, *of(place)) for name, of in LISTINGS.items() if name in tools},
         figures,
         "listing",
@@ -98,7 +98,7 @@ def whole_cluster(tools: Mapping[str, Tool], place: Place, figures: Figures, run
     )
 
 
-def _in_turn(
+def in_turn(
     commands: Mapping[str, Words],
     figures: Figures,
     row: str,
@@ -124,17 +124,17 @@ def _in_turn(
             figures.note(memory_row, name, [ran.memory_mb for ran in taken[name]])
 
 
-def fill(servers: str) -> None:
-    """A million records with ten thousand keys."""
-    Librdkafka(servers).create(SEARCHED, 3, 1)
+def fill(servers: str, topic: str = SEARCHED, partitions: int = 3, records: int = RECORDS) -> None:
+    """With ten thousand keys."""
+    Librdkafka(servers).create(topic, partitions, 1)
     producer = Producer({
         "bootstrap.servers": servers, "linger.ms": 50, "batch.size": 100_000, "acks": 1, "log_level": 0,
-        "queue.buffering.max.messages": 500_000,
+        "queue.buffering.max.messages": 500_000, "partitioner": "murmur2_random",
     })  # fmt: skip
-    for number in range(RECORDS):
+    for number in range(records):
         while True:
             try:
-                producer.produce(SEARCHED, VALUE, b"customer-%04d" % (number % 10_000))
+                producer.produce(topic, VALUE, b"customer-%04d" % (number % 10_000))
                 break
             except BufferError:
                 producer.poll(0.05)
@@ -173,7 +173,7 @@ def search(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int)
                 taken.setdefault(name, []).append(ran.seconds)
     for name, seconds in taken.items():
         figures.note("search", name, seconds)
-    _in_turn({"ktui": (*tools["ktui"].words, *ours)}, figures, "search_one", runs)
+    in_turn({"ktui": (*tools["ktui"].words, *ours)}, figures, "search_one", runs)
 
 
 def dead_address(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
@@ -181,7 +181,7 @@ def dead_address(tools: Mapping[str, Tool], place: Place, figures: Figures, runs
     place.kill(KILLED)
     try:
         commands = {name: (*tools[name].words, *of(place)) for name, of in LISTINGS.items() if name in tools}
-        _in_turn(commands, figures, "dead_address", runs)
+        in_turn(commands, figures, "dead_address", runs)
     finally:
         place.revive(KILLED)
 

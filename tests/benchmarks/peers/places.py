@@ -53,6 +53,10 @@ class Place:
             return ("-b", self.servers, "--bootstrap-controller", self.coordinators, "--live-log")
         return ("-b", self.servers)
 
+    def is_in_sync(self) -> bool:
+        partitions = Librdkafka(self.servers).look().partitions.values()
+        return all(seen.leader >= 0 and len(seen.isr) == len(seen.replicas) for seen in partitions)
+
     def kill(self, broker: int) -> None:
         assert self.sandbox is not None
         self.sandbox.fault(Fault.KILL, f"broker-{broker}")
@@ -81,15 +85,7 @@ def small(mode: Mode) -> Iterator[Place]:
             )
             for made in asked.values():
                 made.result()
-            client = Librdkafka(servers)
-            wait_until(
-                lambda: all(
-                    seen.leader >= 0 and len(seen.isr) == 3 for seen in client.look().partitions.values()
-                ),
-                READY_S,
-                "all replicas are in sync",
-            )
-            yield Place(
+            place = Place(
                 f"{TOPICS} topics, {_KIND[mode]}",
                 mode,
                 TOPICS * ROWS,
@@ -99,6 +95,8 @@ def small(mode: Mode) -> Iterator[Place]:
                 sandbox.zookeeper or sandbox.bootstrap_controllers or "",
                 sandbox,
             )
+            wait_until(place.is_in_sync, READY_S, "all replicas are in sync")
+            yield place
         finally:
             sandbox.down(deletes_data=True)
 

@@ -7,7 +7,7 @@ from typing import Any, Final
 
 from tests.benchmarks.peers.figures import LEAST, ROWS, Row, Value
 
-COLUMNS: Final = ("ktui", "kaskade", "kafui", "kcat", "Kafka's tools", LEAST)
+COLUMNS: Final = ("ktui", "kaskade", "kafui", "kcat", "Kafka's tools", "kafka_exporter", LEAST)
 BEGIN: Final = "<!-- figures: python3 dev.py bench-peers --write -->"
 MISSING: Final = "not measured"
 END: Final = "<!-- end of the figures -->"

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -98,6 +99,14 @@ def _kcat(_: Callable[[str], None]) -> Tool:
     return Tool("kcat", version, (program,))
 
 
+def _kafka_exporter(_: Callable[[str], None]) -> Tool:
+    if (program := shutil.which("kafka_exporter")) is None:
+        raise Missing("it is not on PATH")
+    said = subprocess.run([program, "--version"], capture_output=True, text=True, check=False)
+    version = re.search(r"version (\d\S*)", said.stdout + said.stderr)
+    return Tool("kafka_exporter", version[1] if version else "built from source", (program,))
+
+
 def _kafka_tools(say: Callable[[str], None]) -> Tool:
     try:
         jars = (*fetched([_TOOLS_JAR], "Kafka's own tools", say), *class_path(RELEASES[Mode.KRAFT], say))
@@ -113,6 +122,7 @@ _OTHERS: Final[dict[str, Callable[[Callable[[str], None]], Tool]]] = {
     "kafui": _kafui,
     "kcat": _kcat,
     "Kafka's tools": _kafka_tools,
+    "kafka_exporter": _kafka_exporter,
 }
 
 
