@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import gc
 import os
 import shutil
 import sys
@@ -87,6 +88,12 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     items.sort(key=lambda item: ROUNDS.index(round_of(item)))
 
 
+def pytest_collection_finish() -> None:
+    """Keep the collector away from ten thousand tests and their modules: it would go through them again and again."""
+    gc.collect()
+    gc.freeze()
+
+
 class ByCluster(LoadScopeScheduling):  # type: ignore[misc]
     """Where two tests run at a time: those on one cluster are of one process, one after the other."""
 
@@ -107,13 +114,12 @@ def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> ByCluster:
 
 
 @pytest.fixture(autouse=True)
-def own_home(
-    request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def own_home(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
     """Give each test an empty home; real servers keep the user's, which holds their downloads."""
     if needs_servers(request.node):
         return
-    home = tmp_path_factory.mktemp("home")
+    # Not mktemp(): to find the next number it lists all the thousands that are there.
+    home = Path(tempfile.mkdtemp(prefix="home-", dir=request.config.stash[own_folders]))
     monkeypatch.setenv("HOME", str(home))
     for name in (*OWN_FOLDERS, "XDG_CACHE_HOME"):
         monkeypatch.setenv(name, str(home / name.lower()))

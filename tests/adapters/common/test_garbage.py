@@ -43,6 +43,8 @@ def short_steps() -> Iterator[None]:
     yield
     gc.set_threshold(*before)
     gc.unfreeze()
+    gc.collect()
+    gc.freeze()  # as after the collection of the tests
 
 
 class Failure:
