@@ -226,7 +226,7 @@ async def test_http_goes_the_same_way(via: str, monkeypatch: pytest.MonkeyPatch)
     """And not by the proxies of the environment."""
     monkeypatch.setenv("http_proxy", f"http://{closed_port()}")
     web = ThreadingHTTPServer(("127.0.0.1", 0), Counters)
-    threading.Thread(target=web.serve_forever, daemon=True).start()
+    threading.Thread(target=web.serve_forever, args=(0.01,), daemon=True).start()
     try:
         url = f"http://b1.invalid:{web.server_address[1]}/metrics"
         assert (await CountersAt(url, parse_via(via)).fetch()).handler_idle == 0.97
@@ -238,7 +238,7 @@ async def test_http_goes_the_same_way(via: str, monkeypatch: pytest.MonkeyPatch)
 async def test_https_checks_the_name_of_the_server(via: str, monkeypatch: pytest.MonkeyPatch) -> None:
     web = ThreadingHTTPServer(("127.0.0.1", 0), Counters)
     web.socket = server().wrap_socket(web.socket, server_side=True)
-    threading.Thread(target=web.serve_forever, daemon=True).start()
+    threading.Thread(target=web.serve_forever, args=(0.01,), daemon=True).start()
     monkeypatch.setenv("SSL_CERT_FILE", TRUST.rpartition("=")[2].strip())
 
     def get(host: str) -> int:

@@ -44,7 +44,7 @@ class Tokens(BaseHTTPRequestHandler):
 def tokens() -> Iterator[int]:
     """The port of who gives them."""
     server = ThreadingHTTPServer(("127.0.0.1", 0), Tokens)
-    threading.Thread(target=server.serve_forever, daemon=True).start()
+    threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
     yield server.server_address[1]
     server.shutdown()
     server.server_close()

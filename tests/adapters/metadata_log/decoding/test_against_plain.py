@@ -39,6 +39,11 @@ PASSED_OVER = [bytes([kind]) for kind in (10, 15, 20, 26, 28)]
 MOST_PARTITIONS = 1_000_000
 
 
+def seeds(count: int) -> list[object]:
+    """Each takes seconds, so only `test-all` takes more than the first."""
+    return [0, *(pytest.param(seed, marks=pytest.mark.matrix) for seed in range(1, count))]
+
+
 def folded(events: list[ClusterEvent], topics: dict[str, TopicState]) -> None:
     """What somebody knows who only hears the events."""
     for event in events:
@@ -48,7 +53,7 @@ def folded(events: list[ClusterEvent], topics: dict[str, TopicState]) -> None:
             topics.update({state.name: state for state in event.topics})
 
 
-@pytest.mark.parametrize("seed", range(8))
+@pytest.mark.parametrize("seed", seeds(8))
 def test_events_add_up_to_the_state_record_by_record(seed: int) -> None:
     work, plain, image = Workload(seed), PlainState(), MetadataImage()
     topics: dict[str, TopicState] = {}
@@ -134,7 +139,7 @@ def _value(batch: bytes, reader: PlainReader, end: int) -> bytes:
     return value
 
 
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", seeds(4))
 def test_broken_records_are_counted_and_never_make_a_wrong_row(seed: int) -> None:
     """Bytes inside a batch are changed and its checksum made right again."""
     rng, work = random.Random(seed), Workload(seed)
@@ -159,7 +164,7 @@ def test_broken_records_are_counted_and_never_make_a_wrong_row(seed: int) -> Non
         assert image.state.malformed + image.state.unreadable.total() == unreadable
 
 
-@pytest.mark.parametrize("seed", range(4))
+@pytest.mark.parametrize("seed", seeds(4))
 def test_broken_bytes_of_batches_are_an_error_with_a_place_and_never_a_crash(seed: int) -> None:
     rng, work = random.Random(seed), Workload(seed)
     whole = batch_of(work.registrations()) + batch_of(work.topic(20), 12) + batch_of(work.noise(), 33)

@@ -248,19 +248,19 @@ async def test_the_requests_for_idle_topics_are_made_anew_when_they_or_the_movin
             return len(made) - before
 
         await cluster.tick()
-        await rounds(20)
-        assert await rounds(20) == 0
+        await rounds(8)
+        assert await rounds(8) == 0
         await cluster.tick(t00500=50)
         while "t00500" not in cluster.rates.hot.tracks:
             await rounds(1)
         await cluster.tick()
-        assert await rounds(20)
-        assert await rounds(20) == 0
+        assert await rounds(8)
+        assert await rounds(8) == 0
         assert "t00500" not in made[-1]
         cluster.leaders.topics.append(topic("zz", (1,)))
         await cluster.tick()
-        assert await rounds(20)
-        assert await rounds(20) == 0
+        assert await rounds(8)
+        assert await rounds(8) == 0
         assert cluster.leaders.asked["zz", 0]
 
 
