@@ -64,7 +64,7 @@ def codec(hint: Any) -> Codec:
     if isinstance(origin, type) and issubclass(origin, Sequence | Collection):
         return _sequence(codec(get_args(hint)[0]))
     if isinstance(hint, type) and issubclass(hint, Enum):
-        return Codec(lambda value: value.value, hint)
+        return Codec(lambda value: value.value, cache(hint))
     if dataclasses.is_dataclass(hint):
         return _dataclass(hint)
     if isinstance(hint, type) and issubclass(hint, tuple) and hasattr(hint, "_fields"):

@@ -3,13 +3,14 @@
 from __future__ import annotations
 
 from dataclasses import MISSING, fields, replace
-from itertools import repeat, starmap
+from itertools import chain, repeat, starmap
 from typing import Any, Final, get_args, get_type_hints
 
-from ktui.adapters.groups.model import GroupDetail, GroupPart, Member
+from ktui.adapters.groups.model import GroupDetail, GroupPart, Member, Pace
 from ktui.adapters.recordings.plain import Plain, codec, from_plain, to_plain
 
 _MEMBER: Final = "member"
+_PACE: Final = "pace"
 _DEFAULTS: Final = {field.name: field.default for field in fields(GroupPart)}
 _HINTS: Final = get_type_hints(GroupPart)
 _CODECS: Final = {name: codec(hint) for name, hint in _HINTS.items()}
@@ -60,6 +61,8 @@ def read_group(written: Plain) -> GroupDetail:
     def column(name: str) -> Any:
         if name == _MEMBER:
             return [None if place is None else members[place] for place in given[name]]
+        if name == _PACE and _are_paces(given.get(name)):
+            return [one and tuple.__new__(Pace, one) for one in given[name]]
         if name in given or _DEFAULTS[name] is MISSING:
             is_right = name in _AS_IN_JSON and set(map(type, given[name])) <= _AS_IN_JSON[name]
             return given[name] if is_right else map(_CODECS[name].read, given[name])
@@ -67,3 +70,10 @@ def read_group(written: Plain) -> GroupDetail:
 
     rows = zip(*map(column, _DEFAULTS), strict=True)
     return replace(detail, parts=tuple(starmap(GroupPart, rows)))
+
+
+def _are_paces(column: Plain) -> bool:
+    """Nearly every partition has one: they are checked together."""
+    known = [one for one in column or () if one is not None]
+    sizes, kinds = set(map(len, known)), set(map(type, chain.from_iterable(known)))
+    return sizes == {len(Pace._fields)} and kinds <= {int, float}

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Generic, NamedTuple, TypeVar
 
 from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.garbage import WORTH_KEEPING, kept
 from ktui.adapters.recordings.payload import Blobs, blob_putter
 from ktui.adapters.recordings.plain import Plain
 
@@ -91,7 +92,10 @@ class ListReader(Generic[T]):
     def items(self) -> tuple[T, ...]:
         """The same object until the list is another one."""
         if self._items is None:
-            self._slots = [self._decoded(slot) if isinstance(slot, bytes) else slot for slot in self._slots]
+            with kept(least=WORTH_KEEPING):
+                self._slots = [
+                    self._decoded(slot) if isinstance(slot, bytes) else slot for slot in self._slots
+                ]
             self._items = tuple(slot for slot in self._slots if not isinstance(slot, bytes | None))
         return self._items
 
