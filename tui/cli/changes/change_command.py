@@ -147,13 +147,13 @@ def values_given(operation: Operation[Any], given: Mapping[str, Any]) -> dict[st
 
 
 def _refuse_empty(operation: Operation[Any], given: Mapping[str, Any]) -> None:
-    """An option with an empty variable behind it would be passed over, and more be changed than was meant."""
+    """An empty variable in place of what is optional would be passed over, and more be changed than was meant."""
     from ktui.adapters.typed.fields import FieldFault
 
     for field in _options(operation):
         value = given.get(field.name)
         if (
-            field.option
+            (field.option or not field.is_needed)
             and not field.may_be_blank
             and any(
                 isinstance(each, str) and not each.strip()

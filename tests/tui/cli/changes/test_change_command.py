@@ -5,8 +5,8 @@ from __future__ import annotations
 import click
 import pytest
 
-from ktui.adapters.changes.registry import OPERATIONS
-from ktui.tui.cli.changes.change_command import ChangeCommand
+from ktui.adapters.changes.registry import BY_NAME, OPERATIONS
+from ktui.tui.cli.changes.change_command import ChangeCommand, values_given
 from ktui.tui.cli.groups.commands import group
 
 WITH_FIELDS = [operation.name for operation in OPERATIONS if operation.fields]
@@ -32,3 +32,15 @@ def test_an_option_without_its_value_is_refused_and_one_below_zero_is_a_value(na
 def test_offsets_go_back_by_a_number_below_zero() -> None:
     context = group.commands["reset"].make_context("reset", ["billing", "--shift-by", "-5"])
     assert context.params["shift_by"] == "-5"
+
+
+@pytest.mark.parametrize(
+    ("operation", "given"),
+    [
+        ("set-compatibility", {"subject": "", "rule": "NONE"}),
+        ("delete-schema", {"subject": "orders-value", "version": " "}),
+    ],
+)
+def test_an_empty_argument_does_not_stand_for_all(operation: str, given: dict[str, str]) -> None:
+    with pytest.raises(click.UsageError, match=r"^\[(SUBJECT|VERSION)\]: is empty"):
+        values_given(BY_NAME[operation], given)
