@@ -66,7 +66,7 @@ class GroupStore:
         self.in_sight: Collection[str] = frozenset()
         """Groups that are looked at: they are never forgotten."""
         self._turn = asyncio.Lock()
-        self._waiting = self._put_off = 0
+        self._writers = self._put_off = 0
         self._due: dict[str, bool] = {}
         """Groups to be shown anew, and whether their lag is a new one."""
         self._heard: dict[str, _Heard] = {}
@@ -80,15 +80,17 @@ class GroupStore:
 
     async def write(self, steps: Steps[T]) -> T:
         """Run one of the methods that give steps, when nobody else does; the last one who waits has all shown."""
-        self._waiting += 1
-        async with self._turn:
-            self._waiting -= 1
-            with kept(least=_KEPT):
-                told = await in_steps(in_full_steps(steps))
-                self._put_off = self._put_off + 1 if self._waiting else 0
-                if self._put_off % _MOST_PUT_OFF == 0:
-                    await in_steps(in_full_steps(self._show_due()))
-            return told
+        self._writers += 1
+        try:
+            async with self._turn:
+                with kept(least=_KEPT):
+                    told = await in_steps(in_full_steps(steps))
+                    self._put_off = self._put_off + 1 if self._writers > 1 else 0
+                    if self._put_off % _MOST_PUT_OFF == 0:
+                        await in_steps(in_full_steps(self._show_due()))
+                return told
+        finally:
+            self._writers -= 1
 
     def _write_at_once(self, steps: Steps[None]) -> None:
         at_once(steps)

@@ -326,3 +326,18 @@ async def test_what_is_told_without_a_pause_is_shown_now_and_then() -> None:
     (part,) = book.view.details["g"].parts or ()
     assert part.committed == 20
     assert 3 <= len(set(seen)) <= 6
+
+
+async def test_a_writer_that_was_cancelled_while_it_waited_delays_nothing() -> None:
+    book = GroupStore()
+
+    def look(number: int) -> Steps[None]:
+        yield
+        yield from book.groups_in_steps({"g": GroupTold(None, {("t", 0): Committed(number)})}, float(number))
+
+    first, second = (asyncio.create_task(book.write(look(number))) for number in (1, 2))
+    await asyncio.sleep(0)
+    second.cancel()
+    await asyncio.wait((first, second))
+    await book.write(look(3))
+    assert [part.committed for part in book.view.details["g"].parts or ()] == [3]
