@@ -61,6 +61,7 @@ class Block(NamedTuple):
     next: int
     """Where the next one begins; the offset that was asked for where there was nothing."""
     damage: str | None = None
+    """Why records that are there could not be read."""
 
 
 async def retried(ask: Callable[[], Awaitable[T]], within_s: float) -> T:
@@ -157,7 +158,8 @@ class TopicLog:
         answer = await self.fetched(partition, offsets.start, size)
         batches = [] if answer is None else walk(answer[0], answer[1].start, answer[1].end)
         if answer is None or not batches:
-            return Block((), offsets.start)
+            is_held = answer is not None and answer[1].last_stable <= offsets.start < answer[1].high_watermark
+            return Block((), offsets.start, "a transaction is still open" if is_held else None)
         data, part = answer
         job = ScanJob(self.name, partition, data, batches, offsets.start, offsets.stop, Aborted(part.aborted))
         steps = list(scan(job, Everything()))

@@ -23,7 +23,7 @@ class Originals:
     def __init__(self, brokers: Brokers) -> None:
         self._brokers = brokers
         self._logs: dict[str, tuple[TopicLog, int] | str] = {}
-        self._blocks: dict[tuple[str, int], tuple[range, Mapping[int, Record]]] = {}
+        self._blocks: dict[tuple[str, int], tuple[range, Mapping[int, Record], str]] = {}
 
     async def of(self, letter: Letter) -> Record | str:
         """The original, or why there is none. AdapterError where that may be otherwise in a moment."""
@@ -52,14 +52,15 @@ class Originals:
         log, partitions = known
         if partition >= partitions:
             return GONE
-        offsets, records = self._blocks.get((topic, partition), (range(0), {}))
+        offsets, records, why_not = self._blocks.get((topic, partition), (range(0), {}, GONE))
         if offset not in offsets:
             block = await log.block(partition, range(offset, _FAR), SMALL_BLOCK)
             records = {record.offset: record for record in block.records}
+            why_not = GONE if block.damage is None else f"the original could not be read ({block.damage})"
             if len(self._blocks) >= _MOST_BLOCKS:
                 self._blocks.clear()
-            self._blocks[topic, partition] = range(offset, block.next), records
-        return records.get(offset, GONE)
+            self._blocks[topic, partition] = range(offset, block.next), records, why_not
+        return records.get(offset, why_not)
 
 
 def _is_younger(original: Record, letter: Record) -> bool:
