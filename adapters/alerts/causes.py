@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Container, Iterator, Mapping
 from typing import Final
 
 from ktui.adapters.alerts.model import BLIND, Sighting
@@ -126,8 +126,13 @@ def _why_not_seen(part: str, picture: ClusterPicture) -> str:
     return next(filter(None, reasons[part]), NO_ANSWER_YET)
 
 
-def is_seen_well(kind: str, subject: str | None, picture: ClusterPicture, watched_s: float) -> bool:
-    """Whether what is not listed is over: it may as well not be known. `watched_s`: since the cluster answers."""
+def is_seen_well(
+    kind: str, subject: str | None, picture: ClusterPicture, watched_s: float, hidden: Container[str] = ()
+) -> bool:
+    """Whether what is not listed is over: it may as well not be known.
+
+    `watched_s`: since the cluster answers. `hidden`: topics that are there, and may not be described.
+    """
     snapshot, not_known = picture.snapshot, picture.problems.not_known
     if kind == BLIND:
         return True
@@ -143,6 +148,8 @@ def is_seen_well(kind: str, subject: str | None, picture: ClusterPicture, watche
         return snapshot.controller is not None and snapshot.quorum is not None
     if kind == Kind.CLUSTER_UNREACHABLE:
         return True
+    if kind in _OF_PARTITIONS and subject in hidden:
+        return False
     return "topics" not in not_known and _is_well_there(kind, subject, snapshot)
 
 
@@ -176,8 +183,7 @@ def _is_group_seen(name: str, groups: GroupsView, watched_s: float) -> bool:
     if detail.status is LagStatus.OK:
         return True
     if detail.parts and (listed.state if detail.seen is None else detail.seen.state) in EMPTY_STATES:
-        return (
-            False  # Its consumers are gone: it is not listed as stuck any more, and the records still wait.
-        )
+        # Its consumers are gone: it is not listed as stuck any more, and the records still wait.
+        return False
     is_read = not detail.is_partial and all(part.end is not None for part in detail.parts)
     return is_read and watched_s >= UNKNOWN_PATIENCE_S + _SPARE_S

@@ -57,6 +57,10 @@ class Sight:
         return _NOTHING if self._cluster is None else self._cluster.pictures.picture
 
     @property
+    def hidden_topics(self) -> set[str]:
+        return set() if self._cluster is None else self._cluster.poll.topics.hidden.names
+
+    @property
     def is_waiting(self) -> bool:
         """Whether nobody is asked at all now."""
         return self._cluster is None

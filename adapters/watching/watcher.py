@@ -105,7 +105,8 @@ class Watcher:
         watched_s, sighted = time.monotonic() - self._blind_at, list(self._sightings(picture, blindness))
 
         def is_seen_well(kind: str, subject: str | None) -> bool:
-            return blindness is None and causes.is_seen_well(kind, subject, picture, watched_s)
+            hidden = self.sight.hidden_topics
+            return blindness is None and causes.is_seen_well(kind, subject, picture, watched_s, hidden)
 
         news = self._book.take(sighted, is_seen_well, now)
         self._book.forget_told([one.id for one in self.orders.receivers], now)

@@ -134,3 +134,8 @@ def test_the_timeline_tells_whether_a_broker_said_goodbye(before: BrokerState) -
     gone = replace(picture(scripted.reducer.snapshot), timeline=scripted.reducer.timeline.view)
     (seen,) = sightings(gone, lambda _: {})
     assert (seen.cause, seen.is_planned) == ("broker-missing:2", before is BrokerState.SHUTTING_DOWN)
+
+
+def test_the_alert_of_a_topic_ends_when_it_is_deleted_and_not_when_it_is_hidden() -> None:
+    assert is_seen_well(Kind.UNDER_MIN_ISR, "deleted", picture(small()), LONG_S, {"secret"})
+    assert not is_seen_well(Kind.UNDER_MIN_ISR, "secret", picture(small()), LONG_S, {"secret"})
