@@ -17,6 +17,7 @@ import urllib.error
 import urllib.request
 from abc import ABC, abstractmethod
 from collections.abc import Sequence
+from http import HTTPStatus
 from typing import Final
 from urllib.parse import urlsplit
 
@@ -24,6 +25,7 @@ from ktui import __version__
 from ktui.adapters.alerts.documents import alert_document, alertmanager_list, webhook_document
 from ktui.adapters.alerts.model import Alert
 from ktui.adapters.common.errors import AdapterError, BadSettings
+from ktui.adapters.common.login_tries import LoginTries
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.routes.web import NoRedirects, opener
@@ -67,6 +69,7 @@ class WebReceiver(Receiver):
         if not (text.isascii() and text.isprintable()) or " " in text:
             raise BadSettings(f"{wrong}, in ASCII and without blanks")
         self._login = parse_web_address(text, wrong).login
+        self._tries = LoginTries()
         parts = urlsplit(text)
         host = parts.netloc.rpartition("@")[2]
         self._url = Secret(parts._replace(netloc=host, fragment="").geturl())
@@ -80,6 +83,8 @@ class WebReceiver(Receiver):
             self._post(webhook_document(alert))
 
     def _post(self, document: object) -> None:
+        if self._tries.wait_s:
+            raise AlertRefused(_answered(HTTPStatus.UNAUTHORIZED))
         headers = {"Content-Type": "application/json", "User-Agent": f"ktui/{__version__}"}
         if self._login is not None:
             headers["Authorization"] = f"Basic {self._login.reveal()}"
@@ -88,8 +93,11 @@ class WebReceiver(Receiver):
             opener(None, NoRedirects).open(request, timeout=ANSWER_S).close()
         except urllib.error.HTTPError as error:
             error.close()
-            told = f"it answered {error.code} {http.client.responses.get(error.code, '')}".strip()
-            raise (AlertRefused if error.code < 500 else NotDelivered)(told) from None
+            if error.code == HTTPStatus.UNAUTHORIZED and self._login is not None:
+                # It never gives up, as other logins do: nobody would hear of that.
+                self._tries.refusals = min(self._tries.refusals, 1)
+                self._tries.refused()
+            raise (AlertRefused if error.code < 500 else NotDelivered)(_answered(error.code)) from None
         except (OSError, http.client.HTTPException, UnicodeError) as error:
             cause = error.reason if isinstance(error, urllib.error.URLError) else error
             if isinstance(cause, ssl.SSLCertVerificationError):
@@ -98,6 +106,11 @@ class WebReceiver(Receiver):
                 )
                 raise NotDelivered(told) from None
             raise NotDelivered(reason_of(cause)) from None
+        self._tries.accepted()
+
+
+def _answered(code: int) -> str:
+    return f"it answered {code} {http.client.responses.get(code, '')}".strip()
 
 
 class CommandReceiver(Receiver):

@@ -20,6 +20,7 @@ from ktui.adapters.alerts.courier import Courier
 from ktui.adapters.alerts.model import Alert, Sighting
 from ktui.adapters.alerts.receivers import AlertRefused, CommandReceiver, NotDelivered, Receiver, WebReceiver
 from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.login_tries import LoginTries
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.problems.model import Severity
 from tests.support.network.strangers import closed_port
@@ -87,6 +88,23 @@ def test_only_an_answer_of_2xx_is_a_delivery(hook: Webhook, status: int, error: 
     with pytest.raises(NotDelivered, match=f"^it answered {status} [A-Za-z ]+$") as raised:
         web(f"{hook.url}?token=s3cret").send([ALERT])
     assert raised.type is error
+
+
+def test_a_refused_login_is_tried_seldom_and_never_given_up(
+    hook: Webhook, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    now = 0.0
+    monkeypatch.setattr(receivers, "LoginTries", lambda: LoginTries(lambda: now))
+    receiver = web(f"http://me:wrong@{hook.place}/")
+    for now in (0, 30, 630):  # noqa: B007 - the clock reads it
+        hook.status = 401
+        with pytest.raises(AlertRefused, match="401"):
+            receiver.send([ALERT])
+        hook.status = 200
+        with pytest.raises(AlertRefused, match="401"):
+            receiver.send([ALERT])
+    now = 1_230
+    receiver.send([ALERT])
 
 
 def test_nobody_listens(hook: Webhook) -> None:
