@@ -76,7 +76,7 @@ def _leaderless(snapshot: ClusterSnapshot) -> Problem:
         About(controllers=tuple(each.id for each in gone if each.id is not None)),
         Severity.RED,
         _lost_at(asked, gone),
-        Effect(may_fail=-lacking if lacking > 0 else None, count=len(asked) or None),
+        Effect(may_fail=-lacking if gone and lacking > 0 else None, count=len(asked) or None),
         Act.START if gone and lacking > 0 else Act.WAIT if asked and lacking <= 0 else Act.LOOK,
         snapshot.controller_reason,
         () if answering else (UNREACHABLE,),  # nobody is left who could tell

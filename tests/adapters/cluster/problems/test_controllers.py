@@ -81,6 +81,11 @@ def test_an_election_that_takes_long_needs_nobody_to_be_started():
     assert (problem.about.controllers, problem.next, problem.effect.may_fail) == ((), Act.WAIT, None)
 
 
+def test_controllers_that_cannot_be_reached_from_here_are_not_counted_as_lacking():
+    (problem,) = look(leaderless(*(asked(each, answers=None) for each in (101, 102, 103)))).problems
+    assert (problem.next, problem.effect.may_fail) == (Act.LOOK, None)
+
+
 def test_before_anybody_was_asked_nobody_is_blamed():
     (problem,) = look(leaderless()).problems
     assert (problem.about, problem.next, problem.effect) == (About(), Act.LOOK, Effect())
