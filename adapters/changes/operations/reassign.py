@@ -244,7 +244,8 @@ async def _arrival(
     try:
         left = await watch_moves(context, asked, throttle)
     except NoAnswer as silence:
-        return Evidence(str(silence), False, unknown=f"They go on by themselves. {_STAYS_ON}")
+        notes = () if change.throttle is None else (_STAYS_ON,)
+        return Evidence(str(silence), False, unknown="They go on by themselves.", notes=notes)
     ended = await throttle.take_off()
     if left is UNKNOWN:
         text = "Nothing is being moved any more, but where the partitions are now cannot be seen."

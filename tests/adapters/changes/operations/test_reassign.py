@@ -124,6 +124,19 @@ async def test_moves_outlast_controllers_that_do_not_answer(
     assert throttled(cluster) == {"1", "2", "3"}
 
 
+async def test_a_move_without_a_throttle_that_is_lost_from_sight_names_none(
+    operator: Operator, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def silent(_request: Any) -> Any:
+        raise NoAnswer("broker 1: no answer")
+
+    monkeypatch.setattr(arrival, "_BLIND", 0)
+    (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}))
+    admin.link.answer(Api.LIST_PARTITION_REASSIGNMENTS, silent)
+    with pytest.raises(UnknownOutcome, match=r"They go on by themselves\.$"):
+        await task
+
+
 async def test_the_plan_says_what_becomes_of_throttles(operator: Operator, cluster: SlowCluster) -> None:
     cluster.brokers = {"1": {"leader.replication.throttled.rate": "777"}}
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE))).warnings
