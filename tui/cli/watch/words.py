@@ -2,24 +2,26 @@
 
 from __future__ import annotations
 
-import contextlib
 import json
 import shlex
-import sys
 import time
 from collections.abc import Mapping
+from typing import Final
 
 from ktui.adapters.alerts.documents import alert_document
 from ktui.adapters.alerts.model import Alert
 from ktui.adapters.problems.model import Problem
-from ktui.tui.cli.exits import write_error
+from ktui.tui.cli.watch.printer import Printer
 from ktui.tui.problems.words import effect_words, shell_step, what
-from ktui.tui.text.formats import age
+from ktui.tui.text.formats import age, counted
 from ktui.tui.text.sanitise import safe
+
+_OUTPUT: Final = Printer(1)
+_ERRORS: Final = Printer(2)
 
 
 def annotate(profile: str | None, problem: Problem) -> Mapping[str, str]:
-    """A command that helps names its profile: who is paged has several."""
+    """The suggested command names its profile, since the person on call has several."""
     step = shell_step(problem)
     if profile is not None and step.startswith("ktui "):
         step = f"ktui -p {shlex.quote(profile)} {step.removeprefix('ktui ')}"
@@ -40,16 +42,15 @@ def alert_line(alert: Alert) -> str:
 
 
 def print_alert(alert: Alert, *, as_json: bool) -> None:
-    """That nobody reads it ends nothing."""
     line = json.dumps(alert_document(alert)) if as_json else _stamped(alert_line(alert))
-    with contextlib.suppress(OSError):
-        sys.stdout.write(f"{line}\n")
-        sys.stdout.flush()
+    if dropped := _OUTPUT.print(line):
+        say(None, f"{counted(dropped, 'alert')} could not be printed: nobody read standard output")
 
 
 def say(cluster: str | None, sentence: str) -> None:
-    """Of the watcher itself, on standard error."""
-    write_error(_stamped(sentence if cluster is None else f"{cluster}: {sentence}") + "\n")
+    """Tell on standard error how the watcher itself is doing."""
+    if dropped := _ERRORS.print(_stamped(sentence if cluster is None else f"{cluster}: {sentence}")):
+        say(None, f"{counted(dropped, 'line')} could not be printed: nobody read standard error")
 
 
 def _stamped(sentence: str) -> str:
