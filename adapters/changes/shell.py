@@ -49,8 +49,8 @@ def shape_words(change: CreateTopic) -> list[str]:
 
 def _connection_words(target: Target) -> list[str]:
     if target.name:
-        return ["--profile", target.name, *target.via_words]
-    words = [*target.via_words]
+        return ["--profile", target.name, *target.typed_words]
+    words = [*target.typed_words]
     if target.bootstrap_servers:
         words += ["--bootstrap-server", ",".join(str(address) for address in target.bootstrap_servers)]
     elif target.zookeeper:

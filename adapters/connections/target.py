@@ -70,8 +70,8 @@ class Target:
     """Patterns of topics that are not changed, with * and ?."""
     via: Route | None = None
     """What leads to addresses that are not reached directly."""
-    via_words: tuple[str, ...] = ()
-    """The option that says so, without secrets, where it was typed and is not the profile's."""
+    typed_words: tuple[str, ...] = ()
+    """Options that a copied command must repeat, without secrets: `--via`, and what overrides the profile."""
     places: Mapping[str, tuple[str, int | None]] = field(default_factory=dict, hash=False)
     """As in `Security`."""
     timeout_s: float = 10.0

@@ -90,7 +90,7 @@ def _target(choice: Choice, given: Options, current: Target | None) -> Target:
         case UseTarget(target=target):
             return replace(
                 target,
-                via_words=("--via", target.via.written) if target.via is not None else (),
+                typed_words=("--via", target.via.written) if target.via is not None else (),
                 is_read_only=given["read_only"],
                 expect_cluster_id=given["expect_cluster_id"],
                 live_log=bool(given["live_log"]),

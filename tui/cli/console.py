@@ -188,8 +188,8 @@ def address_of(target: Target) -> str:
 def _words_of(target: Target) -> tuple[str, ...]:
     """The options that reach the same cluster from a shell."""
     if target.name is not None:
-        return ("-p", target.name, *target.via_words)
-    words = [*target.via_words]
+        return ("-p", target.name, *target.typed_words)
+    words = [*target.typed_words]
     if target.bootstrap_servers:
         words += ["-b", ",".join(map(str, target.bootstrap_servers))]
     if target.bootstrap_controllers:

@@ -83,7 +83,7 @@ def _bare(given: dict[str, Any]) -> Target:
         controller_command_config=given["controller_command_config"],
         zk_config=given["zk_config"],
         via=via,
-        via_words=("--via", via.written) if via is not None else (),
+        typed_words=("--via", via.written) if via is not None else (),
         live_log=bool(given["live_log"]),
         is_read_only=given["read_only"],
         allows_writes=given["allow_writes"],
@@ -112,7 +112,7 @@ def _of_profile(profile: Profile, given: dict[str, Any]) -> Target:
         controller_command_config=typed.controller_command_config or own.controller_command_config,
         zk_config=typed.zk_config or own.zk_config,
         via=typed.via or own.via,
-        via_words=typed.via_words,
+        typed_words=(*typed.typed_words, *_overriding_words(given)),
         places={} if typed.via else own.places,
         expect_cluster_id=typed.expect_cluster_id or own.expect_cluster_id,
         live_log=own.live_log if given["live_log"] is None else typed.live_log,
@@ -120,3 +120,10 @@ def _of_profile(profile: Profile, given: dict[str, Any]) -> Target:
         allows_writes=typed.allows_writes or own.allows_writes,
         timeout_s=typed.timeout_s,
     )
+
+
+def _overriding_words(given: dict[str, Any]) -> list[str]:
+    """The addresses and files that were given beside a profile, as options."""
+    return [
+        word for name in NO_ADDRESS if given[name] for word in (f"--{name.replace('_', '-')}", given[name])
+    ]

@@ -113,13 +113,13 @@ def test_what_leads_to_a_cluster_that_is_not_reached_directly() -> None:
     told = target("-p", "far")
     assert told.via is not None
     assert told.via.label == "socks5://***@gate:1080"
-    assert told.via_words == ()
+    assert told.typed_words == ()
     assert told.places == {
         "b1": ("127.0.0.1", None), "b2:9092": ("localhost", 19092), "[::2]:9092": ("::1", 3),
     }  # fmt: skip
     assert told.security_for_brokers().via is told.via
     typed = target("-p", "far", "--via", "nc -x http://ann:h@hunter2@p {host} {port}")
-    assert typed.via_words == ("--via", "nc -x http://***@p {host} {port}")
+    assert typed.typed_words == ("--via", "nc -x http://***@p {host} {port}")
     assert typed.places == {}
     assert "hunter2" not in f"{told} {typed}"
     line = ktui_line(["topic", "list"], typed)
@@ -143,3 +143,10 @@ def test_ways_of_a_profile_that_cannot_be_used(config: Path, setting: str, reaso
     error = CliRunner().invoke(command, ["-p", "x"]).exception
     assert isinstance(error, BadSettings)
     assert reason in str(error)
+
+
+def test_a_copied_command_names_the_address_that_was_typed_beside_a_profile() -> None:
+    typed = target("-p", "far", "-b", "staging:9092", "-c", "staging.properties")
+    assert ktui_line(["topic", "list"], typed) == (
+        "ktui topic list --profile far --bootstrap-server staging:9092 --command-config staging.properties"
+    )
