@@ -61,7 +61,7 @@ class PutOff:
             end = {"until": now + for_s} if for_s else {}
             self._kept[problem.key] = {"severity": str(problem.severity), "at": now, **end}
         self._made = (NOT_LOOKED, NOT_LOOKED)
-        self._write()
+        self._write({problem.key})
 
     def _marked(self, view: ProblemsView) -> ProblemsView:
         if not self._kept:
@@ -93,7 +93,7 @@ class PutOff:
         self._seen = (self._seen | set(there)) - healed
         if ended := healed | self._run_out():
             self._kept = {key: kept for key, kept in self._kept.items() if key not in ended}
-            self._write()
+            self._write(ended)
 
     def _read(self) -> Mapping[str, Kept]:
         if self._path is None:
@@ -112,11 +112,13 @@ class PutOff:
             if isinstance(kept, dict)
         }
 
-    def _write(self) -> None:
-        """Where that cannot be done they are put off as long as the console runs."""
+    def _write(self, changed: set[str]) -> None:
+        """Write only these keys: other consoles share the file. If that fails, they hold until this one ends."""
         if self._path is None or self._cluster is None:
             return
-        clusters = {**self._read(), self._cluster: self._kept}
+        clusters = dict(self._read())
+        others = {key: kept for key, kept in clusters.get(self._cluster, {}).items() if key not in changed}
+        clusters[self._cluster] = others | {key: self._kept[key] for key in changed & self._kept.keys()}
         new = self._path.with_suffix(f".{os.getpid()}")
         try:
             self._path.parent.mkdir(parents=True, mode=0o700, exist_ok=True)

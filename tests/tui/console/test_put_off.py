@@ -113,3 +113,14 @@ def test_what_is_put_off_for_a_time_counts_again_by_itself_also_in_the_next_cons
     now = 160.0
     assert wrong(put_off, BOTH) == [LATE.key, GONE.key]
     assert json.loads(path.read_text()) == {}
+
+
+def test_two_consoles_on_one_cluster_keep_what_the_other_put_off(tmp_path: Path) -> None:
+    path = tmp_path / "not-now.json"
+    first, second = PutOff(path), PutOff(path)
+    assert wrong(first, BOTH) == wrong(second, BOTH) == [LATE.key, GONE.key]
+    first.turn(LATE, 100.0)
+    second.turn(GONE, 101.0)
+    assert wrong(PutOff(path), BOTH) == []
+    first.turn(first.of(BOTH, "one").by_key[LATE.key], 102.0)
+    assert wrong(PutOff(path), BOTH) == [LATE.key]
