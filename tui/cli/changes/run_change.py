@@ -44,14 +44,14 @@ async def change_cluster(
 
 async def carry_out(
     operator: Operator,
-    change: Change,
+    change: Change | Plan,
     *,
     confirmed: str | None = None,
     tells_moves: bool = False,
     tells: Callable[[str], None] = tell_change,
 ) -> int:
-    """Plan it, have it confirmed where that takes more than the command itself, and apply it."""
-    plan = await operator.plan(change)
+    """Plan it unless it is a plan, have it confirmed where the command alone is not enough, and apply it."""
+    plan = change if isinstance(change, Plan) else await operator.plan(change)
     for warning in plan.warnings:
         complain(f"note: {safe(warning)}")
     typed = await typed_for(plan, confirmed)

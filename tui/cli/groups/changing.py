@@ -60,18 +60,14 @@ async def reset_groups(
     async with open_cluster(target) as cluster:
         await cluster.reached()
         operator = cluster.operator
-        plans = [await operator.plan(change) for change in changes] if exports or len(changes) > 1 else []
+        plans = [await operator.plan(change) for change in changes] if exports or executes else []
         if exports:
-            _print_planned(plans)
+            _print_planned(plans, with_notes=not executes)
             if not executes:
                 return Exit.DONE
         if executes:
-            refused = [change for change, plan in zip(changes, plans, strict=False) if plan.refusals]
-            others = [change for change in changes if change not in refused]
-            tells = (
-                complain if exports else tell_change
-            )  # Nothing but offsets belongs into a file of offsets.
-            return await _set_all(operator, [*refused, *others], tells)
+            tells = complain if exports else tell_change  # A file of offsets must hold nothing else.
+            return await _set_all(operator, sorted(plans, key=lambda plan: not plan.refusals), tells)
         codes = []
         for change in changes:
             if len(changes) > 1:
@@ -80,23 +76,23 @@ async def reset_groups(
         return max(codes)
 
 
-async def _set_all(operator: Operator, changes: Sequence[ResetOffsets], tells: Callable[[str], None]) -> int:
+async def _set_all(operator: Operator, plans: Sequence[Plan], tells: Callable[[str], None]) -> int:
     """The first one that fails ends it: the guards refuse what stands first before anything else is sent."""
-    codes, left = [], list(changes)
+    codes, left = [], list(plans)
     try:
         while left:
             codes.append(await carry_out(operator, left.pop(0), tells=tells))
     finally:
         if left:
-            complain(f"not changed: {safe(', '.join(change.group for change in left))}")
+            complain(f"not changed: {safe(', '.join(plan.name for plan in left))}")
     return max(codes)
 
 
-def _print_planned(plans: Sequence[Plan]) -> None:
+def _print_planned(plans: Sequence[Plan], *, with_notes: bool) -> None:
     found = {}
     for plan in plans:
         assert isinstance(plan.change, ResetOffsets)
-        for warning in plan.warnings:
+        for warning in plan.warnings if with_notes else ():
             complain(f"note: {safe(warning)}")
         found[plan.change.group] = plan.change.offsets
     print_lines(map(safe, offsets_text(found).split("\n")[:-1]))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterable
 from contextlib import asynccontextmanager
 from pathlib import Path
 from types import SimpleNamespace
@@ -22,6 +22,7 @@ from ktui.adapters.protocol.error_codes import Code
 from ktui.tui.cli.exits import Exit
 from ktui.tui.cli.groups import changing
 from ktui.tui.cli.groups.changing import export_offsets, has_aim, reset_groups, resets_of
+from ktui.tui.cli.printing import print_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_groups import LittleGroups, with_groups
 from tests.adapters.changes.operations.test_groups import MEMBER
@@ -164,3 +165,17 @@ async def test_partitions_of_one_topic_may_be_named_one_by_one(
 ) -> None:
     assert await export_offsets(Target(), ["audit"], ["orders:0", "orders:1"]) == 0
     assert capsys.readouterr().out == "orders,0,3\norders,1,4\n"
+
+
+async def test_the_offsets_that_are_set_are_those_that_were_printed(
+    groups: LittleGroups, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def print_and_move_on(lines: Iterable[str]) -> None:
+        print_lines(lines)
+        groups.offsets["audit"] = {("orders", 0): 5, ("orders", 1): 6}
+
+    monkeypatch.setattr(changing, "print_lines", print_and_move_on)
+    changes = resets_of(["audit"], **{**NOWHERE, "shift_by": -1})
+    assert await reset_groups(Target(), changes, exports=True, executes=True) == 0
+    assert capsys.readouterr().out == "orders,0,2\norders,1,3\n"
+    assert groups.offsets["audit"] == {("orders", 0): 2, ("orders", 1): 3}
