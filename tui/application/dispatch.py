@@ -137,13 +137,16 @@ class Dispatch:
         """To be called later, for what is chosen now."""
         command = BY_NAME[name]
         is_about_it = command.changes_cluster and (command.is_local or command.needs_topic)
-        chosen = self._host.pages.view.chosen() if is_about_it else None
+        about = self._here(command) if is_about_it else None
 
         async def start() -> None:
-            if chosen is not None and self._host.pages.view.chosen() != chosen:
-                self._host.refuse("What it was about is not there any more: look again.")
-            else:
+            if about is None or (now := self._here(command)) == about or why_not(self._host, command):
                 await self.run(name)
+            elif command.needs_topic and about.topics and now.topics == about.topics:
+                # The cursor of a tail moves on by itself.
+                self._host.open_change(meant(command, about.thing, about.listed), about)
+            else:
+                self._host.refuse("What it was about is not there any more: look again.")
 
         return start
 
@@ -302,7 +305,7 @@ class Dispatch:
         if command.needs_topic and (topic := view.topic_here()) is not None:
             chosen = view.chosen()
             return Selection(topics=(topic,)) if meant(command, chosen.thing) is command else chosen
-        return view.chosen() if command.is_local else Selection()
+        return view.chosen_for(command.name) if command.is_local else Selection()
 
 
 def copied_words(text: str) -> str:

@@ -78,7 +78,10 @@ class TableView(View):
         raise NotImplementedError
 
     def show_model(self, model: RowModel) -> None:
-        self.table.empty_text = self.empty_text(model)
+        text = self.empty_text(model)
+        if self.state.is_paused and text.endswith("…"):  # It waits for an answer, and nothing is asked.
+            text = f"The console is paused: {self.state.key('pause')} resumes it."
+        self.table.empty_text = text
         before = self.table.cursor_key
         self.table.show(model)
         if self._is_filtered_anew:

@@ -159,6 +159,11 @@ class View(Vertical):
         topic = self.topic_here()
         return Selection() if topic is None else Selection(topics=(topic,))
 
+    def chosen_for(self, command: str) -> Selection:
+        """The same, unless the view aims this command at something other than the cursor."""
+        del command
+        return self.chosen()
+
     def pinned(self) -> Collection[str]:
         """Topics whose partitions keep their history, in sight or not: those that are marked here."""
         chosen = self.chosen()

@@ -18,6 +18,8 @@ from ktui.adapters.problems.model import About, Kind, Problem, Severity
 from ktui.adapters.stopping.judge import judge
 from ktui.adapters.stopping.model import Judgement, Reason, ReasonKind, Role, Verdict
 from ktui.adapters.stopping.round import SETTLED_S
+from ktui.tui.actions.selected import Selection
+from ktui.tui.kinds.brokers import BrokerHere
 from ktui.tui.views.may_stop import looks
 from ktui.tui.views.may_stop.details import partitions_hit
 from ktui.widgets.text.cells import plain
@@ -112,8 +114,10 @@ async def test_what_happens_at_every_restart_is_no_refusal(brokers: Brokers) -> 
         await ui.until(lambda: "─ Broker 1: yes, but" in ui.text)
         assert "audit-0 would be offline" in ui.line_with("▲ 1 ")
         assert "M second copy" in ui.keys
+        view = ui.app.pages.view
+        assert view.chosen_for("move").topics == ("audit",)
+        assert view.chosen_for("delete") == view.chosen() == Selection(thing=BrokerHere(1))
         assert f"take over {well.shares[1].leaders} leaders" in ui.text
-        assert ui.app.pages.view.chosen().topics == ("audit",)
 
 
 async def test_a_yes_waits_until_every_broker_was_asked(brokers: Brokers) -> None:
@@ -205,7 +209,7 @@ async def test_leaders_come_back_wherever_the_cursor_is(brokers: Brokers) -> Non
         await ui.until(lambda: "1 of its leaders" in ui.text)
         await ui.press("g")
         assert "E leaders back" in ui.keys
-        assert ui.app.pages.view.chosen().values["broker"] == 2
+        assert ui.app.pages.view.chosen_for("elect").values["broker"] == 2
 
 
 async def test_it_rings_when_the_next_may_go(brokers: Brokers, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -280,3 +284,10 @@ async def test_a_group_that_stopped_before_the_round_does_not_hold_it_up(
         await look(ui)
         await ui.until(lambda: all(worker.is_finished for worker in ui.app.workers))
         assert ("put it off: 5, then x." in ui.text) is holds_up
+
+
+async def test_opened_while_paused_it_says_why_it_waits(brokers: Brokers) -> None:
+    async with opened(small(), "p") as ui:
+        await ui.until(lambda: "The console is paused: p resumes it." in ui.text)
+        await ui.press("p")
+        await ui.until(lambda: "paused" not in ui.text and "Looking…" not in ui.text)

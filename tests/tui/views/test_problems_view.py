@@ -8,6 +8,7 @@ from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.groups.model import LagStatus
 from ktui.tui.actions.page_stack import Place
+from ktui.tui.kinds.brokers import BrokerHere
 from ktui.tui.views.problems.view import ProblemsView
 from tests.tui.builders import broker, kraft, large, partition, small, topic, without_broker_2
 from tests.tui.harness import console
@@ -126,3 +127,9 @@ async def test_a_problem_is_put_off_for_a_time() -> None:
         ui.feed.hear()
         await ui.pass_time(1)
         assert "✕ orders refuses writes" in ui.header
+
+
+async def test_a_change_on_the_problem_of_a_broker_is_about_that_broker() -> None:
+    async with console(without_broker_2(small())) as ui:
+        await ui.press("5")
+        assert ui.app.pages.view.chosen().thing == BrokerHere(2)

@@ -228,11 +228,12 @@ class MayStopView(DetailedTableView):
             topic for reason in warnings if reason.kind is ReasonKind.OFFLINE for topic, _ in reason.by_topic
         )
 
-    def chosen(self) -> Selection:
-        if self._leads_elsewhere is not None:
+    def chosen_for(self, command: str) -> Selection:
+        if command == "elect" and self._leads_elsewhere is not None:
             return Selection(thing=BrokerHere(self._leads_elsewhere))
-        if self._only_here:
-            return Selection(topics=self._only_here)
+        return Selection(topics=self._only_here) if command == "move" and self._only_here else self.chosen()
+
+    def chosen(self) -> Selection:
         key = self.table.cursor_key
         is_broker = isinstance(key, int) and self.state.newest.broker(key) is not None
         return Selection(thing=BrokerHere(key) if is_broker and isinstance(key, int) else None)

@@ -17,6 +17,7 @@ from ktui.tui.actions.selected import Selection
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.kinds.brokers import BrokerHere
 from ktui.tui.lists.classes import not_well
 from ktui.tui.lists.damage import NO_DAMAGE, DamageSearch
 from ktui.tui.lists.selection import TopicsKept
@@ -259,6 +260,8 @@ class ProblemsView(DetailedTableView):
     def chosen(self) -> Selection:
         problem = self._problem
         place = None if problem is None else place_of(problem)
+        if place is not None and place.screen == ScreenName.BROKER and isinstance(place.subject, int):
+            return Selection(thing=BrokerHere(place.subject))
         found = thing_at(place, self.picture)
         return super().chosen() if found is None else Selection(thing=found)
 

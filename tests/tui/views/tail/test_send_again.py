@@ -103,3 +103,14 @@ async def test_a_read_only_console_opens_no_form(tails: Tails) -> None:
         await ui.press("enter", "P")
         await ui.until(lambda: "read-only." in ui.text)
         assert "Send again" not in ui.text
+
+
+async def test_the_palette_keeps_its_record_while_newer_ones_arrive(
+    tails: Tails, sent: list[NewRecord | None]
+) -> None:
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, [PAID])
+        start = ui.app.dispatch.starter("produce")
+        await give(ui, tails.last, [PAID, PAID._replace(offset=999)])
+        await start()
+        await ui.until(lambda: f"orders-1 @ {PAID.offset}" in ui.text)
