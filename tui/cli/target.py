@@ -16,10 +16,8 @@ from ktui.tui.profiles.opening import route_of as route_of
 if TYPE_CHECKING:
     from ktui.tui.profiles.profile import Profile
 
-_ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper")
-NO_ADDRESS: Final = dict.fromkeys((
-    "bootstrap_server", "bootstrap_controller", "zookeeper", "command_config", "controller_command_config", "zk_config",
-))  # fmt: skip
+ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper")
+NO_ADDRESS: Final = dict.fromkeys((*ADDRESSES, "command_config", "controller_command_config", "zk_config"))
 """A profile has its own."""
 OF_ONE_CLUSTER: Final = {
     "via": None, "allow_writes": False, "live_log": None, "expect_cluster_id": None,
@@ -94,7 +92,7 @@ def _bare(given: dict[str, Any]) -> Target:
 
 def _of_profile(profile: Profile, given: dict[str, Any]) -> Target:
     typed = _bare(given)
-    addresses = typed if any(given[name] for name in _ADDRESSES) else profile
+    addresses = typed if any(given[name] for name in ADDRESSES) else profile
     # Nobody is asked for a secret that a file of the command line takes the place of.
     own = profile_target(
         replace(

@@ -26,7 +26,9 @@ from ktui.tui.problems.verdict import verdict
 from ktui.tui.text.header import Surroundings, age_line, silence
 from ktui.tui.text.replay import replay_line
 from ktui.tui.text.times import Times
+from ktui.tui.tty.charset import Charset
 from ktui.tui.tty.terminal import is_served
+from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Line
 
 Clock = Callable[[], float]
@@ -130,6 +132,10 @@ class ConsoleState:
         """How rates are drawn now; `keys` are those that share a scale, if they do."""
         top = common_top(self.rates, keys(), spark_width) if self.has_common_scale else None
         return RateLook(self.rates, spark_width, top)
+
+    @property
+    def glyphs(self) -> Glyphs:
+        return Glyphs.BLOCKS if self.settings.look.charset is Charset.UNICODE else Glyphs.ASCII
 
     @property
     def is_paused(self) -> bool:

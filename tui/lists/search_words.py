@@ -2,12 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from typing import Final
 
 from ktui.adapters.records.tail_start import Back, Earliest, Latest, Since, Start
 from ktui.adapters.records.tail_view import StopReason, TailSnapshot, TailState
-from ktui.tui.text.formats import age, counted, size_in_words
+from ktui.tui.text.formats import age, counted, first_few, size_in_words
 
 SINCE_WIDTH: Final = 7
 LONG_S: Final = 3.0
@@ -61,12 +60,12 @@ def where_found(view: TailSnapshot) -> str | None:
     found = len(view.topics) - len(unmatched)
     if not unmatched:
         return f"Found in all {found} topics." if found > 1 else None
-    gap = f"in {_listed(without)}{_part_searched(view.spec.start)}"
+    gap = f"in {first_few(without, _NAMED)}{_part_searched(view.spec.start)}"
     if not found and not unknown:
         return f"Not found {gap}."
     words = [f"Found in {found} of {counted(len(view.topics), 'topic')}"]
     words += [f"not {gap}"] if without else []
-    words += [f"{_listed(unknown)} not fully searched"] if unknown else []
+    words += [f"{first_few(unknown, _NAMED)} not fully searched"] if unknown else []
     return f"{'; '.join(words)}."
 
 
@@ -82,8 +81,3 @@ def _part_searched(start: Start) -> str:
         case Back(count):
             return f" among the last {count:,} of each partition"
     return f" from offset {start}"
-
-
-def _listed(names: Sequence[str]) -> str:
-    more = f" and {len(names) - _NAMED:,} more" if len(names) > _NAMED else ""
-    return ", ".join(names[:_NAMED]) + more

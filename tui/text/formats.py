@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from base64 import urlsafe_b64encode
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import Final
 
 from ktui.adapters.typed.duration_text import UNITS, duration_text
@@ -102,3 +102,9 @@ def ids(brokers: Iterable[int]) -> str:
 def topic_id(value: bytes | None) -> str:
     """22 characters as Kafka's own tools write them (base64url without padding); None to `?`."""
     return UNKNOWN if value is None else urlsafe_b64encode(value).rstrip(b"=").decode("ascii")
+
+
+def first_few(names: Sequence[str], limit: int) -> str:
+    """`billing, audit and 4 more`."""
+    more = f" and {number(len(names) - limit)} more" if len(names) > limit else ""
+    return ", ".join(names[:limit]) + more

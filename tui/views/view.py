@@ -15,7 +15,7 @@ from ktui.adapters.cluster.model import Fault
 from ktui.adapters.groups.view import NOTHING, Wanted
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.tui.actions.command_kinds import NotUnderstood
-from ktui.tui.actions.commands import BY_NAME, key_text
+from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
@@ -237,7 +237,7 @@ class View(Vertical):
         wait_s = self.state.feed.login_wait_s()
         if not wait_s:
             return "It goes on trying."
-        now = f"{key_text(BY_NAME['refresh'], self.state.settings.keymap)} tries now."
+        now = f"{self.state.key('refresh')} tries now."
         if isinf(wait_s):
             return f"The login is not tried again by itself: accounts are locked after a few. {now}"
         return f"The login is tried again in {age(wait_s)}; {now}"

@@ -16,15 +16,14 @@ from ktui.frozen import frozen
 from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.console import address_of
 from ktui.tui.cli.options import require_address
-from ktui.tui.cli.target import target_of, without_environment
+from ktui.tui.cli.target import ADDRESSES, NO_ADDRESS, target_of, without_environment
 from ktui.tui.profiles.alert_table import alert_addresses
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.opening import unattended_target
 from ktui.tui.profiles.profile import Profile
 
-_ADDRESSES: Final = ("bootstrap_server", "bootstrap_controller", "zookeeper")
 _OF_ONE_CLUSTER: Final = (
-    *_ADDRESSES, "command_config", "controller_command_config", "zk_config", "via", "live_log", "expect_cluster_id",
+    *NO_ADDRESS, "via", "live_log", "expect_cluster_id",
 )  # fmt: skip
 
 
@@ -43,7 +42,7 @@ class Chosen:
 def choose(names: Sequence[str], given: dict[str, Any], connect: str | None) -> list[Chosen]:
     """`names`: after -p. `given`: the other options of connections. BadSettings."""
     names = list(dict.fromkeys(names))
-    if not names and (given["profile"] or any(given[name] for name in _ADDRESSES)):
+    if not names and (given["profile"] or any(given[name] for name in ADDRESSES)):
         return [_as_typed(given, connect)]
     given = without_environment(given)
     typed = [f"--{name.replace('_', '-')}" for name in _OF_ONE_CLUSTER if given[name] is not None]

@@ -14,12 +14,10 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.exports.new_files import write_new
 from ktui.tui.text import chart_data as chart
 from ktui.tui.text.chart_data import SPANS, ChartQuestion, Measure
-from ktui.tui.tty.charset import Charset
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Say
 from ktui.tui.views.view import View
 from ktui.widgets.charts.chart_data import ChartData
-from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.text.cells import Line, Run, Tone
 
 _STEPS: Final = {"shorter": -1, "longer": 1}
@@ -46,8 +44,7 @@ class ChartView(View):
         # Loaded with the first chart: the console is on the screen sooner without.
         from ktui.widgets.charts.chart import Chart
 
-        has_all = state.settings.look.charset is Charset.UNICODE
-        self._chart = Chart(glyphs=Glyphs.BLOCKS if has_all else Glyphs.ASCII)
+        self._chart = Chart(glyphs=state.glyphs)
         self._chart.can_focus = True
         self._subject: chart.ChartSubject = None
         self._measure = Measure.MESSAGES

@@ -18,12 +18,10 @@ from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.kinds.groups import GroupHere
 from ktui.tui.text.sanitise import safe
-from ktui.tui.tty.charset import Charset
 from ktui.tui.views.fresh_reader import FreshReader
 from ktui.tui.views.group_history import rows
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.view import View
-from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
@@ -129,9 +127,8 @@ class GroupHistoryView(View):
         super().update_view()
 
     def _show_curve(self, history: GroupHistory | None) -> None:
-        has_all = self.state.settings.look.charset is Charset.UNICODE
         height = max(_LEAST_ROWS, int(self.app.size.height * _CHART_PART))
-        size = rows.CurveSize(self.room - 2, height, Glyphs.BLOCKS if has_all else Glyphs.ASCII)
+        size = rows.CurveSize(self.room - 2, height, self.state.glyphs)
         detail = self.state.groups.details.get(self._group)
         lines: Sequence[Line] = ()
         if history is not None and history.past.whole_from is not None:

@@ -16,14 +16,12 @@ from ktui.tui.kinds.groups import GroupHere
 from ktui.tui.lists.kept_order import RESORT_S
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import number
-from ktui.tui.tty.charset import Charset
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.groups import rows
 from ktui.tui.views.groups.details import GroupLook, group_lines
 from ktui.tui.views.groups.notes import kept_in
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Go, OthersInSight
-from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
@@ -102,7 +100,7 @@ class GroupListView(DetailedTableView):
         if detail is None:
             return ()
         settings = self.state.settings
-        glyphs = Glyphs.BLOCKS if settings.look.charset is Charset.UNICODE else Glyphs.ASCII
+        glyphs = self.state.glyphs
         keymap = settings.keymap if self.state.player is None else None
         look = GroupLook(self.state.times, kept_in(self.state.snapshot.topics), keymap, glyphs)
         return group_lines(detail, look, self.size.width, self.detail_height)

@@ -17,7 +17,6 @@ from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.damage import NO_DAMAGE, Damage, DamageSearch
 from ktui.tui.lists.rebuild import Rebuild
 from ktui.tui.lists.slices import Steps
-from ktui.tui.tty.charset import Charset
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Go
 from ktui.tui.views.overview.arrangement import arranged
@@ -27,7 +26,6 @@ from ktui.tui.views.overview.largest_topics import NameAndBytes, largest
 from ktui.tui.views.overview.traffic import curve_of
 from ktui.tui.views.view import View
 from ktui.widgets.charts.area_chart import Points
-from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.panels.board import PanelBoard
 from ktui.widgets.text.cells import Line
 
@@ -108,7 +106,6 @@ class OverviewView(View):
 
     def _facts(self) -> OverviewFacts:
         state = self.state
-        has_all = state.settings.look.charset is Charset.UNICODE
         return OverviewFacts(
             snapshot=state.snapshot,
             now=state.now(),
@@ -123,7 +120,7 @@ class OverviewView(View):
             problems=state.problems,
             is_replay=state.player is not None,
             keymap=state.settings.keymap,
-            glyphs=Glyphs.BLOCKS if has_all else Glyphs.ASCII,
+            glyphs=state.glyphs,
             has_common_scale=state.has_common_scale,
         )
 

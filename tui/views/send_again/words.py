@@ -8,7 +8,7 @@ from typing import Final
 from ktui.adapters.records.again.draft import Draft, Edited
 from ktui.adapters.records.again.neighbours import Newer
 from ktui.adapters.records.again.parts import Form
-from ktui.tui.text.formats import counted
+from ktui.tui.text.formats import counted, first_few
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, Run, Tone
 
@@ -41,8 +41,7 @@ def readers(draft: Draft, topic: str, groups: Sequence[str], *, is_complete: boo
     record, where = draft.original, safe(topic)
     others = "" if is_complete else " Not all groups are known."
     if groups:
-        more = f" and {len(groups) - _NAMED:,} more" if len(groups) > _NAMED else ""
-        names = ", ".join(map(safe, groups[:_NAMED])) + more
+        names = safe(first_few(groups, _NAMED))
         who = (
             f"The group {names} reads {where}: it"
             if len(groups) == 1

@@ -21,6 +21,7 @@ from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
+from ktui.tui.text.times import LATEST_S
 from ktui.tui.views.messages import Go, Say
 from ktui.widgets.forms.form import FormScreen
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
@@ -28,8 +29,6 @@ from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 BEFORE_MS: Final = 3_600_000
 """So long before the record the search begins: where it came from is of interest too."""
 _WORD: Final = re.compile(r"(?!(?i:null|and|or|not)$)\w[\w.:@/-]*")
-_LAST_MS: Final = 253_402_214_400_000
-"""The year 9999: later moments cannot be written."""
 
 
 def ask_where_else(view: Widget, state: ConsoleState, decoder: Decoder, record: Record) -> None:
@@ -68,7 +67,7 @@ class ElsewhereForm(FormScreen):
     def __init__(self, state: ConsoleState, record: Record, ways: tuple[str, ...]) -> None:
         self._state = state
         self._extents: dict[str, str | BadSettings] = {}
-        has_time = BEFORE_MS <= record.timestamp < _LAST_MS
+        has_time = BEFORE_MS <= record.timestamp <= LATEST_S * 1000
         start = (
             written((record.timestamp - BEFORE_MS) // 1000 * 1000, state.times.shown_zone)
             if has_time

@@ -20,7 +20,7 @@ from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.cells.rates import OF_PARTITIONS, RateLook, common_top
 from ktui.tui.lists.classes import not_well
-from ktui.tui.text.formats import UNKNOWN, counted, number
+from ktui.tui.text.formats import UNKNOWN, counted, first_few, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.overview.traffic import SPANS_S
@@ -96,8 +96,7 @@ def _troubled_title(topic: Topic, readers: Readers) -> Iterator[Run]:
     yield Run("  its partitions in trouble, worst first", Tone.MUTED)
     names = [safe(reader.name) for reader in readers.of(topic.name)]
     if names:
-        more = f" and {len(names) - MOST_READERS} more" if len(names) > MOST_READERS else ""
-        yield Run(f"  read by {', '.join(names[:MOST_READERS])}{more}", Tone.MUTED)
+        yield Run(f"  read by {first_few(names, MOST_READERS)}", Tone.MUTED)
 
 
 def _title(topic: Topic, written: LastWrites) -> Iterator[Run]:

@@ -23,7 +23,6 @@ from ktui.tui.lists.slices import Steps
 from ktui.tui.lists.topic_order import OrderedTopics, ordered
 from ktui.tui.text.formats import number
 from ktui.tui.text.verdict import NO_TOPICS
-from ktui.tui.tty.charset import Charset
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.help_page import HEALTH, HelpPage
 from ktui.tui.views.messages import Go
@@ -33,7 +32,6 @@ from ktui.tui.views.topics.details import Surroundings, topic_lines
 from ktui.tui.views.topics.last_writes import LastWriteReader
 from ktui.tui.views.topics.newest import NewestRecords
 from ktui.tui.views.topics.readers import ReaderBook
-from ktui.widgets.charts.sparklines import Glyphs
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
@@ -159,14 +157,13 @@ class TopicsView(DetailedTableView):
         if topic is None:
             return ()
         state = self.state
-        has_all = state.settings.look.charset is Charset.UNICODE
         around = Surroundings(
             BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded),
             (yield from self._readers.look(state.groups, state.problems, state.connectors)),
             state.groups,
             RateLook(state.rates),
             state.times.shown_zone,
-            Glyphs.BLOCKS if has_all else Glyphs.ASCII,
+            state.glyphs,
             self._written.told,
             state.connectors,
             snapshot.sizes,
