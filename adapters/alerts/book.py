@@ -18,7 +18,7 @@ WORSE_HOLD_S: Final = 30.0
 SETTLE_S: Final = 3.0
 """However old it is said to be: what explains it may be seen a moment later."""
 OWED_S: Final = 86_400.0
-"""An alert that ended so long ago is dropped, even if a receiver has not taken it."""
+"""An alert that ended this long ago is dropped, even if a receiver has not taken it."""
 
 IsSeenWell = Callable[[str, str | None], bool]
 """From the kind and the subject of a cause that is not sighted."""

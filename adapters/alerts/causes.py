@@ -67,7 +67,7 @@ _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
     Kind.THROTTLE_LEFT: _SPARE_S,
     Kind.CERTIFICATE_ENDS: _SPARE_S,
 }
-"""A watcher that has just begun needs so long to find these again."""
+"""How long a watcher that has just started needs to find these again."""
 
 
 def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]:

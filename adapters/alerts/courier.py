@@ -27,7 +27,7 @@ LONGEST_REFUSED_S: Final = 300.0
 MOST_REFUSED: Final = 3
 """In one round: an alert that it does not take holds up no other, and a wrong token is not tried for each."""
 LAST_S: Final = 3.0
-"""The watcher waits so long at its end for an alert that is on its way, which it would else send again."""
+"""How long the watcher waits at its end for an alert on its way, which it would otherwise send again."""
 
 
 class Courier:

@@ -13,7 +13,7 @@ from ktui.adapters.typed.moments import iso_utc
 Json = dict[str, Any]
 
 VALID_S: Final = 3_600.0
-"""Alertmanager ends an alert of which it hears nothing for so long: a watcher that is restarted heals nothing."""
+"""Alertmanager ends an alert after this long without news, so a restart of the watcher does not end one."""
 TEST_VALID_S: Final = 300.0
 _NOT_YET: Final = "0001-01-01T00:00:00Z"
 """The end of an alert that lasts, as Alertmanager writes it."""

@@ -124,7 +124,9 @@ class CommandReceiver(Receiver):
         if not self._words:
             raise BadSettings(f"{what}: it is empty; name a program")
         if shutil.which(self._words[0]) is None:
-            raise BadSettings(f"{what}: {self._words[0]} is no program here; it is started without a shell")
+            raise BadSettings(
+                f"{what}: {self._words[0]} is not a program here; it is started without a shell"
+            )
         super().__init__(f"command {self._words[0]}", command)
 
     def send(self, alerts: Sequence[Alert]) -> None:

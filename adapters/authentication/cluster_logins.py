@@ -15,7 +15,7 @@ from ktui.adapters.common.login_tries import MOST_TRIES, Clock, LoginTries
 PATIENCE_S: Final = 2.0
 """A broker that hangs in the middle of a login holds the others up for no longer."""
 _OTHERS_FIRST_S: Final = 60.0
-"""So much longer a broker waits that refused a login which nobody has accepted yet: another one may know the user."""
+"""Extra wait for a broker that refused a login which none has accepted yet: another one may know the user."""
 
 
 class ClusterLogins:

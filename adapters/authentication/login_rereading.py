@@ -12,7 +12,7 @@ from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.login_tries import Clock
 
 LOOK_S: Final = 5.0
-"""So often at most."""
+"""The shortest time between two looks."""
 log = logging.getLogger(__name__)
 
 

@@ -46,7 +46,7 @@ class PropertyValues:
         try:
             return choices(value.upper())
         except ValueError:
-            raise self.bad(key, f"{value!r} is none of {', '.join(choices)}") from None
+            raise self.bad(key, f"{value!r} is not one of {', '.join(choices)}") from None
 
     def where(self, key: str) -> str:
         """`FILE: line 3: key`, for complaints about a value that was read; no line where there is none."""

@@ -79,7 +79,7 @@ class TokenSource:
         self._failure = None
 
     def _keep(self, fetched: asyncio.Future[FetchedToken | Exception]) -> None:
-        """Also when nobody waited so long: it is there for the next one who asks."""
+        """Keep the token for the next caller, even if nobody waits for it any more."""
         self._under_way, outcome = None, fetched.result()
         if isinstance(outcome, Exception):
             self._failure, self._failed_at = self._named(outcome), time.monotonic()

@@ -105,7 +105,7 @@ def _number_of_broker(broker: int) -> int:
 
 
 def numbers_in(rows: bytes, place: int, stride: int, replicas: int) -> bytes | None:
-    """The numbers of sets that stand in equal rows, as native int32; each is so many big-endian int32 from a place on.
+    """The numbers of sets that stand in equal rows, as native int32; each is a run of big-endian int32 from `place` on.
 
     None: they have to be looked up one by one. Either they are larger, or the ids of two brokers end in the same byte.
     """

@@ -34,6 +34,6 @@ def start(work: Callable[[], T], name: str) -> asyncio.Future[T | Exception]:
 
     try:
         threading.Thread(target=run, name=name, daemon=True).start()
-    except RuntimeError as error:  # a machine or a container has only so many
+    except RuntimeError as error:  # a machine or a container limits the number of threads
         future.set_result(error)
     return future

@@ -19,7 +19,7 @@ T = TypeVar("T")
 LOOK_AGAIN_S: Final = 0.001
 MOST_S: Final = 0.01
 LEAST_S: Final = 0.005
-"""A screen that is never done leaves the others so much after each `MOST_S`."""
+"""How long other threads may run after each `MOST_S`, even if the screen is never done."""
 LONG_S: Final = 0.002
 
 

@@ -15,7 +15,7 @@ from ktui.adapters.connections.link import Lane
 from ktui.adapters.connections.race import first_success
 
 STAGGER_S: Final = 0.2
-"""So much later the next address is tried beside one that is silent."""
+"""When an address is silent for this long, the next one is tried beside it."""
 _KNOWN_BEFORE_BOOTSTRAP: Final = 2
 
 

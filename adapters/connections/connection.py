@@ -49,7 +49,7 @@ __all__ = ["LARGEST_ANSWER", "Connection", "ConnectionOpener"]
 
 _CLOSED: Final = (EOFError, ConnectionResetError, BrokenPipeError, ssl.SSLEOFError)
 _SILENT_S: Final = 1.0
-"""So long an address may say nothing before the next one of the same name is tried beside it."""
+"""How long an address may be silent before the next one of the same name is tried beside it."""
 
 
 class ConnectionOpener:

@@ -26,7 +26,7 @@ _FAIR_CHANCE_S: Final = 0.2
 """An attempt that had less time says nothing about the node."""
 
 _LATEST_S: Final = 600.0
-"""An answer that nobody waits for any more is given up after so long."""
+"""After this time we give up an answer that nobody waits for any more."""
 
 _REQUEST_FRAME_BYTES: Final = 18
 """Length, key, version, correlation id, and the client id `ktui` with its own length."""

@@ -53,7 +53,7 @@ class Ending(Enum):
     COMMITTED = "committed"
     ABORTED = "aborted"
     OPEN = "its transaction, or an older one there, is still open"
-    UNTOLD = "it was no transaction, or its records cannot be read in the target"
+    UNTOLD = "it was not a transaction, or its records cannot be read in the target"
 
 
 @dataclass

@@ -17,7 +17,7 @@ from ktui.adapters.common.steps import StepPace, Steps, at_once, equal_in_steps,
 from ktui.adapters.groups.model import GroupListed
 
 SETTLES_S: Final = 1.0
-"""A broker may take so long until it knows what it coordinates now."""
+"""How long a broker may take to learn which groups it coordinates now."""
 MISSED_S: Final = 150.0
 """For longer nobody waits for a broker that does not answer."""
 _NEVER: Final = float("-inf")

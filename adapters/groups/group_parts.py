@@ -43,7 +43,7 @@ def parts_of(
     for key in keys:
         owner, known = owners.get(key), series.get(key)
         if key in offsets and known is not None and key in ranges.ends:
-            # What was committed since would seem to be no lag beside an end that is older.
+            # What was committed since would show no lag against an older end offset.
             is_held = owner is not None or (has_members and not is_told)
             parts.append(known.part(key, owner, ranges, is_held=is_held))
         else:

@@ -14,7 +14,7 @@ PATIENCE_S: Final = 60.0
 UNKNOWN_PATIENCE_S: Final = 300.0
 """For a group of which nobody knows how often it commits: what it has not read is as old by then."""
 _WATCHED_S: Final = 75.0
-"""For so long such a group is seen to stand still besides: it may be far behind, and commit every minute."""
+"""Such a group must also be seen to stand still for this long: it may be far behind, and commit every minute."""
 RETURNS_S: Final = 600.0
 """Members that fail are started again within this time."""
 RESTLESS_S: Final = 300.0
@@ -22,7 +22,7 @@ RESTLESS_S: Final = 300.0
 _PAUSES: Final = 2.0
 """A group may stand still this many times as long as it usually pauses."""
 _LONGER_S: Final = 15.0
-"""Who has paused for so much longer than usual is no longer called slow; it may be stuck."""
+"""A group that pauses this much longer than usual is no longer called slow; it may be stuck."""
 _SEEN_SHARE: Final = 0.8
 """Of a short time in which a group is watched."""
 _STANDS: Final = frozenset({None, LagStatus.STALLED})
@@ -96,7 +96,7 @@ def moving(detail: GroupDetail) -> Sequence[GroupPart]:
 
 
 def stands_too_long(part: GroupPart, detail: GroupDetail, watched_s: float | None = None) -> bool:
-    """`watched_s`: for so long only it was watched, which has to do where the commits before are known."""
+    """`watched_s`: how long it was watched, which is enough where the earlier commits are known."""
     standing, now = part.standing, detail.read_at
     if standing is None or now is None or not _has_paused_too_long(standing, part.status, part.behind_s):
         return False
@@ -130,5 +130,5 @@ def catches_up(detail: GroupDetail) -> bool:
 
 
 def unread_s(part: GroupPart) -> float:
-    """For so long at least something was left there."""
+    """How long, at least, records have waited there."""
     return max(part.behind_s or 0.0, 0.0 if part.standing is None else part.standing.for_s)

@@ -39,7 +39,7 @@ _NOT_KNOWN: Final = -1
 _BEGINS: Final = -2
 """In place of a pause: the next one will be seen from its beginning."""
 _FADES: Final = 0.8
-"""So much of a long pause is left after each shorter one: a group that was stuck once is not given time for ever."""
+"""The share of a long pause that is left after each shorter one: being stuck once excuses nobody for ever."""
 
 
 class Sample(NamedTuple):

@@ -35,10 +35,10 @@ from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
 from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity, key_of
 
 LEFT_S: Final = 3600.0
-"""After so long nobody comes back to read."""
+"""After this time we assume that nobody comes back to read."""
 _MINUTE_S: Final = 60.0
 _AFTERWARDS_S: Final = 90.0
-"""A broker that went so long after a group stood still is not why."""
+"""A broker that left this long after a group stood still is not the cause."""
 _NAMED: Final = 20
 """Partitions of a group whose brokers may be why."""
 _STUCK: Final = frozenset({LagStatus.STALLED, LagStatus.BEYOND_END})

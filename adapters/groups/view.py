@@ -45,7 +45,7 @@ class GroupsView:
     """Coordinators that did not answer; the groups of each are as they were last seen."""
     stale_coordinators: frozenset[int] = frozenset()
     watched_s: float | None = None
-    """For so long only groups were watched, by a command; None: on and on."""
+    """How long a command watched the groups; None: they are watched all the time."""
 
 
 EMPTY_GROUPS: Final = GroupsView()

@@ -199,7 +199,7 @@ class PollSource:
         self.refresh()
 
     def set_pace(self, pace: float) -> None:
-        """Every period is so many times as long as usual."""
+        """Multiply every polling period by `pace`."""
         self.state.pace = min(max(pace, LEAST_PACE), MOST_PACE)
         self.refresh()
 

@@ -129,7 +129,7 @@ class Cluster:
                 tasks.create_task(watch, name="connectors")
 
     def set_pace(self, pace: float) -> None:
-        """Everything is asked in so many times the usual period; 1 is the usual one again."""
+        """Multiply every polling period by `pace`; 1 restores the usual ones."""
         self.poll.set_pace(pace)
         self.groups.pace = pace
         if self.connectors is not None:

@@ -20,7 +20,7 @@ AGAIN_S: Final = 10.0
 """While there is no leader, a broker holds the question for as long as it may: it is not asked in every round."""
 
 HELD_S: Final = 2.0
-"""After so long without an answer it is held, and the settings of the brokers are looked at."""
+"""After this long without an answer it is held, and we look at the settings of the brokers."""
 
 
 class Controllers:

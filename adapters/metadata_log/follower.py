@@ -36,7 +36,7 @@ from ktui.adapters.requests.metadata_log import (
 )
 
 WAIT_S: Final = 1.0
-"""An idle log grows twice a second; so long without an answer and the leader is asked for a sign of life."""
+"""An idle log grows twice a second; after this long without an answer we ask the leader for a sign of life."""
 _UNKNOWN: Final = -1
 FetchSlice = Callable[[int], Awaitable[SnapshotSlice]]
 """Asks for the bytes from a position on."""

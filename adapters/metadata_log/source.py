@@ -29,7 +29,7 @@ WHAT: Final = "metadata log"
 WHERE: Final = "controllers"
 RECORDS: Final = "records"
 PATIENCE_S: Final = 3.0
-"""A change of leaders takes less; after so long brokers are asked instead."""
+"""A change of leaders takes less; after this time we ask the brokers instead."""
 PAUSE_S: Final = 0.25
 MOST_PAUSE_S: Final = 10.0
 REFUSED_PAUSE_S: Final = 30.0

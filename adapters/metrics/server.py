@@ -22,7 +22,7 @@ log = logging.getLogger(__name__)
 
 PATH: Final = "/metrics"
 SILENT_S: Final = 20.0
-"""A client has so long to ask, and to read each piece of the answer."""
+"""How long a client may take to ask, and to read each piece of the answer."""
 MOST_CONNECTIONS: Final = 64
 _POLL_S: Final = 0.1
 

@@ -33,7 +33,7 @@ FORWARDED_S: Final = 20.0
 """A question that a broker holds is answered as soon as there is a controller again."""
 ROUND_S: Final = 0.6
 PATIENCE_S: Final = 2.5
-"""After so long without an answer the controller is not known any more."""
+"""After this long without an answer the controller counts as unknown."""
 DIRECT_AGAIN_S: Final = 30.0
 """A controller that could not be reached is tried again after this time."""
 LOOK_UP_AGAIN_S: Final = 10.0

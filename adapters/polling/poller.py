@@ -30,11 +30,11 @@ POLLED: Final = frozenset({Lane.READ, Lane.WHOLE, Lane.FORWARD, Lane.BULK, Lane.
 BEAT_S: Final = 1.0
 """What is due in the same second is asked together: one wake-up, and one picture of all answers."""
 LATE_S: Final = 0.1
-"""By so much a busy loop may have begun late."""
+"""How late a busy loop may begin."""
 QUICK_S: Final = 2.0
 """Time for an answer that a node gives from memory."""
 SAVED_S: Final = 5.0
-"""What was not spent is kept for so long."""
+"""How long unspent budget is kept."""
 
 
 @dataclass(slots=True)

@@ -83,7 +83,7 @@ class Effect:
     one_from_offline: int = 0
     """Partitions with one copy left."""
     lack_a_copy: int = 0
-    """Partitions that lack a copy and are none of these."""
+    """Partitions that lack a copy and are not counted above."""
     records: int | None = None
     """That wait to be read."""
     growth: float | None = None
@@ -95,7 +95,7 @@ class Effect:
     tasks: int | None = None
     tasks_running: int | None = None
     may_fail: int | None = None
-    """How many more controllers may fail before nothing can be changed; below 0: so many are lacking already."""
+    """How many more controllers may fail before nothing can be changed; negative: how many are lacking already."""
     used: float | None = None
     """Part of a disk, from 0 to 1."""
     left_s: float | None = None

@@ -15,7 +15,7 @@ LONGEST_PAUSE: Final = 30
 NEWEST_PART: Final = 0.3
 """What the newest pause counts in the usual one."""
 IDLE_S: Final = 10.0
-"""So long it must have been idle to have begun."""
+"""It must have been idle for this long to count as having begun."""
 KEPT: Final = 100
 
 

@@ -6,7 +6,7 @@ import time
 from typing import Final
 
 NOTICED_S: Final = 3.0
-"""By so much the wall clock must have gone on more, or less, than the steady one; time servers correct less at once."""
+"""How far the wall clock must drift from the steady one; time servers correct less than this at once."""
 
 
 class SleepWatch:

@@ -26,7 +26,7 @@ def join(document: Any, blobs: Sequence[bytes]) -> bytes:
 
 
 def split(payload: bytes) -> tuple[Any, list[bytes]]:
-    """Document and blobs; BadAnswer for bytes that are no payload."""
+    """Document and blobs; BadAnswer for bytes that are not a payload."""
     try:
         text_size, number = struct.unpack_from("<II", payload)
         sizes = struct.unpack_from(f"<{number}I", payload, 8) if number <= len(payload) // 4 else None

@@ -32,9 +32,9 @@ from ktui.adapters.timeline.story import TimelineView
 from ktui.adapters.timeline.timeline import Timeline
 
 WARM_S: Final = 1_800.0
-"""So much before the moment that is sought is played too: what happened then is on the timeline."""
+"""A seek also plays this much before its moment, so that the timeline shows what happened then."""
 NEAR_S: Final = 120.0
-"""So much is played in full rather than skimmed, and looked through first for the change before."""
+"""This much is played in full rather than skimmed, and is searched first for the previous change."""
 HOLE_S: Final = 30.0
 """Where nothing was recorded for longer, playing goes on behind it."""
 
@@ -139,7 +139,7 @@ class Player:
     def look_for_problem(self, most: int = 1_000) -> bool | None:
         """Go on to the next moment at which something is wrong that was not. False: there is none; None: not yet found.
 
-        No more than so many steps at once: call it again to look further.
+        It takes a limited number of steps: call it again to look further.
         """
         known = self._seen().troubles() if self._known is None else self._known
         for _ in range(most):

@@ -53,7 +53,7 @@ class Moments(Generic[K]):
     def push(
         self, at: float, clock: float, size: int, changed: Iterable[tuple[int, float, float]], room: int
     ) -> None:
-        """A new moment of so many slots: those that changed, with value and number, the others as before."""
+        """Begin a new moment: the slots that changed get a value and a number, the others stay as they were."""
         for values in (self.now, self.shown):
             values.extend([nan] * (size - len(values)))
         self.shown = self.shown[:]

@@ -24,14 +24,14 @@ from ktui.frozen import frozen
 log = logging.getLogger(__name__)
 
 FRAME_S: Final = 1.0
-"""What was recorded is in the file after so long."""
+"""What was recorded reaches the file within this time."""
 CHAPTER_LEAST_S: Final = 60.0
 CHAPTER_MOST_S: Final = 900.0
 SMALL_CHAPTER_S: Final = 240.0
 SMALL_STATE_BYTES: Final = 400_000
 """Where states cost little, chapters are short: a jump plays its chapter from the beginning."""
 CHAPTER_STATES: Final = 2
-"""A chapter is as long as so many of its states, so that states are no more than a third of a recording."""
+"""The length of a chapter as a multiple of its state's, so that states make up at most a third of a recording."""
 SYNC_S: Final = 15.0
 
 

@@ -164,7 +164,7 @@ class ReplayFeed:
         self._orders.put(lambda: self._seek(at))
 
     def leap(self, seconds: float) -> None:
-        """On or back by so much; two at once go twice as far."""
+        """Jump forward or back; two jumps at once go twice as far."""
         self._orders.put(lambda: self._seek(self._player.at + seconds))
 
     # On its own thread

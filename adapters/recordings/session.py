@@ -22,7 +22,7 @@ from ktui.adapters.recordings.shown.in_sight import chosen
 from ktui.adapters.recordings.writer import Store
 
 PINNED_PARTITIONS: Final = 500
-"""Rates of single partitions are recorded for so many; those of topics for all."""
+"""How many single partitions have their rates recorded. All topics have."""
 LOOK_S: Final = 0.1
 
 

@@ -44,7 +44,7 @@ class TopicPartitions:
 
 
 async def describe_topic_partitions(link: Link, name: str) -> TopicPartitions:
-    """Page by page; the pages are no single moment. Refused when there is no such topic, or it may not be seen."""
+    """Page by page, so not of one moment. Refused when there is no such topic, or it may not be seen."""
     rows: dict[int, ElrPartition] = {}
     cursor: dict[str, object] | None = None
     while True:

@@ -15,7 +15,7 @@ from typing import Final
 from ktui.adapters.routes.guard import ProgramGuard
 
 _GRACE_S: Final = 0.5
-"""So long a program may take to end by itself when its connection was closed, and again when it was asked to."""
+"""How long a program may take to end after its connection was closed, and again after it was asked to."""
 _LOOK_MS: Final = 500
 """Where the system does not tell of the end of a process."""
 _MOST_KEPT: Final = 4_096

@@ -29,7 +29,7 @@ class Listener:
     certificate: str = "server"
     wants_certificate: bool = False
     session_ms: int = 0
-    """After so long a login ends (KIP-368); 0: it does not."""
+    """How long a login lasts (KIP-368); 0: for ever."""
 
 
 LISTENERS: Final[Mapping[Security, Sequence[Listener]]] = {

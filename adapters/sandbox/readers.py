@@ -8,7 +8,7 @@ from typing import Any, Final
 from ktui.frozen import frozen
 
 _NEVER_LEFT_OUT_MS: Final = 24 * 3_600_000
-"""So long a member may go without taking records."""
+"""How long a member may go without taking records."""
 
 
 @frozen
@@ -20,7 +20,7 @@ class Reader:
     pause_s: float = 0.0
     """After each record."""
     stops_after: int | None = None
-    """So many records, and then it takes no other, and stays."""
+    """After this many records it stops reading but stays in the group."""
     part: float = 1.0
     """How much of the topic it has read where nobody goes on reading."""
 

@@ -164,7 +164,7 @@ class SubjectRegistry:
         self._client = RegistryClient(url, timeout_s, via, tls)
         self.url = self._client.url
         self.is_apicurio = "/ccompat/" in self.url
-        """There a subject without a rule of its own says NONE, and loses its own when it is told NONE; and what is no
+        """There a subject without its own rule reports NONE, and loses its rule when set to NONE; and an invalid
         schema may follow any version, until it is registered."""
         self.deletes_for_good_only = "/ccompat/v6" in self.url
         """Its older interface: nothing is left of a schema that is deleted, not even by its id."""

@@ -21,7 +21,7 @@ def judge(
     """May these nodes be stopped together; None: may each node of the cluster be stopped by itself.
 
     `answering`: the brokers that answer now; None: all that are up. `margin`: how many more copies than the minimum
-    have to stay in sync, where a topic has so many.
+    have to stay in sync, where a topic has enough.
     """
     controllers = controllers_of(snapshot)
     known = node_ids(snapshot)

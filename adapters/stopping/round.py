@@ -10,7 +10,7 @@ from typing import Final
 from ktui.frozen import frozen
 
 SETTLED_S: Final = 10.0
-"""What is told of a broker that came back is believed after so long: until Kafka misses a dead one (9 s unless set
+"""We believe reports of a broker that came back after this time: until Kafka misses a dead one (9 s unless set
 otherwise) its copies are told to be in sync."""
 
 
@@ -66,7 +66,7 @@ class Turn:
     behind_then: int = 0
     """Copies that were not in sync when it was back; the most, if they became more."""
     before_silence: Turn | None = None
-    """How far it was, while it is only silent: that alone is no restart."""
+    """How far it had come before it fell silent; silence alone is not a restart."""
 
     def left_s(self, now: float) -> float | None:
         """Until all copies are in sync, if it goes on like this; None: nothing can be said yet."""

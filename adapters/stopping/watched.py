@@ -19,7 +19,7 @@ from ktui.adapters.stopping.model import Judgement, Unseen
 from ktui.adapters.stopping.round import Node
 
 SILENT_S: Final = 2.5
-"""A controller asks its leader for more twice a second: one that did not for so long has gone."""
+"""A controller fetches from its leader twice a second; one that has not done so for this long is gone."""
 _OF_PARTITIONS: Final = (Kind.PARTITIONS_OFFLINE, Kind.UNDER_MIN_ISR, Kind.UNDER_REPLICATED)
 
 

@@ -16,9 +16,9 @@ from ktui.adapters.timeline.patience import HOLD_S, CauseWait
 from ktui.adapters.timeline.steps import NO_TIES, PossibleCauses
 
 ADOPT_S: Final = 10.0
-"""What leaders and replicas did so long before their broker was found to be away was because of it."""
+"""Changes of leaders and replicas up to this long before a broker was missed are put down to that broker."""
 GRACE_S: Final = 5.0
-"""So long after a return there may still come what the absence did."""
+"""Effects of an absence may still arrive for this long after the return."""
 REBALANCE_S: Final = 330.0
 """Controllers give leadership back every 300 s (leader.imbalance.check.interval.seconds)."""
 GAP_S: Final = 2.0

@@ -58,7 +58,7 @@ def isr_steps(before: int, after: int) -> tuple[Step, ...]:
 
 
 def is_outside(leader: int, isr: int) -> bool:
-    """Whether a leader is none of a known in-sync set."""
+    """Whether the in-sync set is known and the leader is not in it."""
     members = replicas_of(isr)
     return leader >= 0 and bool(members) and leader not in members
 

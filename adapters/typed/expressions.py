@@ -39,7 +39,7 @@ _FLAGS: Final = re.IGNORECASE | re.MULTILINE | re.DOTALL | re.VERBOSE
 
 
 class TakesTooLong(Exception):
-    """An expression has so many ways to fit that nobody can wait until all are tried."""
+    """An expression can match in too many ways to try them all."""
 
     def __init__(self, expression: re.Pattern[str], text: str) -> None:
         super().__init__(

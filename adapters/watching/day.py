@@ -13,7 +13,7 @@ from ktui.frozen import frozen
 FILE: Final = "day"
 DAY_S: Final = 86_400.0
 WRITTEN_S: Final = 30.0
-"""While nothing changes it is written so often."""
+"""How often it is written while nothing changes."""
 GAP_S: Final = 3 * WRITTEN_S
 """After a longer silence nobody knows what was; a restart takes less."""
 MOST: Final = 2_000

@@ -66,7 +66,7 @@ class Memory:
             return None
 
     def write(self, name: str, document: object) -> bool:
-        """Whether it is kept; a full disk is no reason to stop watching."""
+        """Returns whether it was saved; a full disk does not stop the watcher."""
         path, new = self.folder / f"{name}.json", self.folder / f"{name}.new"
         try:
             with new.open("w", encoding="ascii") as file:

@@ -26,7 +26,7 @@ from ktui.frozen import frozen
 
 LOOK_S: Final = 0.02
 ROUNDS: Final = 2
-"""So often all addresses may fail before a one-time look gives up early."""
+"""A one-time look gives up early when all addresses have failed this many times."""
 
 
 @frozen

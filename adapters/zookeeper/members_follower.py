@@ -33,9 +33,9 @@ from ktui.adapters.zookeeper.registered_brokers import BrokerNode, broker_of
 SAFETY_S: Final = 5.0
 """Everything small is read again this often: a broker that left and came back between two looks fires no new watch."""
 MIGRATION_S: Final = 60.0
-"""So long after `/migration` last advanced the cluster counts as migrating."""
+"""The cluster counts as migrating for this long after `/migration` last advanced."""
 FIRST_S: Final = 0.5
-"""So long what happened to partitions waits for what happened to brokers before."""
+"""How long changes of partitions wait for earlier changes of brokers."""
 READS: Final = 3
 MOST_FOLDERS: Final = 100
 Reader: TypeAlias = Callable[[ZkSession], Awaitable[str | None]]

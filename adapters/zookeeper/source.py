@@ -31,7 +31,7 @@ CONNECTION: Final = NO_ZOOKEEPER[0]
 VALUES: Final = "values"
 """What a fault is about while ZooKeeper answers, and what it told is not to be believed."""
 SILENT_S: Final = 3.0
-"""So long a question may be open before its silence is a fault."""
+"""A request that has no answer after this time is a fault."""
 LOOK_S: Final = 0.25
 AGAIN_S: Final = 1.0
 PERIOD_S: Final = 1.0

@@ -19,7 +19,7 @@ from ktui.tui.views.messages import Go
 
 MOST: Final = 20
 SEARCHED: Final = 20_000
-"""In so many names a part is looked for; the beginning of a name is found among any number."""
+"""How many names are searched for a part; a prefix is found among any number."""
 
 
 class HasState(Protocol):

@@ -16,7 +16,7 @@ NONE: Final = "-"
 STANDS_STILL: Final = 0.05
 """Records a second below which a lag neither grows nor shrinks."""
 HELD_STEPS: Final = 9
-"""So long a value of the past stands until the next one: groups out of sight are looked at once in three steps."""
+"""For how many steps an old value stands until the next: groups out of sight are polled once in three steps."""
 
 STATUS_TONE: Final = {
     LagStatus.OK: Tone.MUTED,

@@ -45,7 +45,7 @@ def partition_lines(
     is_cut: bool = False,
     means: Mapping[tuple[str, int], str] | None = None,
 ) -> Sequence[Line]:
-    """The worst first under their headings; of so many (0: there are no others) those that fit.
+    """The worst first under their headings; those that fit of the total (0: there are no others).
 
     `is_cut`: there are more than were found. `means`: what to say of some in place of how they are now.
     """

@@ -18,7 +18,7 @@ RATE: Final = "rate"
 """The key of the column."""
 ESTIMATED: Final = " est."
 BUSIEST_LOOKED_AT: Final = 10
-"""So many of the busiest topics have a say in the common scale."""
+"""How many of the busiest topics decide the common scale."""
 
 
 @frozen

@@ -41,7 +41,7 @@ def is_recorded(name: str) -> bool:
 
 
 def past_at(folder: Path, cluster_id: str | None, moment: str | float, now: float, times: Times) -> Past:
-    """Takes up to a second. AdapterError when it cannot be played, ValueError for a text that is no moment."""
+    """Takes up to a second. AdapterError when it cannot be played, ValueError for a text that is not a moment."""
     from ktui.adapters.recordings.folders.tape import FolderTape
     from ktui.adapters.recordings.player import Player
 

@@ -184,7 +184,7 @@ def look_of(config: Config) -> ConsoleLook:
     if name is not None and name not in OWN_THEMES and name not in BUILTIN_THEMES:
         line = line_of(read_text(config.file), ("theme",)) if config.path.is_file() else None
         where = f"line {line}: " if line else ""
-        raise BadSettings(f"{config.file}: {where}theme: {name!r} is none of {', '.join(OWN_THEMES)}")
+        raise BadSettings(f"{config.file}: {where}theme: {name!r} is not one of {', '.join(OWN_THEMES)}")
     if has_few_colours():
         name = TERMINAL_THEME
     return ConsoleLook(name, charset_for(config.wants_ascii), is_colourless=has_no_colour())

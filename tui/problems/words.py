@@ -34,7 +34,7 @@ def what(problem: Problem) -> str:
 
 
 def what_within(problem: Problem, width: int) -> str:
-    """The same in so many cells, as far as the name that it is about can be shorter."""
+    """The same within `width` cells, as far as the name in it can be shortened."""
     words, about = what(problem), problem.about
     over = text_width(words) - width
     name = about.topic or about.group or about.connector

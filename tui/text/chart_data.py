@@ -32,7 +32,7 @@ class Measure(StrEnum):
 
 @frozen
 class ChartSpan:
-    """So much time on the axis; a line is broken where samples are further apart than `joined_s`."""
+    """The time on the axis; a line is broken where samples are further apart than `joined_s`."""
 
     seconds: int
     words: str
@@ -46,9 +46,9 @@ SPANS: Final = (
 )
 MEAN_S: Final = 10.0
 PARTS: Final = 5
-"""At most so many partitions or brokers beside the sum of them."""
+"""How many partitions or brokers are drawn beside their sum, at most."""
 NAMED: Final = 8
-"""At most so many of the things that are named."""
+"""How many named things are drawn, at most."""
 TITLE_NAMES: Final = 3
 UNIT: Final = {Measure.MESSAGES: "msg/s", Measure.BYTES: "bytes/s est."}
 ESTIMATE: Final = "estimate: messages times their mean size now"

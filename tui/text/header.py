@@ -63,7 +63,7 @@ def segments(snapshot: ClusterSnapshot, around: Surroundings) -> tuple[StatusSeg
         total = f"{rate(written(around.rates).by_applications)} msg/s"
         parts.append(StatusSegment((Run(total, Tone.TITLE),), rank=4, grow_right=True))
     age_now = around.age
-    if snapshot.is_unanswered:  # Controllers or ZooKeeper may still be heard: that is no green.
+    if snapshot.is_unanswered:  # Controllers or ZooKeeper may still be heard: that is not enough for green.
         age_now = tuple(Run(run.text, Tone.MUTED) if run.tone is Tone.GOOD else run for run in age_now)
     parts.append(StatusSegment(age_now, grow_right=True))
     return tuple(parts)

@@ -39,7 +39,7 @@ _FEW_COLOURS: Final = (
 SWITCH_S: Final = 0.001
 _LEAVE_S: Final = 1.0
 LATEST_S: Final = 3.0
-"""After so long a process that ought to end is ended."""
+"""A process that ought to end is killed after this time."""
 _RESTORE: Final = b"\x1b[?1000l\x1b[?1003l\x1b[?1015l\x1b[?1006l\x1b[?2004l\x1b[?1004l\x1b[?1049l\x1b[?25h"
 """Mouse, paste and focus reports off, the first screen, the cursor shown."""
 _saved_mode: list[Any] | None = None

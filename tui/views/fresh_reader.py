@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 T = TypeVar("T")
 RETRY_S: Final = 10.0
-"""What had no answer is asked again after so long at most, however seldom it is asked otherwise."""
+"""A request that failed is repeated within this time, however long its usual period is."""
 
 
 class FreshReader(Generic[T]):

@@ -52,7 +52,7 @@ class TableView(View):
         self._is_filtered_anew = False
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        """Those with so many cells for a sparkline; always as many, in the same order."""
+        """The columns for this width of a sparkline; their number and order never change."""
         return self.COLUMNS
 
     @property

@@ -20,7 +20,7 @@ Points = Sequence[tuple[float, float | None]]
 ROWS_PER_SCALE_MARK: Final = 4
 CELLS_PER_TIME: Final = 14
 NEWEST_PART: Final = 0.1
-"""So much of the curve is bright."""
+"""The share of the curve that is bright."""
 DOTS: Final = 4
 """Of a cell of Braille, above each other; there are two columns of them."""
 _LEFT: Final = (0x00, 0x40, 0x44, 0x46, 0x47)

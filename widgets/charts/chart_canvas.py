@@ -18,7 +18,7 @@ from ktui.widgets.text.fitting import text_width
 
 AXIS_LINES: Final = 2
 CELLS_PER_LETTER: Final = 18
-"""So often a line says its letter: wherever one looks, one is near."""
+"""A line repeats its letter at this distance, so that one is always near."""
 ROWS_PER_MARK: Final = 4
 CELLS_PER_TIME: Final = 12
 MOST_ROWS_OF_WORDS: Final = 2

@@ -21,7 +21,7 @@ Result = TypeVar("Result")
 Typed = events.Key | events.Paste
 LOOK_S: Final = 0.02
 ALONE_S: Final = 0.05
-"""After a key nobody looks whether it is done with for so long, unless another one comes: its answer is drawn first."""
+"""After a key we wait this long, or for the next key, before we check that it is handled: its answer is drawn first."""
 QUIET_ROUNDS: Final = 2
 """A message put into a queue behind the asker is only seen in the next round."""
 MOST_ROUNDS: Final = 12

@@ -21,7 +21,7 @@ from ktui.widgets.output.unread_frames import FramesUnderWay
 
 Result = TypeVar("Result")
 LAST_ANSWER_S: Final = 1.5
-"""For so long leaving waits for an answer, which the shell would take for keys."""
+"""How long leaving waits for the terminal's answer, which the shell would take for keys."""
 
 
 class NewestFrames(App[Result]):

@@ -12,7 +12,7 @@ from ktui.adapters.cluster.topics import Topic, TopicMap
 
 STUCK_S: Final = 600.0
 SILENT_S: Final = 300.0
-"""Of brokers that told nothing for so long nothing is known."""
+"""The disks of a broker that has been silent for this long count as unknown."""
 
 ReplicaBytes: TypeAlias = Mapping[int, Mapping[str, Mapping[int, int]]]
 """By broker, topic and partition."""

@@ -28,12 +28,12 @@ from ktui.adapters.requests.transactions import transactions_of
 MOST: Final = 20
 """Partitions that are looked at closer."""
 FRESH_S: Final = 10.0
-"""So often the next record of a partition is read that the group gets on with."""
+"""How often we read the next record of a partition in which the group makes progress."""
 _KEPT_S: Final = 60.0
 _BEGINS_S: Final = 10.0
-"""So long after a rebalance a member may ask where to begin."""
+"""For this long after a rebalance a member may ask where to begin."""
 _NEVER_S: Final = 300.0
-"""Who commits nothing at all for so long keeps its offsets elsewhere: max.poll.interval.ms ends who is stuck."""
+"""A group that commits nothing for this long keeps its offsets elsewhere: max.poll.interval.ms ends a stuck member."""
 _OPEN: Final = frozenset({"Ongoing", "PrepareCommit", "PrepareAbort"})
 _AGE: Final = "retention.ms"
 _SIZE: Final = "retention.bytes"

@@ -18,7 +18,7 @@ HABIT: Final = 20
 LEAST_MOVES: Final = 3
 """This many commits tell how often a group commits."""
 UNKNOWN_PATIENCE_S: Final = 30.0
-"""A group that has not shown how often it commits may take so long for what it reads at once."""
+"""How long a group may take for one batch, until it has shown how often it commits."""
 LEAST_PATIENCE_S: Final = 10.0
 """Clients commit every 5 s unless told otherwise."""
 MOST_PATIENCE_S: Final = 600.0
@@ -62,7 +62,7 @@ class OpenTransaction(NamedTuple):
     transactional_id: str | None = None
     """None: no coordinator has it open, so that it never ends by itself, or this principal may not see it."""
     timeout_s: float | None = None
-    """After so long its coordinator ends it."""
+    """Its coordinator ends it after this time."""
 
 
 class Roster(NamedTuple):
@@ -118,7 +118,7 @@ class PartFacts:
     """What is left are ends of transactions, or records that were aborted."""
     busy_key: BusyKey | None = None
     watched_s: float = inf
-    """For so long its commits were looked at. Those of before have the time of the brokers, whose clock may be another
+    """How long we watched its commits. Earlier ones carry the time of the brokers, whose clock may be another
     one than that of this machine."""
     transaction: OpenTransaction | None = None
     held_s: float = inf
@@ -173,10 +173,10 @@ class PartFacts:
 
     @property
     def patience_s(self) -> float:
-        """Standing still for less than that says nothing: its member may take so long, or has died unnoticed."""
+        """A shorter standstill says nothing: its member may need this long, or may have died unnoticed."""
         pause = self.usual_pause_s
         if pause is None:
-            # One pause is not a habit, but it shows that the group may take so long.
+            # One pause is not a habit, but it shows that the group may take that long.
             one_pause = self.moves[-1].at - self.moves[0].at if self.moves else 0.0
             reads_s = max(UNKNOWN_PATIENCE_S, _USUAL_PAUSES * one_pause)
         else:

@@ -14,7 +14,7 @@ _LEAST: Final = 3
 """Whoever is deployed anew leaves once, and once more if that is taken back."""
 _LATELY_S: Final = 60.0
 _BACK_S: Final = 20.0
-"""Whoever came back before and leaves again is waited for so long."""
+"""How long we wait for a member that came back before and has left again."""
 _GONE_S: Final = 60.0
 _LONGER: Final = 3.0
 """Whoever starts a client that ends waits longer each time: mostly twice as long."""

@@ -29,7 +29,7 @@ REBALANCE_S: Final = 12.0
 TRANSACTION_S: Final = 10.0
 """Producers that are well end theirs sooner, or the group is late by that much."""
 _HELD_S: Final = 5.0
-"""For so long it is seen to go on: the clock of the brokers may be another one."""
+"""It must be seen to go on for this long: the clock of the brokers may differ from ours."""
 WARNED_SHARE: Final = 0.8
 """Records are about to be lost when the first unread one has reached this part of the retention time, or its log of
 the size."""

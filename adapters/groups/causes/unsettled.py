@@ -27,9 +27,9 @@ from ktui.adapters.groups.causes.standing import (
 )
 
 LONGEST_S: Final = 55.0
-"""After so long all is decided that watching decides: the sessions of members that have died are over."""
+"""Watching longer than this decides nothing more: the sessions of dead members are over by then."""
 _PACE_S: Final = 35.0
-"""Commits of so long tell whether a member falls behind."""
+"""The commits of this period tell whether a member falls behind."""
 _MEMBERS_S: Final = 8.0
 """Members that come and go are seen to do so within this time, or seldom do."""
 

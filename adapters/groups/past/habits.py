@@ -20,7 +20,7 @@ from ktui.adapters.groups.past.model import GroupPast
 HABITS_S: Final = 1.0
 """Between two logs that are read: all groups may stand still at once."""
 AGAIN_S: Final = 30.0
-"""After so long a log is tried again that could not be read: its broker may have been gone just then."""
+"""After this time we retry a log that could not be read: its broker may have been gone just then."""
 _MOST_BYTES: Final = 2 << 20
 _MOST_S: Final = 3.0
 _NEWEST: Final = 20
@@ -28,7 +28,7 @@ _NEWEST: Final = 20
 _LONGEST_S: Final = 300.0
 """Nobody knows whether there was anything to read in a longer pause."""
 _LONG_S: Final = 150.0
-"""Who pauses for so long is given more time than one of whom nothing is known."""
+"""A group that pauses for this long gets more time than one that we know nothing about."""
 
 
 class Habit(NamedTuple):

@@ -29,7 +29,7 @@ MOST_LOOKUPS: Final = 12_000
 MOST_SEARCHED: Final = 12_000
 """The same for the moments between them."""
 GRACE_MS: Final = 60_000
-"""Who has not committed what was written so long before is behind; longer where commits are rare."""
+"""A group is behind if it has not committed records of this age; longer where commits are rare."""
 _COMMITS_MISSED: Final = 3
 _FIRST_STEP_MS: Final = 300_000
 """So far back one looks first, then twice as far, and so on."""

@@ -14,7 +14,7 @@ from ktui.adapters.rates.track import Track
 SMALL_PARTITIONS: Final = 1_000
 """A cluster with no more is sampled whole."""
 IDLE_S: Final = 60.0
-"""A topic that has not moved for so long is no longer sampled in every tick."""
+"""A topic that has not moved for this long is no longer sampled in every tick."""
 VISIBLE_PARTITIONS: Final = 5_000
 """More of those on screen are treated like the others."""
 AT_ONCE: Final = 500

@@ -16,7 +16,7 @@ from ktui.adapters.requests.offsets.wire import API_KEY, LATEST, OffsetsEntry, e
 
 ANSWER_S: Final = 2.0
 REMEMBERED_S: Final = 15.0
-"""So long a failure counts when nothing else is asked."""
+"""How long a failure counts when nothing else is asked."""
 SILENT_AFTER: Final = 5
 """Failures in a row after which a broker is asked less often."""
 SILENT_AGAIN_S: Final = 5.0
@@ -36,7 +36,7 @@ class OffsetsAnswer(NamedTuple):
     at: float
     """`time.monotonic()` when it was true…"""
     margin_s: float = 0.0
-    """…or so much earlier or later."""
+    """…or this much earlier or later."""
 
 
 @dataclass(slots=True)
@@ -105,7 +105,7 @@ class OffsetsLine:
         return OffsetsAnswer(data, version, timing.at, timing.margin_s)
 
     def wait(self, throttle_ms: int) -> None:
-        """The broker asks to be left alone for so long."""
+        """The broker has asked us to leave it alone for `throttle_ms`."""
         if throttle_ms > 0:
             self._quiet_until = time.monotonic() + throttle_ms / 1000
 

@@ -26,7 +26,7 @@ from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 
 TICK_S: Final = 1.0
 ANSWERS_S: Final = 0.7
-"""So long a tick waits for answers; later ones count for the next."""
+"""How long a tick waits for answers; later ones count for the next tick."""
 HOT_PART: Final = 0.8
 """The part of the budget that topics on screen and topics that move may take."""
 SETTLED: Final = 8

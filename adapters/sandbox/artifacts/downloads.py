@@ -179,7 +179,7 @@ class _Counted:
         return None
 
     def add(self, count: int) -> None:
-        """So many bytes arrived; ends a download that nobody waits for any more."""
+        """Count bytes that arrived, and end a download that nobody waits for any more."""
         if self._is_over:
             raise SandboxError("stopped")
         with self._lock:

@@ -21,7 +21,7 @@ _QUICK: Final = {
     "scheduled.rebalance.max.delay.ms": 15_000,
     "consumer.metadata.max.age.ms": 2_000,
 }
-"""The last but one: so long the tasks of a worker that left stay unassigned."""
+"""The last but one sets how long the tasks of a worker that left stay unassigned."""
 
 
 def worker_properties(data_dir: Path, state: SandboxState, node: Node) -> str:

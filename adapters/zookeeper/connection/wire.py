@@ -121,7 +121,7 @@ def nodes_of(answer: bytes, offset: int = 0) -> list[ZNode]:
 
 
 def some_nodes(answer: bytes, offset: int = 0, most: int = -1) -> tuple[list[ZNode], int]:
-    """Up to so many nodes of a MultiRead's answer, and the offset behind them; BadAnswer for bytes that are not one."""
+    """The next few nodes of a MultiRead's answer, and the offset after them. BadAnswer for other bytes."""
     try:
         return _nodes(answer, offset, most)
     except (ValueError, struct_error) as error:

@@ -41,7 +41,7 @@ _STATE: Final = re.compile(
     re.DOTALL,
 )
 _FIXED: Final = 9 + 4 + sum(map(len, _LITERALS)) + _STAT_BYTES
-"""Bytes of a state that are none of its values."""
+"""The bytes of a state apart from its values."""
 
 
 class State(NamedTuple):

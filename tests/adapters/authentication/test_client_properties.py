@@ -90,10 +90,13 @@ def test_oauth() -> None:
 @pytest.mark.parametrize(
     ("lines", "expected"),
     [
-        (["", "security.protocol=TLS"], "line 2: security.protocol: 'TLS' is none of PLAINTEXT, SSL, SASL_"),
+        (
+            ["", "security.protocol=TLS"],
+            "line 2: security.protocol: 'TLS' is not one of PLAINTEXT, SSL, SASL_",
+        ),
         ([SASL_SSL], "sasl.mechanism: missing (Java then takes GSSAPI"),
         ([SASL_SSL, "sasl.mechanism=GSSAPI"], "sasl.jaas.config: missing; GSSAPI needs it"),
-        ([SASL_SSL, "sasl.mechanism=MAGIC"], "line 2: sasl.mechanism: 'MAGIC' is none of PLAIN, "),
+        ([SASL_SSL, "sasl.mechanism=MAGIC"], "line 2: sasl.mechanism: 'MAGIC' is not one of PLAIN, "),
         ([SASL_SSL, "sasl.mechanism=PLAIN"], "sasl.jaas.config: missing; PLAIN needs it"),
         (
             [SASL_SSL, "sasl.mechanism=PLAIN", f"sasl.jaas.config={SCRAM}"],

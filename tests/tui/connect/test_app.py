@@ -245,4 +245,4 @@ async def test_a_complaint_about_a_pasted_text_is_shown_as_it_is(tmp_path: Path)
         await wait_for(app, pilot, "Address *")
         assert app.screen.focused is not None
         app.screen.focused.post_message(Paste("sasl.username=ops\nsasl.password=x\nsasl.mechanism=[/b]"))
-        await wait_for(app, pilot, "'[/b]' is none of")
+        await wait_for(app, pilot, "'[/b]' is not one of")

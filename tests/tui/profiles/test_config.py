@@ -229,7 +229,7 @@ def test_stores_of_java_are_found_beside_the_file(file: Path, tmp_path: Path) ->
 
 def test_what_java_would_refuse_is_told_with_its_line(file: Path) -> None:
     told = profile(file, '[profiles.p.client]\n"security.protocol" = "SASL"')
-    with pytest.raises(BadSettings, match=r"config\.toml: line 4: security\.protocol: 'SASL' is none of"):
+    with pytest.raises(BadSettings, match=r"config\.toml: line 4: security\.protocol: 'SASL' is not one of"):
         told.security()
 
 

@@ -32,14 +32,14 @@ broker.add_command(unregister)
     type=click.IntRange(min=0),
     default=0,
     metavar="N",
-    help="Keep N copies in sync above the minimum, where a topic has so many.",
+    help="Keep N copies in sync above the minimum, where a topic has enough copies.",
 )
 @click.option(
     "--wait",
     "wait_s",
     type=Seconds(min=0),
     metavar="TIME",
-    help="Wait until they may, at most so long: 90, 30m.",
+    help="Wait up to TIME until they may be stopped: 90, 30m.",
 )
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options

@@ -52,7 +52,7 @@ class _Wait:
 async def may_stop(
     target: Target, ids: Sequence[int], *, rack: str | None, margin: int, wait_s: float | None, as_json: bool
 ) -> int:
-    """Print the verdicts. A refusal of the cluster is no `no`: it ends with the code of who could not look."""
+    """Print the verdicts. A refused request does not mean `no`: it ends with the exit code for a failed look."""
     wait = _Wait(wait_s)
     while True:
         try:
@@ -104,7 +104,7 @@ async def _judged(
         elif not (snapshot := await cluster.snapshot()).is_partial:
             return found
         elif not wait.goes_on("not all of the cluster could be read"):
-            tell_faults(snapshot.faults)  # A picture that is not whole is no base for a yes.
+            tell_faults(snapshot.faults)  # An incomplete picture cannot justify a yes.
             return None
 
 

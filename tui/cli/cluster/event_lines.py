@@ -19,9 +19,9 @@ from ktui.widgets.text.cells import Tone
 
 AT_ONCE: Final = 1_000
 CALM_S: Final = 0.5
-"""A story is told when nothing was added to it for so long…"""
+"""A story is told when nothing was added to it for this long…"""
 STORM_S: Final = 3.0
-"""…or, while it goes on, after so long."""
+"""…or, while it goes on, after this long."""
 
 
 class EventWriter(Protocol):

@@ -99,7 +99,7 @@ def _store(typed: str, name: str, limit_bytes: int | None, keep_s: float | None)
     from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
     from ktui.adapters.recordings.writer import RecordingFile
 
-    if typed.endswith(os.sep) or os.path.isdir(typed):  # noqa: PTH112 - "" is no folder
+    if typed.endswith(os.sep) or os.path.isdir(typed):  # noqa: PTH112 - "" is not a folder
         usual = Keeping()
         return RecordingFolder(
             folder_in(Path(typed), name), Keeping(keep_s or usual.seconds, limit_bytes or usual.bytes)

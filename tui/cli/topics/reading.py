@@ -34,7 +34,7 @@ class ListQuestion:
     exclude_internal: bool = False
     as_json: bool = False
     rates_s: float | None = None
-    """So long rates are measured; None: not at all."""
+    """How long to measure rates; None: not at all."""
 
     @property
     def is_about_partitions(self) -> bool:

@@ -22,7 +22,7 @@ from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Line, Run, Tone, li
 
 
 def leaders_bar(spark_width: int) -> int:
-    """Cells, in a window that has so many for sparklines; none where the room is needed for words."""
+    """The width of the bar, given that of sparklines; 0 where words need the room."""
     return max(0, spark_width - 5)
 
 

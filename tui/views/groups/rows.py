@@ -51,7 +51,7 @@ COLUMNS: Final = columns(SPARKS.narrow)
 SORTS: Final = ("behind", "lag", "trend", "name", "state", "type")
 GREATEST_FIRST: Final = frozenset({"behind", "lag", "trend"})
 ASKED: Final = 200
-"""Of so many groups all that are not known yet are asked for at once; of more, only those in sight are."""
+"""Up to this many groups, all unknown ones are asked for at once; above it, only those in sight."""
 SLICE: Final = 2_000
 STALE_SIGN: Final = Run("▲", Tone.WARN)
 
@@ -132,7 +132,7 @@ def state_cell(state: str | None) -> Run:
 
 
 def type_word(group: GroupListed) -> str:
-    """The type, and for classic groups that are no consumers what they are for."""
+    """The type; for a classic group that is not a consumer group, what it is for."""
     if group.type is None:
         return UNKNOWN
     if group.protocol not in ("", "consumer", group.type.value) and group.type.value == "classic":

@@ -36,7 +36,7 @@ class GroupListView(DetailedTableView):
             ("LAG", "records that are there and not committed as read"),
             ("TREND", "how fast the lag grows (+) or shrinks (-)"),
             ("READS WRITTEN", "records a second: by the group, and for it"),
-            ("CATCHES UP", "in so long at this pace; never: it grows"),
+            ("CATCHES UP", "time to catch up at this pace; never: the lag grows"),
         ),
         (
             ("open", "its members and partitions"),

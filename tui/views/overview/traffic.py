@@ -30,7 +30,7 @@ SPANS_S: Final = (60.0, 120.0, 300.0)
 RECENT_S: Final = 300.0
 MUCH_MORE: Final = 2.0
 STILL_S: Final = 10.0
-"""After so long without a message the curve stands still."""
+"""After this long without a message the curve stands still."""
 MARKS: Final = 3
 LARGEST: Final = "largest"
 _NUMBER: Final = 8

@@ -27,7 +27,7 @@ from ktui.widgets.forms.form import FormScreen
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 
 BEFORE_MS: Final = 3_600_000
-"""So long before the record the search begins: where it came from is of interest too."""
+"""The search begins this long before the record, since its origin matters too."""
 _WORD: Final = re.compile(r"(?!(?i:null|and|or|not)$)\w[\w.:@/-]*")
 
 

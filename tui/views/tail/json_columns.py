@@ -22,7 +22,7 @@ _GAP: Final = 2
 _REST: Final = 12
 """Cells that stay for what is in no column, where there are…"""
 _ROOMY: Final = 60
-"""…so many in all."""
+"""…this many in all."""
 _SHARED: Final = 0.8
 """Part of the records that must have a field."""
 _ENOUGH: Final = 5
@@ -104,7 +104,7 @@ class JsonColumns:
 
 
 def chosen(records: Sequence[tuple[str, Mapping[str, object] | None]], room: int) -> JsonColumns:
-    """The columns for records, each with its key and its content, in so many cells."""
+    """The columns for records, each with its key and its content, in `room` cells."""
     contents = [dict(_leaves(content)) for _, content in records if content is not None]
     if not contents or len(contents) < _SHARED * len(records):
         return JsonColumns()

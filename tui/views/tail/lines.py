@@ -191,7 +191,7 @@ class TailLook:
 
 
 def one_line(text: str, most: int) -> str:
-    """So many characters at most, line breaks as blanks, free of what steers a terminal."""
+    """At most `most` characters, with blanks for line breaks and without control codes."""
     return safe(_BREAKS.sub(" ", text[: 2 * most]).strip())[: 2 * most]
 
 

@@ -276,7 +276,7 @@ def sort_key(column: str, sizes: Mapping[str, int], of_now: RatesView = EMPTY_VI
 
 
 def first_order(topics: TopicMap) -> str:
-    """The column at the start. In any order but that by name only so many are shown: none shall be missing."""
+    """The first sort column. Every order but that by name shows a limited number of topics, and none may be missing."""
     return rates.RATE if len(topics) <= LIMIT else "name"
 
 
