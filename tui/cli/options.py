@@ -116,7 +116,7 @@ _OPTIONS = (
         default=10.0,
         show_default=True,
         metavar="SECONDS",
-        help="For each question of a command.",
+        help="How long a command waits for each answer.",
     ),
     *LOG_OPTIONS,
 )

@@ -160,7 +160,7 @@ def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profil
 
 def _refuse_contradictions(table: Table) -> None:
     if not any(table.values.get(name) for name in _ADDRESSES):
-        raise table.bad("", f"says of no cluster where it is; give one of {', '.join(_ADDRESSES)}")
+        raise table.bad("", f"has no address of a cluster; give one of {', '.join(_ADDRESSES)}")
     for one, other in (
         ("command_config", "client"),
         ("controller_command_config", "controller_client"),

@@ -54,7 +54,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
     uses = (DocumentedChange("add partitions", "topic alter", Grant(AclOperation.ALTER, SubjectKind.TOPIC)),)
     fields = (
         Field("topic", "Topic", metavar="T", is_needed=True, is_here=True),
-        Field("count", "Partitions", "Of all partitions afterwards.", option="--partitions", metavar="N",
+        Field("count", "Partitions", "The new total of partitions.", option="--partitions", metavar="N",
               read=whole_number, is_needed=True),
         Field("assignment", "Brokers", "Brokers of each new partition.", option="--replica-assignment",
               metavar="ID:ID,ID:ID", read=assignment_of,

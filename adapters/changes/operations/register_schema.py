@@ -63,7 +63,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
     fields = (
         Field("subject", "Subject", metavar="SUBJECT", is_needed=True),
         Field("file", "File", metavar="FILE", is_needed=True, is_file=True),
-        Field("kind", "Type", "Of a new subject. Default: as the file is called (.avsc, .json, .proto).",
+        Field("kind", "Type", "The type of a new subject. Default: by file name (.avsc, .json, .proto).",
               option="--type", metavar="[avro|json|protobuf]", choices=tuple(_KINDS.values())),
         Field("references", "References", "A schema that it refers to by this name. Default: those of the newest "
               "version.", option="--reference", metavar="NAME=SUBJECT[:VERSION]", is_many=True),

@@ -148,7 +148,7 @@ TO_SET: Final = (
     _limit(PRODUCER, "Bytes a second: 20M, 500k; none takes a limit away.", "RATE", _rate,
            hint="bytes a second, as 20M or 500k"),
     _limit(CONSUMER, "Bytes a second.", "RATE", _rate, hint="bytes a second"),
-    _limit(REQUESTS, "Of the time of a thread that answers requests; 200 is all of two.", "PERCENT",
+    _limit(REQUESTS, "Percent of one request thread's time; 200 is two whole threads.", "PERCENT",
            hint="of a thread's time; 200 is all of two"),
     _limit(MUTATIONS, "Partitions made and deleted a second, in the whole cluster.", "RATE",
            label="Topic changes", hint="partitions made and deleted a second"),

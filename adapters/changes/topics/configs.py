@@ -96,7 +96,7 @@ SETTING_FIELDS: Final = (
               value_label="Topics"),
         Field("broker", "a broker", "A broker.", option="--broker", metavar="ID", read=whole_number,
               value_label="Broker"),
-        Field("broker_defaults", "all brokers", "What is set for all brokers at once.", option="--broker-defaults",
+        Field("broker_defaults", "all brokers", "The defaults for all brokers.", option="--broker-defaults",
               is_flag=True),
     )),
 )  # fmt: skip

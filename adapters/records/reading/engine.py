@@ -151,7 +151,7 @@ class Engine:
             if not run.cursors:
                 run.fail(error)
             else:
-                run.note(f"Who leads the partitions is not known: {error}.")
+                run.note(f"The leaders of the partitions are not known: {error}.")
             return
         finally:
             self._looked_at = _now()

@@ -91,7 +91,7 @@ metrics = { 1 = "http://b1:7071/metrics" }
         ("[profiles.a]\nzookeeper='h:1'\nprotected_topics = '^pay.+$'", "line 3: profiles.a.protected_topics: '^pay"),
         ("[profiles.a]\nzookeeper='h:1'\nprotected_topics = ','", "a.protected_topics: names no topic"),
         ("[profiles.a]\nzookeeper='h:1'\nmasks = {'(a|b)' = true}", "line 3: profiles.a.masks.(a|b): '(a|b)' "),
-        ("[profiles.a]\nread_only = true", "line 1: profiles.a: says of no cluster where it is"),
+        ("[profiles.a]\nread_only = true", "line 1: profiles.a: has no address of a cluster"),
         ("[profiles.a]\nbootstrap_servers = 'h'", "line 2: profiles.a.bootstrap_servers: 'h' has no port"),
         ("profiles.a.zookeeper = 1", "line 1: profiles.a.zookeeper: must be a text"),
         ("[profiles]\na = 3", "line 2: profiles.a: must be a table"),

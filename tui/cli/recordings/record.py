@@ -57,7 +57,7 @@ def _size(_: click.Context, __: click.Parameter, text: str | None) -> int | None
     "keep_s",
     type=Seconds(min=3_600),
     metavar="SECONDS",
-    help="In a folder: older files are deleted; 14d unless said.",
+    help="How long the files in a folder are kept; default: 14d.",
 )
 @click.option(
     "--for",

@@ -20,12 +20,12 @@ def config() -> None:
 
 @config.command("get")
 @click.argument("keys", metavar="[K]...", nargs=-1)
-@click.option("--all", "is_all", is_flag=True, help="Also what nobody has set.")
-@click.option("--documentation", "is_documented", is_flag=True, help="With what the broker says of each.")
+@click.option("--all", "is_all", is_flag=True, help="Also show the settings that nobody has set.")
+@click.option("--documentation", "is_documented", is_flag=True, help="Show the broker's description of each.")
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @click.option("--topic", metavar="T", help="A topic.")
 @click.option("--broker", type=click.IntRange(min=0), metavar="ID", help="A broker.")
-@click.option("--broker-defaults", is_flag=True, help="What is set for all brokers at once.")
+@click.option("--broker-defaults", is_flag=True, help="The defaults for all brokers.")
 @connection_options
 def get(
     target: Target, keys: tuple[str, ...], *, is_all: bool, is_documented: bool, as_json: bool, **whose: Any

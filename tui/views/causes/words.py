@@ -242,6 +242,6 @@ def doubt(facts: GroupFacts) -> str | None:
     if not new:
         return None
     return (
-        f"Of {counted(new, 'partition')} with records nothing was committed: the members wait for new ones"
+        f"Nothing was committed in {counted(new, 'partition')} with records: the members wait for new ones"
         " (auto.offset.reset=latest), are stuck at the first one (earliest), or keep their offsets elsewhere."
     )
