@@ -34,7 +34,7 @@ def _seen(broker: Broker, polled: Broker | None) -> Broker:
 
 @dataclass(slots=True)
 class BrokerRegistry:
-    """Remembers every broker that was seen; `call` tells of each of them how it is now."""
+    """Remembers every broker that was seen; `call` gives the present state of each."""
 
     versions: dict[int, str] = field(default_factory=dict)
     _seen: dict[int, Broker] = field(default_factory=dict)
@@ -59,7 +59,7 @@ class BrokerRegistry:
         return roll
 
     def keep_only(self, brokers: Collection[int]) -> None:
-        """No others are registered any more: who holds no replica either is not missed."""
+        """Only these are still registered; any other broker is missed only if it holds a replica."""
         self._members.intersection_update(brokers)
 
     def forget(self, broker: int) -> None:

@@ -13,7 +13,7 @@ from ktui.frozen import frozen
 
 @frozen
 class BrokerShare:
-    """What of a set of topics lies on one broker, in partitions."""
+    """How many partitions of a set of topics one broker has."""
 
     leaders: int = 0
     replicas: int = 0

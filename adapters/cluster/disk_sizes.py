@@ -28,7 +28,7 @@ class SizeStore:
     _moves: MoveProgress = field(default_factory=MoveProgress)
     _is_dirty: bool = False
     _topics: TopicMap = field(default_factory=TopicMap)
-    """Those of which there are sums, where the brokers told enough."""
+    """The topics that have sums, as far as the brokers reported enough."""
 
     def take(self, event: LogDirsObserved) -> None:
         """Hold what a broker told."""

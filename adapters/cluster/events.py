@@ -159,7 +159,7 @@ class BrokersChanged:
     stamp: Stamp
     brokers: Sequence[Broker]
     is_whole: bool = False
-    """Whether those are among them that are not up: who is not told is not registered, and nobody expects it."""
+    """Whether the list includes brokers that are down: then a broker that it lacks is not registered or expected."""
 
 
 @frozen

@@ -81,7 +81,7 @@ ALL_WELL = Health()
 _COUNTS = attrgetter(*(field.name for field in fields(Health)))
 _REMEMBERED_KINDS = 65_536
 _JUDGED_AT_ONCE = 5_000
-"""Partitions; other threads wait meanwhile."""
+"""How many partitions are judged in one step; other threads wait meanwhile."""
 _COUNT_BITS = 32
 _COUNT = (1 << _COUNT_BITS) - 1
 _FIELDS = len(fields(Health))
@@ -121,7 +121,7 @@ def _class_by_isr(in_sync: int, replicas: int, min_isr: int | None, is_strict: b
 
 
 Kind: TypeAlias = tuple[int, int, int]
-"""What the class of a partition hangs on: its leader, and the numbers of its replicas and ISR."""
+"""What decides a partition's class: its leader, and the numbers of its replicas and ISR."""
 
 
 class _Judge(dict[Kind, int]):
@@ -168,7 +168,7 @@ def _judged(leader: int, replicas_number: int, isr_number: int, min_isr: int | N
 
 
 def _kinds(table: bytes) -> Iterator[Kind]:
-    """Of all its partitions."""
+    """The kinds of all partitions in the table."""
     rows, values = count(table), memoryview(table).cast("i").tolist()
     leaders, replicas, isr = (Column.LEADER * rows, Column.REPLICAS * rows, Column.ISR * rows)
     return zip(

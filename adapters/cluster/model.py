@@ -116,7 +116,7 @@ class Migration:
     controller_id: int
     """The KRaft controller that holds `/controller`."""
     controller_epoch: int | None
-    """Of the quorum."""
+    """The epoch of the quorum."""
     copied_offset: int | None
     """Offset in the metadata log up to which ZooKeeper has a copy; None: nothing has been copied yet."""
     copied_at: float | None
@@ -135,15 +135,15 @@ NO_ZOOKEEPER: Final = ("connection", "zookeeper")
 ZOOKEEPER_IS_SILENT: Final = "ZooKeeper does not answer; "
 """How the reason of that fault begins where ZooKeeper answered before."""
 MIN_ISR: Final = "min.insync.replicas"
-"""What a fault is about where settings of topics cannot be read."""
+"""The `what` of the fault that the settings of topics cannot be read."""
 VERSIONS: Final = "broker versions"
-"""What a fault is about that tells of a broker which does not answer us, whatever others say of it."""
+"""The `what` of the fault that a broker does not answer us, whatever others say of it."""
 THROTTLE: Final = "throttle"
-"""What a fault is about that tells of a throttle which a move left behind; the place is its broker."""
+"""The `what` of the fault that a move left a throttle behind; its `where` is the broker."""
 CERTIFICATE: Final = "certificate"
-"""What a fault is about that warns of a certificate before its end."""
+"""The `what` of the warning that a certificate expires soon."""
 OWN_CERTIFICATE: Final = "of this client"
-"""Where the one is that we show ourselves; the others are where brokers are."""
+"""The `where` for our own certificate; the others have their broker's address."""
 
 
 @frozen
@@ -157,7 +157,7 @@ class Fault:
     blocks: bool = False
     """Whether nothing at all can be read because of it."""
     until: float | None = None
-    """Of a warning: when that of which it warns happens."""
+    """For a warning: when the trouble will begin."""
     is_urgent: bool = False
     """Whether that is soon."""
 

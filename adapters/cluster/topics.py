@@ -28,7 +28,7 @@ from ktui.adapters.cluster.replica_sets import replicas_of
 from ktui.frozen import frozen
 
 CHUNK: Final = 256
-"""Topics a chunk is made with; it is split when it holds twice as many."""
+"""How many topics a new chunk holds; it is split at twice as many."""
 SORTED_AT_ONCE: Final = 10_000
 
 
@@ -90,7 +90,7 @@ class Topic:
         return troubles(self.table, self.settings.min_isr, self.settings.is_strict)
 
     def known_well(self) -> Topic:
-        """The same, of which somebody saw that every partition has all replicas and its preferred leader."""
+        """The same topic, marked as having all replicas and its preferred leader in every partition."""
         if not (self.moving or self.settings.is_strict):
             object.__setattr__(self, "_health", ALL_WELL)
         return self
@@ -188,7 +188,7 @@ class Chunk:
 
     @cached_property
     def shares(self) -> Shares:
-        """What of these topics lies on each broker."""
+        """How many partitions of these topics each broker has."""
         return shares_of([self.tables])
 
     @property

@@ -32,7 +32,7 @@ from ktui.adapters.common.yield_to_screen import ScreenPriority
 T = TypeVar("T")
 
 _COMPARED_AT_ONCE: Final = 5_000
-"""Partitions; other threads wait meanwhile."""
+"""How many partitions are compared in one step; other threads wait meanwhile."""
 
 
 class Pair(NamedTuple):

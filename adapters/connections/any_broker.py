@@ -20,7 +20,7 @@ _KNOWN_BEFORE_BOOTSTRAP: Final = 2
 
 
 class PreferredEndpoints:
-    """For each lane the endpoint that answered last; kept until it disappoints."""
+    """The endpoint that answered last on each lane; it is kept until it fails."""
 
     def __init__(
         self, known: Callable[[], Sequence[Endpoint]], bootstrap: Callable[[], Sequence[Endpoint]]
@@ -49,7 +49,7 @@ class PreferredEndpoints:
             self._locks[lane].release()
 
     def leave(self, lane: Lane, endpoint: Endpoint) -> None:
-        """It disappointed: somebody else is chosen next time."""
+        """This endpoint failed: choose another one next time."""
         endpoint.failed_at = time.monotonic()
         if self._chosen.get(lane) is endpoint:
             del self._chosen[lane]

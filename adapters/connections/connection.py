@@ -72,9 +72,9 @@ class ConnectionOpener:
         self._rereading = LoginRereading(clock)
         self._take(security)
         self.answered: set[Address] = set()
-        """Who has answered more than a greeting: the settings are right there."""
+        """Addresses that have answered more than a greeting: the settings are right there."""
         self.certificates: dict[Address, Lifetime] = {}
-        """Of the certificates that nodes showed, each of its last connection."""
+        """The lifetime of the certificate that each node showed on its last connection."""
 
     def _take(self, security: Security) -> None:
         self.tls = context_of(security.tls) if security.protocol.has_tls else None
@@ -98,7 +98,7 @@ class ConnectionOpener:
                 self.own_certificate = lifetime_of_identity(renewed)
 
     def wish(self) -> None:
-        """Somebody wants to be connected now: also with a login, or by a way, that was refused."""
+        """Allow a connection now, even with a login or over a route that was refused."""
         self.logins.wish()
         self._beside.wish()
         self._rereading.wish()
@@ -109,7 +109,7 @@ class ConnectionOpener:
 
     @property
     def login_wait_s(self) -> float:
-        """Until a login is tried again that was refused, by the brokers or on the way to them."""
+        """Seconds until we retry a login that the brokers, or a hop on the way, refused."""
         via = self.security.via
         beside_s = 0.0 if self.logins.is_proven else self._beside.wait_s
         return max(self.logins.wait_s, beside_s, 0.0 if via is None else via.login_wait_s)

@@ -17,7 +17,7 @@ from ktui.adapters.routes.sockets import keep_alive
 _STAGGER_S: Final = 0.25
 """RFC 8305, section 5."""
 _NOT_OF_THIS_MACHINE: Final = frozenset({errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT, errno.ENETUNREACH})
-"""It has no addresses of that kind."""
+"""This machine has no address of that family."""
 
 
 @dataclass(slots=True)

@@ -21,7 +21,7 @@ class Endpoint:
         self.address = address
         self.back_off = BackOff(time.monotonic)
         self.failed_at = 0.0
-        """`time.monotonic()` of the last time that it disappointed somebody who had a choice."""
+        """`time.monotonic()` of the last time that it failed a caller who could have chosen another."""
         self.was_reached = False
         self._open = open_
         self._traffic = traffic

@@ -36,7 +36,7 @@ than what is in them, and what does not fit would never come."""
 
 
 class AnswerFrame:
-    """One answer as it came. What is in it can be taken once."""
+    """One answer as it arrived. Its content can be taken once."""
 
     __slots__ = ("_data", "came_at")
 
@@ -139,13 +139,13 @@ class Intake(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
 
 
 def give_back(memory: bytes | bytearray) -> None:
-    """Of a large answer: another one is received into it."""
+    """Take back the memory of a large answer, to receive another one into it."""
     if isinstance(memory, bytearray) and _ROOM < len(memory) < _MOST_KEPT:
         _used.append(memory)
 
 
 def _room_of(size: int) -> bytearray:
-    """Memory that was used costs nothing; new one comes page by page, and is cleared first."""
+    """Reused memory costs nothing; new memory comes page by page, and is cleared first."""
     if size <= _ROOM:
         return bytearray(size)
     places = {_capacity(room): at for at, room in enumerate(_used)}

@@ -223,7 +223,7 @@ class LaneConnection:
 
 
 def _drop(connection: Connection, asked: asyncio.Future[bytes]) -> None:
-    """End a connection whose late answer, or failure, is of no use to anybody."""
+    """End a connection whose late answer or failure nobody needs."""
     connection.abort()
     if not asked.cancelled():
         asked.exception()

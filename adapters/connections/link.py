@@ -18,7 +18,7 @@ class Lane(StrEnum):
     """A node serves one request of a connection at a time, so slow requests get connections of their own."""
 
     READ = "read"
-    """Metadata, DescribeCluster, ListOffsets: what is answered from memory."""
+    """Metadata, DescribeCluster, ListOffsets: requests that a broker answers from memory."""
     WHOLE = "whole"
     """Metadata of all topics: megabytes on a large cluster."""
     FORWARD = "forward"

@@ -17,14 +17,14 @@ from ktui.adapters.connections.resolve import Resolver
 from ktui.adapters.routes.route import HopFailed, Route
 
 _OWN_PART: Final = 0.9
-"""Of the time to connect: a route that is silent is named before the time is up."""
+"""The route's share of the connect time-out, so that a silent route is named before the time is up."""
 
 Opening = Callable[[DialProgress], Awaitable[socket.socket]]
 """To a connected socket. Raises OSError or WayFailed."""
 
 
 class Openings:
-    """Of one cluster."""
+    """Opens the sockets to one cluster."""
 
     def __init__(self, security: Security) -> None:
         self._via = security.via
@@ -78,6 +78,6 @@ async def _through(via: Route, address: Address, timeout_s: float, progress: Dia
 
 
 def _discard(opening: asyncio.Future[socket.socket | Exception]) -> None:
-    """It came when nobody waited any more."""
+    """Close a socket that arrived when nobody waited for it any more."""
     if not opening.cancelled() and isinstance(late := opening.result(), socket.socket):
         late.close()

@@ -94,15 +94,15 @@ class BrokerPool:
 
     @property
     def own_certificate(self) -> Lifetime | None:
-        """Of the certificate that this client shows."""
+        """The lifetime of the certificate that this client shows."""
         return self._connector.own_certificate
 
     def renew_certificate(self) -> None:
-        """Show from now on what is in the file of a client's certificate that is about to end."""
+        """Reload the client's certificate from its file if it is about to expire."""
         self._connector.renew_certificate()
 
     def certificates(self) -> Mapping[Address, Lifetime]:
-        """Of those that nodes showed at their last connection."""
+        """The lifetimes of the certificates that nodes showed on their last connection."""
         return MappingProxyType(self._connector.certificates)
 
     def set_bootstrap(self, addresses: Sequence[Address]) -> None:
@@ -133,14 +133,14 @@ class BrokerPool:
             self._endpoints[address].back_off.reset()
 
     def wish(self) -> None:
-        """Somebody wants every node to be tried now, also with a login that was refused."""
+        """Retry every node now, even with a login that was refused."""
         self._connector.wish()
         for endpoint in self._endpoints.values():
             endpoint.back_off.reset()
 
     @property
     def login_wait_s(self) -> float:
-        """Until a login that was refused is tried again; 0: none was, inf: not before `wish`."""
+        """Seconds until a refused login is tried again; 0: none was refused, inf: not before `wish`."""
         return self._connector.login_wait_s
 
     def traffic(self) -> Mapping[Lane, LaneTraffic]:

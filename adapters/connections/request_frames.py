@@ -14,7 +14,7 @@ API_VERSIONS: Final = 18
 
 
 class AnswerHeader(NamedTuple):
-    """Of an answer."""
+    """The header in front of an answer's body."""
 
     correlation_id: int
     length: int
@@ -54,7 +54,7 @@ class RawRequest:
         return self._body
 
     def header_of(self, start: bytes) -> AnswerHeader:
-        """Read from the beginning of an answer. ValueError or struct.error for what is none."""
+        """Read the header of an answer. Raises ValueError or struct.error for other bytes."""
         buffer = BytesIO(start)
         (correlation_id,) = struct.unpack(">i", buffer.read(4))
         if self._is_flexible and self._api_key != API_VERSIONS:

@@ -23,7 +23,7 @@ _BEFORE_PRODUCTION: Final = frozenset({"non", "not", "no", "pre"})
 _BEFORE_IN_ONE_WORD: Final = _BEFORE_PRODUCTION | {"re"}
 _WORD: Final = re.compile(r"[^\W\d_]+")
 COLORS: Final = ("red", "yellow", "green", "blue", "magenta", "cyan", "grey")
-"""Of badges."""
+"""The colours that a badge can have."""
 
 
 def is_production(environment: str | None) -> bool:
@@ -60,7 +60,7 @@ class Target:
     """The profile's name, or None."""
     environment: str | None = None
     color: str | None = None
-    """Of its badge, one of `COLORS`."""
+    """The colour of its badge, one of `COLORS`."""
     live_log: bool = False
     """Whether to follow the metadata log of the controllers."""
     is_read_only: bool = False
@@ -69,27 +69,27 @@ class Target:
     protected_topics: tuple[str, ...] = field(default=())
     """Patterns of topics that are not changed, with * and ?."""
     via: Route | None = None
-    """What leads to addresses that are not reached directly."""
+    """The route to addresses that cannot be reached directly."""
     typed_words: tuple[str, ...] = ()
     """Options that a copied command must repeat, without secrets: `--via`, and what overrides the profile."""
     places: Mapping[str, tuple[str, int | None]] = field(default_factory=dict, hash=False)
     """As in `Security`."""
     timeout_s: float = 10.0
-    """For each question of a sub-command."""
+    """How long a sub-command waits for each answer."""
     rates_bytes_per_s: int = 250_000
-    """What questions for throughput may move, both directions together."""
+    """The traffic that measuring throughput may cause, both directions together."""
     traffic_bytes_per_s: int | None = None
-    """What asking again and again may move in all, both directions together, as a mean; None: no limit but its pace."""
+    """The mean traffic that all polling may cause, both directions together; None: only its periods limit it."""
     schema_registry: str | None = field(default=None, repr=False)
     """Address of a Confluent-compatible schema registry."""
     schema_files: tuple[SchemaFile, ...] = ()
     """The same for topics without a registry."""
     connect: tuple[WebAddress, ...] = ()
-    """Of workers of Kafka Connect, one for each of its clusters."""
+    """One worker for each Kafka Connect cluster."""
     connect_is_typed: bool = False
-    """Whether they are an option's and not the profile's."""
+    """Whether the workers come from an option rather than from the profile."""
     mask_rules: tuple[MaskRule, ...] = ()
-    """What of records must not be shown, copied or exported."""
+    """The parts of records that must not be shown, copied or exported."""
     limits: OwnLimits = NO_LIMITS
     """What is not a problem here."""
     metrics_urls: Mapping[int, str] = field(default_factory=dict, hash=False, repr=False)

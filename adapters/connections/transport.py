@@ -68,7 +68,7 @@ class ClusterAccess(Protocol):
     tokens: TokenSource | None
     openings: Openings
     answered: set[Address]
-    """Who has answered more than which versions it knows: its settings are right."""
+    """Addresses that have answered more than ApiVersions: the settings are right there."""
 
 
 class Transport(AIOKafkaConnection):  # type: ignore[misc]
@@ -98,7 +98,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self.offered_mechanisms: tuple[str, ...] = ()
         self.renew_at: float | None = None
         self.certificate: Lifetime | None = None
-        """Of the node's certificate; None without TLS."""
+        """The lifetime of the node's certificate; None without TLS."""
 
     async def greet(self, sock: socket.socket, progress: DialProgress) -> None:
         """TLS and versions over a connected socket, which it owns from here on."""
@@ -144,7 +144,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         await self._do_sasl_handshake()
 
     def take_large_answers(self) -> None:
-        """From now on: it is known who speaks."""
+        """Allow large answers from now on: we know who the peer is."""
         self._largest = LARGEST_ANSWER
 
     async def _do_version_lookup(self) -> None:
@@ -217,7 +217,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
 
     @staticmethod
     async def _read(self_ref: weakref.ref[Transport]) -> None:
-        """Until the end: answers do not come this way, only bytes that are none."""
+        """Read until the connection ends. Answers do not come this way, only stray bytes."""
         transport = self_ref()
         if transport is None:
             return

@@ -63,7 +63,7 @@ _BY_WORDS: Final = (
     ("no token", "check the token's endpoint, the client's id and its secret"),
     ("token", "check that the token is of the issuer that the brokers trust"),
 )
-"""What a reason says, and what helps then; the first that fits counts."""
+"""Pairs of words in a reason and what helps then; the first match counts."""
 
 
 _ZOOKEEPER_BY_STEP: Final = {
@@ -101,7 +101,7 @@ def advice(step: ConnectStep, reason: str, *, is_advertised: bool = False) -> st
 
 
 def zookeeper_advice(error: ZooKeeperFailed) -> str:
-    """The same for one to ZooKeeper."""
+    """What to try when the connection to ZooKeeper failed."""
     return _by_words(error.reason, _ZOOKEEPER_BY_WORDS) or _ZOOKEEPER_BY_STEP[error.step]
 
 

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 class BrokerLookup:
-    """Connections to them, and where they are found."""
+    """The connections to the brokers, and the way to find their addresses."""
 
     def __init__(self, target: Target, pool: BrokerPool, zookeeper: ZooKeeperEntry | None) -> None:
         self.target = target
@@ -30,7 +30,7 @@ class BrokerLookup:
         )
 
     async def find_once(self) -> None:
-        """Have addresses of them. AdapterError."""
+        """Make sure that the brokers' addresses are known. Raises AdapterError."""
         if self.find is not None:
             self.pool.set_bootstrap(await self.find())
 
@@ -71,7 +71,7 @@ class ZooKeeperEntry:
         )
 
     async def find_brokers(self) -> tuple[Address, ...]:
-        """Those that are registered with a listener that we can use."""
+        """The addresses of the brokers that are registered with a listener that we can use."""
         from ktui.adapters.zookeeper.cluster_lookup import look_up
 
         found = await look_up(

@@ -35,7 +35,7 @@ if TYPE_CHECKING:
 FindBrokers = Callable[[], Awaitable[tuple[Address, ...]]]
 """Where the first addresses come from when none were given."""
 SETTLED_S: Final = 3.0
-"""A broker is called up a moment before it takes connections."""
+"""A broker is reported as up a moment before it takes connections."""
 LEAST_PACE: Final = 0.25
 MOST_PACE: Final = 60.0
 
@@ -91,7 +91,7 @@ class PollSource:
             self._add_rates()
 
     def _ask_seldom(self, *, with_log_dirs: bool, counts_hidden: bool) -> None:
-        """What changes in hours, where it is wanted at all."""
+        """Poll what changes only over hours, if it is wanted at all."""
         self.certificates = CertificatesPoller(self.state)
         pool, controllers = self.state.pool, self.state.controllers
         if any(each.security.protocol.has_tls for each in (pool, controllers)):
@@ -103,7 +103,7 @@ class PollSource:
         self._questions += [DefaultsPoller(self.state)] if self.state.target.live_log else []
 
     def on_names(self, fresh: Collection[str], removed: Collection[str], short: Collection[str]) -> None:
-        """Of topics. Where more of them are short of copies a broker is likely to be gone: that is asked at once."""
+        """When more topics are short of copies, a broker is probably gone: ask for the brokers at once."""
         before, self._short = self._short, frozenset(short)
         if self._short - before:
             self.brokers.hurry()
@@ -115,7 +115,7 @@ class PollSource:
 
     @cached_property
     def rates(self) -> RatesPoller:
-        """Made for who wants to know them: commands load next to nothing."""
+        """Made on first use, so that commands without rates load next to nothing."""
         from ktui.adapters.rates.sampling.poller import RatesPoller
 
         return RatesPoller(
@@ -215,7 +215,7 @@ class PollSource:
         return self.brokers.period_s() * self.state.pace
 
     def _on_log_change(self) -> None:
-        """The metadata log tells of these now, or does not any more."""
+        """The metadata log has begun or ceased to cover these questions."""
         if self.state.log.covers:
             self.topics.forget()
         for question in (self.topics, self.settings, self.visible, self.moving):
@@ -230,7 +230,7 @@ class PollSource:
         asyncio.get_running_loop().call_later(SETTLED_S, self._ask_the_silent)
 
     def _ask_the_silent(self) -> None:
-        """Who came back and was asked too early would be called silent until the next round."""
+        """A broker that came back and was asked too early would count as silent until the next round."""
         for question in (self.kind, self.log_dirs):
             if self.state.troubled(question.what):
                 question.hurry()

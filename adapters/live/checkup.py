@@ -42,15 +42,15 @@ class Reached:
     """`BOOTSTRAP`, or "broker 3"."""
     address: Address
     steps: tuple[ConnectStep, ...]
-    """Those that went well, in their order."""
+    """The steps that succeeded, in order."""
     failed: ConnectStep | None = None
     reason: str | None = None
     seconds: float = 0.0
     release: str | None = None
-    """Of Kafka, by what it can do; a range as text."""
+    """The Kafka release or a range of them, inferred from the requests that it supports."""
     mode: Mode = Mode.UNKNOWN
     certificate: Lifetime | None = None
-    """Of the certificate that was shown there."""
+    """When the certificate at this address is valid."""
 
     @property
     def is_well(self) -> bool:
@@ -70,7 +70,7 @@ class Rights:
     brokers: int
     operations: frozenset[AclOperation] | None
     reason: str | None = None
-    """Why nothing of this is known."""
+    """Why the rights are not known."""
 
     @property
     def is_well(self) -> bool:

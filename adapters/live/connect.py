@@ -53,7 +53,7 @@ class Cluster:
         self.pictures.on_lost = self._tell_all
 
     def _tell_all(self) -> None:
-        """Sources tell what has changed; something that they told was lost."""
+        """Have the sources report everything again: they report only changes, and one was lost."""
         for source in self.sources:
             source.tell_all()
 
@@ -118,7 +118,7 @@ class Cluster:
         return await states_since(self.pool, snapshot.topics, connectors) if snapshot.is_loaded else None
 
     async def run(self, *, with_groups: bool = False, with_connectors: bool = False) -> None:
-        """All sources, until cancelled: those that fail are started again."""
+        """Run all sources until cancelled, and restart those that fail."""
         async with asyncio.TaskGroup() as tasks:
             for source in self.sources:
                 tasks.create_task(supervise(source, self.pictures), name=f"source {source.name}")
@@ -160,11 +160,11 @@ class Cluster:
         return lost if error is None else f"{with_advice(error)}; {lost}"
 
     def login_wait_s(self) -> float:
-        """Until a login is tried again that was refused; 0: none was, inf: not before `wish`."""
+        """Seconds until a refused login is tried again; 0: none was refused, inf: not before `wish`."""
         return self.pool.login_wait_s
 
     def wish(self) -> None:
-        """Somebody wants all of it to be tried now, also a login that was refused."""
+        """Retry everything now, even a login that was refused."""
         # Only its own: one process may ask many clusters, and their refused logins stay held back.
         urls = filter(None, (self.target.schema_registry, *self.target.metrics_urls.values()))
         own = parse_web_addresses(urls, "not an http or https address")

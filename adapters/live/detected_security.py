@@ -28,7 +28,7 @@ class DetectedSecurity:
     brokers: tuple[Address, ...]
     has_tls: bool = False
     mechanisms: tuple[str, ...] = ()
-    """For a login; empty: none is wanted."""
+    """The SASL mechanisms on offer; empty: no login is needed."""
     zookeeper: str | None = None
     """Where the brokers were found, if not by their own addresses."""
 
@@ -81,7 +81,7 @@ async def _by_zookeeper(text: str, tls: TlsSettings, via: Route | None, timeout_
 async def _at_brokers(
     brokers: Sequence[Address], tls: TlsSettings, via: Route | None, timeout_s: float
 ) -> DetectedSecurity:
-    """As the first of them says that answers."""
+    """The first address that answers decides."""
     attempts = [partial(_at, broker, tls, via, timeout_s) for broker in brokers]
     try:
         has_tls, mechanisms = await first_success(
@@ -119,5 +119,5 @@ async def _mechanisms(broker: Address, security: Security, timeout_s: float) -> 
 
 
 def _most_telling(failures: Sequence[Exception]) -> Exception:
-    """The one that came furthest."""
+    """The failure of the attempt that came furthest."""
     return max(failures, key=lambda each: isinstance(each, ConnectFailed) and each.step in _BEYOND_CONNECT)

@@ -41,11 +41,11 @@ class Feed:
         self._is_ready = threading.Event()
         self._thread: threading.Thread | None = None
         self._waiting: list[Callable[[], None]] = []
-        """What was asked for before the start."""
+        """Work that was submitted before the start."""
 
     @property
     def lock(self) -> Lock:
-        """Of the cluster's changes; turned by the thread of the terminal."""
+        """The lock on changes to this cluster; the terminal's thread turns it."""
         return self.cluster.lock
 
     @property
@@ -85,13 +85,13 @@ class Feed:
                 thread.join(limit_s)
 
     def look_at(self, topics: Collection[str]) -> None:
-        """The topics on screen are asked for more often."""
+        """Poll the topics on screen more often."""
         wanted = frozenset(topics)
         for source in self.cluster.sources:
             self._call(source.look_at, wanted)
 
     def look_at_groups(self, wanted: Wanted) -> None:
-        """What of groups is on screen; nothing else is asked for."""
+        """Poll the groups on screen, and no others."""
         self._call(self.cluster.groups.look_at, wanted)
 
     def pin(self, topics: Sequence[str]) -> None:
@@ -105,11 +105,11 @@ class Feed:
         self._call(self.cluster.groups.refresh)
 
     def wish(self) -> None:
-        """Somebody wants to be connected now: a login that was refused is tried once more."""
+        """Connect now, and try a refused login once more."""
         self._call(self.cluster.wish)
 
     def login_wait_s(self) -> float:
-        """Until that is tried again by itself; 0: none was refused, inf: never."""
+        """Seconds until a refused login is retried; 0: none was refused, inf: never."""
         return self.cluster.login_wait_s()
 
     def pace(self, factor: float) -> None:
@@ -121,7 +121,7 @@ class Feed:
         return self.cluster.heard_at()
 
     def last_error(self) -> str | None:
-        """Why nothing has been read for now, in one sentence."""
+        """Why nothing can be read at the moment, in one sentence."""
         return self.cluster.last_error()
 
     def period_s(self) -> float:

@@ -80,7 +80,7 @@ class OpenCluster:
         return self._partial(snapshot) if is_late or lacks_settings else snapshot
 
     async def as_reached(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
-        """The same, with brokers missing that refuse connections: the cluster takes seconds to find out itself."""
+        """Mark brokers that refuse connections as missing: the cluster takes seconds to notice that itself."""
         refusing = await self._cluster.poll.kind.refusing()
         if not refusing:
             return snapshot
@@ -92,7 +92,7 @@ class OpenCluster:
         return replace(snapshot, brokers=tuple(brokers), topics=topics)
 
     def _partial(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
-        """With a fault for each part that time did not suffice for."""
+        """Add a fault for each part that was not read in time."""
         waiting = dict(self._cluster.poll.awaited())
         zookeeper = self._cluster.zookeeper
         if zookeeper is not None and zookeeper.last_error() is None and not zookeeper.has_read_members:
@@ -198,7 +198,7 @@ class OpenCluster:
 
 
 def with_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:
-    """The same, for who would take topics that were not read for none. NoAnswer."""
+    """Raise NoAnswer if the topics were not read, so that the caller does not conclude that there are none."""
     if snapshot.is_loaded:
         return snapshot
     reasons = [f": {fault.reason}" for fault in snapshot.faults if fault.what == TOPICS]

@@ -32,14 +32,14 @@ from ktui.frozen import frozen
 log = logging.getLogger(__name__)
 
 BATCH_S: Final = 0.05
-"""What comes within this time after a pass is reduced in the next one."""
+"""Events that arrive within this time after a pass wait for the next one."""
 MOMENT_S: Final = 0.005
-"""What comes after a pause is reduced at once, with what is told in the same moment."""
+"""An event after a pause is reduced at once, together with those that follow within this time."""
 LOST_S: Final = 2.0
-"""After an error of ours until all is asked for once more; where that fails too it takes twice as long each time."""
+"""After an error of ours we wait this long and ask for everything again; each further failure doubles it."""
 MOST_LOST_S: Final = 60.0
 HELD_S: Final = 0.002
-"""Between two looks whether the loop is free for it."""
+"""How often we check whether the loop is free for a picture."""
 
 
 @frozen
@@ -79,7 +79,7 @@ OnPicture = Callable[[ClusterPicture], None]
 
 
 class PictureListener(Protocol):
-    """Is told of everything that makes pictures, when it has been taken."""
+    """Receives every event that goes into a picture, after it was taken in."""
 
     def events(self, events: Sequence[ClusterEvent]) -> None: ...
 
@@ -119,7 +119,7 @@ class PictureMaker:
         self.is_held: Callable[[], bool] = lambda: False
         """Whether something else shall be done first."""
         self.on_lost: Callable[[], None] = lambda: None
-        """Is called to have everything told once more."""
+        """Asks the sources to report everything again."""
         self._listeners: list[PictureListener] = []
         self._waiting: list[ClusterEvent] = []
         self._rates, self._groups = self.picture.rates, self.picture.groups
@@ -167,7 +167,7 @@ class PictureMaker:
         self._make_soon()
 
     def between_pictures(self, work: Callable[[], None]) -> None:
-        """Do what is short and needs the reducer: now, or when the picture is made that was begun."""
+        """Run short work that needs the reducer: now, or when the picture in progress is done."""
         if self._is_at_work:
             self._afterwards.append(work)
         else:
@@ -192,7 +192,7 @@ class PictureMaker:
             self.flush()
 
     def flush(self) -> None:
-        """Make a picture of what waits, here and now, and tell of it if it is a new one."""
+        """Make a picture of the waiting events now, and announce it if it is new."""
         self._is_due, news = False, self._news()
         self._tell(news, *self._made_of(news))
 
@@ -263,7 +263,7 @@ class PictureMaker:
         self._on_picture(picture)
 
     def _judge_again(self) -> None:
-        """When time alone makes something wrong, also when nothing more comes."""
+        """Time alone can make something a problem, even when no event arrives."""
         if self._judging is not None:
             self._judging.cancel()
         pause, self._judging = self.problems.changes_at - time.time(), None
@@ -277,7 +277,7 @@ class PictureMaker:
         self.on_lost()
 
     def _look_again(self) -> None:
-        """What the timeline holds back is told in time, also when nothing more comes."""
+        """Release what the timeline holds back in time, even when no event arrives."""
         due = self.reducer.timeline.due
         if due is not None and self._later is None:
             pause = max(0.0, due - time.monotonic())
@@ -289,7 +289,7 @@ class PictureMaker:
 
 
 def prepared(picture: ClusterPicture) -> ClusterPicture:
-    """The same, its sums over all topics made: on this thread, and not while the screen waits."""
+    """Compute the sums over all topics on this thread, so that the screen does not wait for them."""
     topics = picture.snapshot.topics
     _ = topics.partition_count, topics.health, topics.shares, len(topics)
     return picture

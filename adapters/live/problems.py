@@ -33,7 +33,7 @@ from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
 from ktui.adapters.problems.model import Problem
 
 OF_THE_MOMENT: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (controllers, certificates)
-"""What is wrong by how far the controllers are with their log, which grows all the time, or by the time."""
+"""Checks that depend on the time, or on the controllers' position in their ever growing log."""
 OF_THE_CLUSTER: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (
     unreachable,
     away,
@@ -43,7 +43,7 @@ OF_THE_CLUSTER: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]
     leaders_away,
 )
 MOST_NAMED: Final = 3
-"""Brokers that do not answer; of more only the number is told."""
+"""How many silent brokers are named; above that only their number is given."""
 BY_TOPIC: Final[tuple[Callable[[ClusterSnapshot, OwnLimits], Iterator[Problem]], ...]] = (
     unexplained,
     moves,
@@ -58,13 +58,13 @@ class ProblemWatch:
 
     def __init__(self, screen: ScreenPriority | None = None) -> None:
         self.limits = NO_LIMITS
-        """Of the user."""
+        """The limits that the user has set."""
         self._screen = screen or ScreenPriority()
         self._book = ProblemBook()
         self._groups = GroupProblems()
         self._seen: tuple[object, ...] = ()
         self.changes_at = inf
-        """When something else is wrong although nothing new is known, in seconds since the epoch."""
+        """When the problems change next without any news, in seconds since the epoch."""
         self._judged: ClusterSnapshot | None = None
         self._of_cluster: list[Problem] = []
 
@@ -102,7 +102,7 @@ class ProblemWatch:
 
 
 def _not_known(snapshot: ClusterSnapshot) -> Sequence[str]:
-    """What of the cluster could not be looked at."""
+    """The parts of the cluster that could not be checked."""
     faults = (fault for fault in snapshot.faults if (fault.what, fault.where) != NO_ZOOKEEPER)
     gaps = [fault.what for fault in faults if fault.blocks]
     if not snapshot.brokers_loaded:
@@ -127,7 +127,7 @@ def _needs_min_isr(snapshot: ClusterSnapshot) -> bool:
 
 
 def _out_of_reach(snapshot: ClusterSnapshot) -> Iterator[str]:
-    """Brokers that are up by the word of others, and do not answer from here."""
+    """Brokers that others report as up, but that do not answer us."""
     silent = {fault.where for fault in snapshot.faults if fault.what == VERSIONS}
     up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
     found = [f"broker {broker}" for broker in up if f"broker {broker}" in silent]

@@ -130,7 +130,7 @@ class Reducer:
         return reducer
 
     def _told(self, held: ClusterSnapshot) -> Iterator[ClusterEvent]:
-        """What the sources told and still holds; settings and moves first, so that topics are made once."""
+        """Events for all that is still true; settings and moves come first, so that topics are built once."""
 
         def stamp(source: SourceName = SourceName.POLL) -> Stamp:
             return Stamp(source, held.taken_at)
@@ -223,7 +223,7 @@ class Reducer:
         return settings if settings.is_strict is is_strict else replace(settings, is_strict=is_strict)
 
     def forget_topics(self) -> None:
-        """What sources told of them is not whole: they tell it once more, and what is shown stays until then."""
+        """The reports of topics are incomplete: the sources report again, and the old ones are shown until then."""
         self._held.views.clear()
 
     def forget_broker(self, broker: int) -> None:
@@ -248,7 +248,7 @@ class Reducer:
             self._held.views.pop(SourceName.POLL, None)
 
     def _forget_settings(self, gone: Iterable[str]) -> None:
-        """Of these topics, unless another source still tells of them."""
+        """Drop the settings of these topics, unless another source still reports them."""
         views = self._held.views.values()
         for name in gone:
             if all(view.topics.get(name) is None for view in views):
@@ -338,7 +338,7 @@ class Reducer:
         return self._last_controller, None, False
 
     def _best_named(self, mode: Mode) -> _Named:
-        """What the best witness says of the controller; a quorum that has not taken over yet is none."""
+        """What the best witness says of the controller; a quorum that has not taken over yet does not count."""
         order = BEFORE_A_MIGRATION if mode is Mode.ZOOKEEPER else CONTROLLER_BEST_FIRST
         for witness in order:
             named = self._controllers.get(witness)

@@ -26,13 +26,13 @@ LARGE_DISKS_S: Final = 10.0
 """Time for their answer where they are asked all the same."""
 NAMES_AT_ONCE: Final = 2_000
 _NO_TOPIC: Final = "__cluster_metadata"
-"""Has a directory, and is none that Metadata would tell."""
+"""It has a directory, but Metadata never lists it."""
 _RIGHT: Final = "needs Describe on Topic"
 _MAYBE_MORE: Final = "needs Describe on Cluster to tell whether there are more topics"
 
 
 class HiddenTopics:
-    """What is known of them; told as a fault, with their number."""
+    """What we know of topics that we may not describe; reported as a fault, with their number."""
 
     def __init__(self, state: PollState, *, asks_disks: bool = False) -> None:
         """`asks_disks`: nobody else asks for them."""

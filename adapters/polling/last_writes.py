@@ -16,7 +16,7 @@ from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.requests.last_write import last_writes_ms
 
 MOST: Final = 2_000
-"""Partitions that are asked for at once: a leader looks at a segment of each."""
+"""How many partitions we ask for at once: a leader reads a segment of each."""
 MOST_TURNS: Final = 5
 
 

@@ -14,7 +14,7 @@ HEAD_START_S: Final = 1.0
 
 
 class LogState(StrEnum):
-    """How far it is."""
+    """How far we are with following the metadata log."""
 
     OFF = "off"
     """Not wanted."""

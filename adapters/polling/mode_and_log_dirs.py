@@ -31,9 +31,9 @@ LOG_DIRS_LATEST_S: Final = 120.0
 LOG_DIRS_S: Final = 10.0
 SILENT_AGAIN_S: Final = 5.0
 LATE_S: Final = 0.5
-"""Who has not answered by then is not known to be well."""
+"""A broker that has not answered by then is not known to be well."""
 AT_ONCE: Final = 8
-"""Brokers that are asked at the same time."""
+"""How many brokers we ask at the same time."""
 
 OnSizes = Callable[[int, Mapping[str, Mapping[int, int]], float], Awaitable[None]]
 """Is called with a broker, the bytes of its replicas by topic and partition index, and `time.monotonic()` of them."""
@@ -79,7 +79,7 @@ class MovesPoller(Poller):
 
 
 class EachBrokerPoller(Poller):
-    """Asked of every broker that is up; those that were silent are soon asked again, the others in their time."""
+    """Asks every broker that is up; it asks silent ones again soon, and the others when they are due."""
 
     def __init__(self, state: PollState) -> None:
         super().__init__(state)
@@ -193,7 +193,7 @@ class ModePoller(EachBrokerPoller):
         self._tell_mode(versions, broker)
 
     def _tell_late(self, broker: int) -> None:
-        """Of one that never answered: until its time is up it would count as well."""
+        """Report a broker that never answered: it would count as well until its time-out."""
         if broker not in self._modes:
             self.state.failed(self.what, f"broker {broker}", "no answer yet")
 
@@ -221,7 +221,7 @@ class LogDirsPoller(EachBrokerPoller):
         super().__init__(state)
         self._on_sizes = on_sizes
         self._bytes: dict[int, int] = {}
-        """Of the last answer, by broker."""
+        """The size of each broker's last answer."""
 
     def whole_period_s(self) -> float:
         gentle_s = sum(self._bytes.values()) / LOG_DIRS_BYTES_PER_S

@@ -28,7 +28,7 @@ POLLED: Final = frozenset({Lane.READ, Lane.WHOLE, Lane.FORWARD, Lane.BULK, Lane.
 """The lanes of questions that are asked again and again."""
 
 BEAT_S: Final = 1.0
-"""What is due in the same second is asked together: one wake-up, and one picture of all answers."""
+"""Questions that are due in the same second go together: one wake-up, and one picture of all answers."""
 LATE_S: Final = 0.1
 """How late a busy loop may begin."""
 QUICK_S: Final = 2.0
@@ -66,7 +66,7 @@ class PollState:
     on_disk: dict[int, Collection[str]] = field(default_factory=dict)
     """Names of topics by broker, as its log directories have them, where somebody asks for those."""
     may_see_disks: bool = True
-    """Whether this login may, as far as anybody has asked."""
+    """Whether this login may see log directories, as far as we have tried."""
     log: LogStanding = field(default_factory=LogStanding)
     """How far the metadata log is, which is the better source of what it holds."""
     allowance: Allowance | None = None
@@ -78,12 +78,12 @@ class PollState:
             self.allowance = Allowance(self.target.traffic_bytes_per_s)
 
     def traffic(self) -> Sequence[tuple[Lane, LaneTraffic]]:
-        """What has been moved so far, to brokers and to controllers."""
+        """The bytes exchanged so far with brokers and controllers."""
         pools = {id(pool): pool for pool in (self.pool, self.controllers)}
         return [pair for pool in pools.values() for pair in pool.traffic().items()]
 
     def must_wait_s(self) -> float:
-        """How long nothing more may be asked, so that the user's limit holds."""
+        """How long we must pause to stay within the user's limit."""
         if self.allowance is None:
             return 0.0
         return self.allowance.wait_s(
@@ -121,7 +121,7 @@ class PollState:
         return [broker.id for broker in self.brokers.values() if broker.state is BrokerState.UP]
 
     def works(self, what: str, where: str) -> None:
-        """A part works: a fault that was told of it is over."""
+        """A part works again: end its fault."""
         if self._told.pop((what, where), None) is not None:
             self.sink([SourceState(self.stamp(), what, where, None)])
 
@@ -141,7 +141,7 @@ class PollState:
             self.sink([SourceState(self.stamp(), what, where, reason, blocks, until, is_urgent)])
 
     def troubled(self, what: str) -> list[str]:
-        """The places of which a fault was told."""
+        """The places that have a fault about `what`."""
         return [where for known, where in self._told if known == what]
 
     def forget(self, what: str, wheres: Collection[str]) -> None:
@@ -185,7 +185,7 @@ class Poller(ABC):
         return False
 
     def on_covered(self) -> None:
-        """Is called instead of asking: what could not be asked for is told by the better source."""
+        """Runs instead of a round while a better source covers this question."""
         self.state.forget(self.what, ())
         if self.state.log.is_live:
             self.first_round.set()
@@ -243,7 +243,7 @@ def next_beat(started: float, period_s: float) -> float:
 
 # What asking again and again may move, where the user has set a limit.
 class Allowance:
-    """A mean of bytes a second, both directions: what was spent beyond it is waited for before more is asked."""
+    """A limit on the mean bytes a second in both directions: after spending more, we wait before we ask again."""
 
     def __init__(self, bytes_per_s: float, *, clock: Callable[[], float] = monotonic) -> None:
         self._bytes_per_s = bytes_per_s
@@ -253,7 +253,7 @@ class Allowance:
         self._moved = 0
 
     def wait_s(self, moved: int) -> float:
-        """How long nothing more may be asked, when this many bytes have been moved in all."""
+        """How long we must pause, given the bytes exchanged so far."""
         now = self._clock()
         earned = self._left + (now - self._at) * self._bytes_per_s
         self._left = min(earned, self._bytes_per_s * SAVED_S) - (moved - self._moved)

@@ -29,7 +29,7 @@ AGAIN_S: Final = 600.0
 SOON_AGAIN_S: Final = 15.0
 SOON_AGAIN_MOST: Final = 500
 BATCH: Final = 1000
-"""Topics in a question: an answer is read in one go, and no step may hold the loop for long."""
+"""Topics per request: an answer is read in one go, and no step may hold the loop for long."""
 BRIEF_BATCH: Final = 10_000
 """The same where only min.insync.replicas is asked for, and no screen waits."""
 BRIEF_LANES: Final = (Lane.BULK, Lane.WHOLE)
@@ -105,7 +105,7 @@ class SettingsPoller(Poller):
         self._add(fresh)
 
     def on_releases(self, releases: Iterable[str]) -> None:
-        """Of the brokers: those of old refuse writes also where every replica is in sync (`min_isr.py`)."""
+        """Old brokers refuse writes even where every replica is in sync (`min_isr.py`)."""
         if not self._is_strict and any_strict(releases):
             self._is_strict = True
             self._add(self._passed_over.keys() - self._known.keys())

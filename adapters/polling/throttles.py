@@ -33,7 +33,7 @@ LEFT: Final = (
 
 
 class ThrottlesPoller(Poller):
-    """Only who may read the settings of brokers is told; to others nothing is missing."""
+    """Reports throttles only to a user who may read the brokers' settings; others get no fault."""
 
     what = "throttles"
 
@@ -45,7 +45,7 @@ class ThrottlesPoller(Poller):
         self._before = before
         self._names = names
         self._silent: list[str] = []
-        """Brokers that did not answer: what was told of them stands until they do."""
+        """Brokers that did not answer: their last values stand until they do."""
         self._silent_again_s = SOON_AGAIN_S
 
     def period_s(self) -> float:

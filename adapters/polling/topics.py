@@ -26,7 +26,7 @@ from ktui.adapters.requests.metadata.request import RawMetadata, fetch_metadata
 
 PERIOD_S: Final = 1.0
 BYTES_PER_S: Final = 1_000_000
-"""What full answers may add up to."""
+"""The budget for full answers."""
 GENTLE_BYTES_PER_S: Final = 100_000
 GENTLE_S: Final = 5.0
 """They add up to less as long as that delays nothing more than this."""
@@ -36,9 +36,9 @@ SLOWER: Final = 4
 """A full answer may take this many times longer than the one before, until another broker is asked."""
 VISIBLE_MOST: Final = 200
 SOME: Final = "some topics"
-"""The fault of those that a broker answers for with an error."""
+"""The fault for topics that a broker answers with an error."""
 NOTED_AT_ONCE: Final = 5_000
-"""Topics that are new or changed: then the loop serves others."""
+"""After this many new or changed topics the loop serves others."""
 ABSENT: Final = 3
 PASSING: Final = (3, 5)
 """Codes of a topic that is just being created or deleted."""
@@ -89,12 +89,12 @@ class TopicsPoller(Poller):
 
     @property
     def names(self) -> Collection[str]:
-        """Of all topics that brokers told."""
+        """The names of all topics that brokers have reported."""
         return self._ids.keys()
 
     @property
     def is_paced(self) -> bool:
-        """Whether the whole is asked for less than once a second."""
+        """Whether we ask for all topics less than once a second."""
         return self.period_s() * self.state.pace > PERIOD_S
 
     @property

@@ -189,7 +189,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
             self.show_header()
 
     def show_all(self) -> None:
-        """The picture or the way to see it is another one."""
+        """Redraw everything: the picture has changed, or the way it is shown."""
         self._seconds.draw()
         self.show_header()
         self.pages.view.update_view()
@@ -222,7 +222,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
             self.say(remark)
 
     def tick(self) -> None:
-        """A second has passed: what is written about time may be another text."""
+        """A second has passed: texts that show a time may have changed."""
         if not self._is_waiting:
             self._take()
         is_lock_turned = self.state.settings.may_change is not self._may_change
@@ -232,7 +232,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
             self._show_second(with_tabs=is_lock_turned)
 
     def _show_second(self, *, with_tabs: bool = True) -> None:
-        """Rates, groups, what happened, or the time are others; the cluster is the same."""
+        """Rates, groups, events or the time have changed; the cluster has not."""
         self.show_header(with_tabs=with_tabs)
         if not self.state.is_paused:
             self.pages.view.tick()

@@ -26,7 +26,7 @@ def _binding(command: Command) -> Binding:
 
 
 def palette(dispatch: Dispatch) -> Iterator[SystemCommand]:
-    """What works here and now; what needs a word more is typed as far as that."""
+    """The commands that work here and now; one that needs an argument is typed up to it."""
     offered = dispatch.offered()
     for command in COMMANDS:
         if command.name not in offered:

@@ -41,7 +41,7 @@ def parse(text: str) -> ParsedCommand:
 
 
 def _fault(command: Command, argument: str) -> str:
-    """What is wrong with what follows its word; without any it may be about what is here."""
+    """What is wrong with the argument; without one the command may apply to the selection."""
     expected = command.argument
     if not argument:
         return f"needs {expected.needed}" if expected.needed and not command.is_local else ""

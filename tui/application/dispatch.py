@@ -134,7 +134,7 @@ class Dispatch:
         return Place(name) if is_shown else self._last.get(name, Place(name))
 
     def starter(self, name: str) -> Callable[[], Awaitable[None]]:
-        """To be called later, for what is chosen now."""
+        """Make the palette's callback, which runs the command later on what is selected now."""
         command = BY_NAME[name]
         is_about_it = command.changes_cluster and (command.is_local or command.needs_topic)
         about = self._here(command) if is_about_it else None

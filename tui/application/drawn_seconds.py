@@ -6,7 +6,7 @@ from collections.abc import Callable
 from typing import Final
 
 FRESH_S: Final = 0.95
-"""What was written so shortly ago is not written again because a second is over, or the controllers' log longer."""
+"""A screen this fresh is not redrawn just because a second has passed or the controllers' log has grown."""
 CALM_S: Final = 1.95
 """The same while nothing moves in the cluster."""
 

@@ -57,7 +57,7 @@ class FirstPicture:
         self._is_drawn = False
 
     def take(self, picture: ClusterPicture) -> None:
-        """The first that has topics and brokers is drawn."""
+        """Draw the first picture that has topics and brokers."""
         is_whole = picture.snapshot.is_loaded and picture.snapshot.brokers_loaded
         if is_whole and not self._is_drawn:
             self._is_drawn = True

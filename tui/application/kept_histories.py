@@ -11,7 +11,7 @@ from ktui.tui.text.rates_help import left_out_words
 
 
 class KeptHistories:
-    """Tells the feed when they are others."""
+    """Tells the feed when the topics that keep a history change."""
 
     def __init__(self, state: ConsoleState) -> None:
         self._state = state

@@ -22,7 +22,7 @@ class OpensDialogs(KeysInOrder[Any], SpeakingApp):
 
     @property
     def has_dialog(self) -> bool:
-        """Whether something stands over the page, which is then not there for keys."""
+        """Whether a dialog covers the page, which then gets no keys."""
         return len(self.screen_stack) > 1
 
     def open_change(self, command: Command, chosen: Selection) -> None:
@@ -39,7 +39,7 @@ class OpensDialogs(KeysInOrder[Any], SpeakingApp):
         self._opening = self.run_worker(work, group=group, exit_on_error=False)
 
     def opens_no_more(self) -> None:
-        """Said by the work that opens dialogs: none follows, so that keys are for the page again."""
+        """The work that opens dialogs calls this when no more follow, so that keys go to the page again."""
         self._opening = None
 
     def holds_keys(self) -> bool:

@@ -12,11 +12,11 @@ from ktui.tui.exports.new_files import write_new
 from ktui.tui.text.chart_data import file_stem
 
 _FONTS: Final = re.compile(r"@font-face\s*\{.*?\}\s*", re.DOTALL)
-"""Textual has whoever looks at a picture fetch them from a host of others."""
+"""Textual's pictures would make the viewer fetch fonts from a third party."""
 
 
 def save_picture(app: App[Any], name: str, now: float) -> str:
-    """Says what became of it."""
+    """Returns a sentence that says where it was saved, or why not."""
     picture = _FONTS.sub("", app.export_screenshot(title="ktui"))
     files: dict[str, Iterable[str]] = {"svg": [picture]}
     compositor = getattr(app.screen, "_compositor", None)  # Textual's own, which may go.

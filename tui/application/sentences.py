@@ -30,7 +30,7 @@ class SpeakingApp(App[Any]):
             self.notify(text, timeout=SHOWN_S, markup=False)
 
     def remark(self, sentence: str) -> None:
-        """What a key did: takes the place of what the key before it did."""
+        """Say what a key did, in place of the previous key's remark."""
         text = safe(sentence)
         for standing in self._standing():
             if standing.message == self._remarked != text:
@@ -48,7 +48,7 @@ class SpeakingApp(App[Any]):
             self.notify(text, title=title, severity="error", timeout=stays_s, markup=False)
 
     def forget_refusals(self, *, younger_too: bool = False) -> None:
-        """The user goes on: what was read may go."""
+        """The user has moved on: remove the refusals that stood long enough to be read."""
         for standing in self._standing():
             is_read = standing.timeout - standing.time_left >= READ_S
             if is_read or (younger_too and standing.title in (REFUSED, UNFINISHED)):

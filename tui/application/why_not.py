@@ -20,7 +20,7 @@ class HasView(Protocol):
 
 
 class Shown(Protocol):
-    """Where one is."""
+    """Where the user is in the console."""
 
     @property
     def state(self) -> ConsoleState: ...
@@ -62,7 +62,7 @@ def why_never(shown: Shown, command: Command) -> str | None:
 
 
 def _why_elsewhere(shown: Shown, command: Command) -> str | None:
-    """What it needs is not in this console."""
+    """Why this console cannot run the command at all."""
     settings, is_replay = shown.state.settings, shown.state.player is not None
     if is_replay and command.needs_cluster:
         return "This is a replay: there is no cluster to ask or to change."
@@ -91,7 +91,7 @@ def _why_forbidden(shown: Shown, command: Command) -> str | None:
 
 
 def _why_not_here(shown: Shown, command: Command, offers: frozenset[str]) -> str | None:
-    """What it needs is not under the cursor or shown."""
+    """Why the command does not apply to what is shown or under the cursor."""
     is_missing = (
         (command.is_local and command.name not in offers)
         or (command.needs_topic and shown.pages.view.topic_here() is None)

@@ -212,7 +212,7 @@ def has_address(target: Target) -> bool:
 
 
 def require_address(target: Target) -> Target:
-    """The target, or BadSettings when it says of no cluster where it is."""
+    """The target; BadSettings when it has no address."""
     if has_address(target):
         return target
     raise BadSettings(

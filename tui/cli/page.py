@@ -143,7 +143,7 @@ def cells(name: str, asked: object) -> int:
 def is_name_of(listens: str, asked: str) -> bool:
     """Whether a browser that asked for this host and port means the page that listens at `listens`.
 
-    An address for all of a machine's names (0.0.0.0, ::) says of none of them that it is not meant.
+    A wildcard address (0.0.0.0, ::) does not rule out any of the machine's names.
     """
     try:
         host = (urlsplit(f"//{asked}").hostname or "").rstrip(".")

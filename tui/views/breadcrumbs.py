@@ -13,7 +13,7 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import cut_start
 
 MOST: Final = 4
-"""Places that are named, the last ones of many."""
+"""How many places are named; a longer way shows its last ones."""
 NAME: Final = 30
 _THINGS: Final = frozenset(kind.page for kind in KINDS)
 

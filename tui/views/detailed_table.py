@@ -19,7 +19,7 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import cell_width
 
 MOST_OF_TABLE: Final = 0.6
-"""Of the height: a longer table takes all of it."""
+"""The table's share of the height; a table that needs more takes all of it."""
 BLANK: Final = 1
 
 
@@ -36,7 +36,7 @@ class Details(LinesPanel):
 
 class DetailedTableView(TableView):
     KEEPS_DETAILS: ClassVar[bool] = False
-    """Whether a longer table leaves them room all the same: they are told nowhere else."""
+    """Whether the details keep their room beside a longer table, since no other screen shows them."""
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)

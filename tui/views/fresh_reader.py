@@ -49,7 +49,7 @@ class FreshReader(Generic[T]):
         self._failing_since = 0.0
 
     def keep_fresh(self) -> None:
-        """Ask when the last time is a period ago, or everything is to be asked anew, and no answer is awaited."""
+        """Ask again after a period or after a refresh, unless a request is under way."""
         state, now = self._state, self._state.monotonic()
         period_s = max(self._period_s, self._rests * self._took_s)
         period_s = period_s if self.error is None else min(period_s, RETRY_S)
@@ -62,7 +62,7 @@ class FreshReader(Generic[T]):
         self._owner.run_worker(self._go(), group=f"fresh-{id(self)}", exclusive=True, exit_on_error=False)
 
     def make_stale(self) -> None:
-        """What is asked is another thing: ask at the next occasion."""
+        """The question has changed: ask at the next occasion."""
         self._asked_at = None
 
     def faults(self, what: str, where: str = "cluster") -> tuple[Fault, ...]:

@@ -16,7 +16,7 @@ class Go(Message):
 
 
 class OffersChanged(Message):
-    """Other commands than before work in this view."""
+    """The commands that work in this view have changed."""
 
 
 class Say(Message):
@@ -28,7 +28,7 @@ class Say(Message):
 
 
 class OthersInSight(Message):
-    """Other rows than before are in sight."""
+    """The rows in sight have changed."""
 
 
 class NewsArrived(Message):

@@ -43,7 +43,7 @@ class TabbedView(View):
         return self.tables[self.tab]
 
     def begin(self, subject: str) -> None:
-        """Another thing is looked at: forget the one before."""
+        """The subject has changed: forget the previous one."""
         self.subject, self.tab, self.name_filter = subject, next(iter(self.tables)), NameFilter()
         for table in self.tables.values():
             table.show(EMPTY_MODEL)

@@ -64,7 +64,7 @@ class TableView(View):
         self.rebuild.ask()  # Other rows may be in sight, and what they tell may have to be asked for.
 
     def _fit_columns(self) -> None:
-        """To the width of the terminal."""
+        """Fit the columns to the width of the terminal."""
         self.table.set_columns(tuple(self.columns(self.spark_width)))
 
     def content(self) -> Sequence[Widget]:
@@ -92,7 +92,7 @@ class TableView(View):
         self.show_title()
 
     def empty_text(self, model: RowModel) -> str:
-        """What stands where no row does."""
+        """The text of a table without rows."""
         if not self.state.snapshot.is_loaded:
             return "Nothing has been read yet."
         if not self.name_filter.is_empty:
@@ -120,11 +120,11 @@ class TableView(View):
 
     @property
     def rows_tell_time(self) -> bool:
-        """Whether they may be others although neither the cluster nor its rates are."""
+        """Whether the rows can change although the cluster and its rates do not."""
         return True
 
     def rebuild_from_start(self) -> None:
-        """Something else is wanted than before."""
+        """The user wants other rows than before."""
         super().update_view()
         self.rebuild.ask(from_start=True)
 

@@ -41,7 +41,7 @@ def tabs(offered: Collection[str], keymap: Mapping[str, str], news: Mapping[str,
 
 
 def current_tab(places: Sequence[Place]) -> str | None:
-    """That of the thing that is shown; of a screen that belongs to none the one from which one came."""
+    """The tab of the thing that is shown; for a screen without a tab, the one that the user came from."""
     tabs = (SCREENS[place.screen].under or place.screen for place in reversed(places))
     return next((name for name in tabs if name in _NUMBERED_NAMES), None)
 

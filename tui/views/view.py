@@ -34,7 +34,7 @@ from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import cell_width, wrap_line
 
 OF_CONTROLLER: Final = frozenset({"reassignments"})
-"""What nobody can tell while there is no controller."""
+"""Faults that follow from having no controller."""
 
 
 class View(Vertical):
@@ -82,7 +82,7 @@ class View(Vertical):
         raise NotImplementedError
 
     def update_view(self) -> None:
-        """The picture, the time or what is asked for is another one."""
+        """The picture, the time or the user's choice has changed."""
         self.show_title()
         self.show_faults()
         offers = self.offers()
@@ -138,7 +138,7 @@ class View(Vertical):
         return ()
 
     def wanted_groups(self) -> Wanted:
-        """What it shows of groups."""
+        """The groups that this view shows."""
         return NOTHING
 
     def topic_here(self) -> str | None:
@@ -211,7 +211,7 @@ class View(Vertical):
         self.title_line.show(segments)
 
     def faults(self) -> Sequence[Fault]:
-        """What could not be read, but for what follows from a loss that is told anyway."""
+        """What could not be read, except for what follows from a loss that is reported anyway."""
         snapshot = self.state.snapshot
         follows = OF_CONTROLLER if snapshot.has_no_controller else frozenset()
         return [fault for fault in snapshot.faults if fault.what not in follows]
