@@ -159,7 +159,7 @@ class Standing(NamedTuple):
     for_s: float
     """As far as it was seen, or the log of its commits tells."""
     paused_s: float | None = None
-    """For so long it did that of late, and then went on; None: it was never seen to go on."""
+    """How long it recently stood still before it went on; None: it was never seen to go on."""
     is_whole: bool = False
     """Whether its beginning was seen, or the log tells it."""
 

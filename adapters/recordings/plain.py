@@ -83,7 +83,7 @@ def _checked(kind: type) -> Callable[[Plain], Any]:
 
     def read(plain: Plain) -> Any:
         if not isinstance(plain, allowed):
-            raise TypeError(f"{plain!r} is no {kind.__name__}")
+            raise TypeError(f"{plain!r} is not a {kind.__name__}")
         return plain
 
     return read

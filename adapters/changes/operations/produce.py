@@ -58,7 +58,7 @@ _OF_LINES: Final = (
           option="--value-subject", metavar="SUBJECT"),
     Field("key_subject", "Key's subject", "The subject of the keys' schema.  [default: T-key]",
           option="--key-subject", metavar="SUBJECT"),
-    Field("message", "Message", "Of a schema of Protobuf: which message.  [default: the first one]",
+    Field("message", "Message", "The message of a Protobuf schema to use.  [default: the first one]",
           option="--message", metavar="NAME"),
     Field("names_in_headers", "Schema in headers", "Name schemas in headers and not before the content, as newer "
           "serializers can. Needs Confluent 8 or later.", option="--schema-in-headers", is_flag=True),

@@ -77,7 +77,7 @@ class ListReader(Generic[T]):
         self._items: tuple[T, ...] | None = ()
 
     def take(self, pieces: Pieces, blobs: Sequence[bytes]) -> None:
-        """TypeError, ValueError or IndexError for what is no list."""
+        """TypeError, ValueError or IndexError for what is not a list."""
         slots: list[bytes | T | None] = []
         for piece in pieces:
             if isinstance(piece, int):
