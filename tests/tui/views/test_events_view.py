@@ -109,7 +109,7 @@ async def test_a_filter_by_the_command_line() -> None:
         await running.type("events new")
         await running.press("enter")
         assert "broker 2 left" not in running.text
-        assert "topic created" in running.line_with("new  ")
+        assert "topic created" in running.line_with("000 new  ")
 
 
 async def test_export_writes_both_folded_and_raw(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:

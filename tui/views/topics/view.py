@@ -66,7 +66,7 @@ class TopicsView(DetailedTableView):
             ("tail-here", "its records"),
             ("chart", "its history"),
             ("mark", "several, for one change"),
-            ("schema-here", "its schemas"),
+            ("filter", "by name"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
