@@ -109,7 +109,9 @@ class GroupProblems:
 def _hides(detail: GroupDetail, view: GroupsView) -> bool:
     """Whether something may be wrong with it that cannot be seen; who looks for some seconds cannot tell all."""
     is_unread = detail.is_partial or (detail.parts is None and detail.reason is not None)
-    return is_unread or (view.watched_s is not None and detail.status is None and bool(detail.lag))
+    # Until the age of what waits is known, it may be an hour behind.
+    is_unjudged = view.watched_s is not None or (is_manned(detail) and detail.behind_s is None)
+    return is_unread or (is_unjudged and detail.status is None and bool(detail.lag))
 
 
 def judged(detail: GroupDetail, before: _Found | None = None, watched_s: float | None = None) -> _Found:

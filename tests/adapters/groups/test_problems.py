@@ -148,6 +148,12 @@ def test_what_is_hidden_is_not_known_once() -> None:
     assert seen.not_known.count("groups") == 1
 
 
+def test_a_group_with_lag_of_unknown_age_is_not_known_to_be_well() -> None:
+    """As in the first seconds of a console."""
+    assert not is_known(view(detail("new", part(status=None, standing=None, behind_s=None))))
+    assert is_known(view(detail("new", part(status=None, standing=None, behind_s=2.0))))
+
+
 def test_of_a_thousand_groups_those_are_judged_that_changed() -> None:
     """Also while all of them are stuck and a broker is away."""
     details = [detail(f"group-{number:04}", *map(part, range(10))) for number in range(1_000)]
