@@ -8,6 +8,7 @@ from __future__ import annotations
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from uuid import uuid4
 
 import pytest
 
@@ -36,10 +37,11 @@ def watcher(healed: Sandbox, tmp_path: Path, report: Report) -> Iterator[Watcher
 @pytest.fixture
 def alone(watcher: Watcher) -> Iterator[str]:
     """A topic that has one partition on each broker, without copies."""
-    watcher.real.client.create("alone", assignment=[[1], [2], [3]])
-    yield "alone"
+    name = f"alone-{uuid4().hex[:8]}"  # ZooKeeper keeps the name of a deleted topic for a while.
+    watcher.real.client.create(name, assignment=[[1], [2], [3]])
+    yield name
     watcher.real.cluster.up()
-    watcher.real.client.delete("alone")
+    watcher.real.client.delete(name)
 
 
 def writing_goes_on(watcher: Watcher, topic: str) -> None:

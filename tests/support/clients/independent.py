@@ -38,9 +38,9 @@ DYNAMIC_TOPIC_CONFIG: Final = 1
 """ConfigSource: set on the topic itself."""
 PASSING: Final = frozenset({
     KafkaError.NOT_CONTROLLER, KafkaError.INVALID_REPLICATION_FACTOR, KafkaError.INVALID_REPLICA_ASSIGNMENT,
-    KafkaError.REQUEST_TIMED_OUT, KafkaError._TIMED_OUT, KafkaError._TRANSPORT,
+    KafkaError.REQUEST_TIMED_OUT, KafkaError._TIMED_OUT, KafkaError._TRANSPORT, KafkaError.UNKNOWN,
 })  # fmt: skip
-"""The client takes another broker for the controller, a broker is away for a moment, or all are slow."""
+"""The client takes another broker for the controller, a broker or ZooKeeper is away for a moment, or all are slow."""
 
 
 @dataclass(frozen=True, slots=True)
