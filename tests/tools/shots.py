@@ -6,10 +6,11 @@ import asyncio
 import re
 import sys
 import tempfile
-from collections.abc import Awaitable, Callable
+import time
+from collections.abc import Awaitable, Callable, Iterator
 from datetime import UTC
 from pathlib import Path
-from typing import Final
+from typing import Any, Final
 
 from textual.pilot import Pilot
 
@@ -19,15 +20,46 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
 from ktui.adapters.sandbox.traffic import Traffic
 from ktui.tui.application.app import KtuiApp
+from ktui.tui.clusters.app import ClustersApp, ListPlace
+from ktui.tui.clusters.known import KnownClusters
 from ktui.tui.console.settings import ConsoleSettings
+from ktui.tui.profiles.config import read_config
+from tests.support.clients.dead_letters import Written, spring_headers, write
+from tests.support.clients.independent import Librdkafka
 from tests.support.live import is_whole, target
+from tests.support.network.strangers import closed_port
 
 FOLDER: Final = Path(__file__).parents[2] / "screenshots"
 SIZE: Final = (100, 28)
-PATIENCE_S: Final = 60.0
+WIDE: Final = (160, 45)
+PATIENCE_S: Final = 120.0
 TRAFFIC_S: Final = 20.0
 """So long throughput is watched before the first picture, and the one of what a dead broker costs."""
 TAIL_S: Final = 5.0
+IMAGES: Final = (60, 18, 9)
+"""Records of half a megabyte in each partition."""
+FAILURES: Final = (
+    (41, "java.sql.SQLTransientConnectionException", "No connection for order {} within 30000 ms"),
+    (7, "java.lang.IllegalArgumentException", "Order {} has no currency"),
+    (2, "com.shop.UnknownCustomerException", "Order {} is of a customer who was deleted"),
+)
+PROFILES: Final = """
+[profiles.sandbox]
+bootstrap_servers = "{servers}"
+
+[profiles.test]
+bootstrap_servers = "{nobody}"
+
+[profiles.prod-eu]
+bootstrap_servers = "{nobody}"
+environment = "production"
+
+[profiles.prod-eu.client]
+"security.protocol" = "SASL_PLAINTEXT"
+"sasl.mechanism" = "PLAIN"
+"sasl.username" = "ops"
+"sasl.password" = {{ prompt = true }}
+"""
 
 
 class Studio:
@@ -43,13 +75,48 @@ class Studio:
                 await self.pilot.pause(0.1)
         await self.pilot.pause()
 
-    async def take(self, name: str, *keys: str, after_s: float = 0.5) -> None:
+    async def take(self, name: str, *keys: str, showing: str = "", after_s: float = 0.5) -> None:
         await self.pilot.press(*keys)
-        await self.pilot.pause(after_s)
-        svg = self.app.export_screenshot(title="ktui")
-        svg = re.sub(r"terminal-\d+-", "terminal-", svg)
-        (FOLDER / f"{name}.svg").write_text(svg, encoding="utf-8")
-        print(f"screenshots/{name}.svg")
+        await save(self.pilot, name, showing, after_s)
+
+
+async def save(pilot: Pilot[Any], name: str, showing: str, after_s: float) -> None:
+    """Waits until the screen has the text `showing`, and then `after_s` for the rest of it."""
+    until = time.monotonic() + PATIENCE_S
+    while showing not in (text := "\n".join(s.text for s in pilot.app.screen._compositor.render_strips())):
+        assert time.monotonic() < until, f"{name} does not show {showing!r}:\n{text}"
+        await pilot.pause(0.5)
+    await pilot.pause(after_s)
+    svg = re.sub(r"terminal-\d+-", "terminal-", pilot.app.export_screenshot(title="ktui"))
+    (FOLDER / f"{name}.svg").write_text(svg, encoding="utf-8")
+    print(f"screenshots/{name}.svg")
+
+
+def command(words: str) -> tuple[str, ...]:
+    """The keys that type a command of the console."""
+    return ":", *words, "enter"
+
+
+def fill(servers: str) -> None:
+    """What the traffic lacks: a topic that takes room on the disks, and dead letters."""
+    client = Librdkafka(servers)
+    client.create("images", len(IMAGES), 2)
+    client.create("invoices", 1, 3)
+    client.create("invoices-dlt", 1, 3)
+    images = (index for index, count in enumerate(IMAGES) for _ in range(count))
+    write(servers, (Written("images", index, None, bytes(500_000)) for index in images))
+    write(servers, dead_letters())
+
+
+def dead_letters() -> Iterator[Written]:
+    """Records of `invoices`, each followed by its dead letter."""
+    failures = ((exception, message) for count, exception, message in FAILURES for _ in range(count))
+    for offset, (exception, message) in enumerate(failures):
+        order = 1_000 + offset
+        value = b'{"order": %d, "amount": %d}' % (order, 100 + offset * 7)
+        headers = spring_headers("invoices", 0, offset, exception, message.format(order))
+        yield Written("invoices", 0, b"c40", value)
+        yield Written("invoices-dlt", 0, b"c40", value, headers)
 
 
 async def photograph(sandbox: Sandbox, work: Callable[[Studio], Awaitable[None]]) -> None:
@@ -69,10 +136,11 @@ async def kraft_shots(sandbox: Sandbox, studio: Studio) -> None:
     await studio.take("quorum", "9")
     await studio.take("topics", "3")
     await studio.take("partitions", "4")
-    await studio.take("tail", "3", "down", "t", after_s=TAIL_S)
+    await studio.take("tail", *command("tail orders"), showing="amount", after_s=TAIL_S)
     await studio.take("create-topic", "3", "n")
     await studio.take("delete-topic", "escape", "down", "ctrl+d")
     await studio.pilot.press("escape")
+    await task_shots(studio)
     await asyncio.to_thread(sandbox.fault, Fault.KILL, "broker-2")
     await studio.until(lambda s: (b := s.broker(2)) is not None and b.state is BrokerState.MISSING)
     await studio.until(lambda s: s.topics.health.under_replicated > 0)
@@ -81,6 +149,37 @@ async def kraft_shots(sandbox: Sandbox, studio: Studio) -> None:
     await studio.take("problems", "5")
     await studio.take("events", "7", "enter", after_s=2.0)
     await studio.take("chart", "1", "c")
+    await studio.take("may-it-stop-broker-missing", "2", "B", "g", showing="away", after_s=TAIL_S)
+    await all_clusters(sandbox.bootstrap_servers)
+
+
+async def task_shots(studio: Studio) -> None:
+    await studio.take("may-it-stop", "2", "B", showing="yes, but", after_s=2.0)
+    await studio.take("broker-by-size", "2", "enter", "s", showing="SIZE", after_s=2.0)
+    await studio.take("dead-letters", "3", *command("dlq invoices-dlt"), showing="no currency", after_s=2.0)
+    search = command("tail orders,payments,stock,clicks c42")
+    await studio.take("search", "1", *search, showing="amount", after_s=TAIL_S)
+    await studio.take("send-again", "up", "P", showing="Send again", after_s=TAIL_S)
+    await studio.take("groups", "escape", "6", showing="STUCK", after_s=TAIL_S)
+    await studio.take("why", "g", "W", showing="stuck at one record", after_s=2.0)
+    await studio.pilot.resize_terminal(*WIDE)
+    await studio.take("topics-wide", "3", "g", after_s=TAIL_S)
+    await studio.pilot.resize_terminal(*SIZE)
+
+
+async def all_clusters(servers: str) -> None:
+    """The sandbox, beside a profile that does not answer and one that wants a password."""
+    with tempfile.TemporaryDirectory() as folder:
+        path = Path(folder) / "config.toml"
+        path.write_text(PROFILES.format(servers=servers, nobody=closed_port()))
+        config = read_config(path)
+    known = KnownClusters(config)
+    known.follow(config)
+    try:
+        async with ClustersApp(known, ListPlace()).run_test(size=SIZE) as pilot:
+            await save(pilot, "all-clusters", "broker 2", TRAFFIC_S)
+    finally:
+        known.stop()
 
 
 async def zookeeper_shots(_: Sandbox, studio: Studio) -> None:
@@ -100,6 +199,7 @@ def main() -> None:
             traffic = Traffic(sandbox.up().bootstrap_servers, 3)
             try:
                 traffic.start()
+                fill(sandbox.bootstrap_servers)
                 asyncio.run(_session(sandbox, mode))
             finally:
                 traffic.stop()
