@@ -8,13 +8,16 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
+import click
 import pytest
 
 from ktui.tui.actions.commands import COMMANDS
+from ktui.tui.cli.root import command_line
 from tests.tools import manual
 
 ROOT: Final = Path(__file__).resolve().parents[1]
-DOCUMENTS: Final = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").glob("*.md")])
+DOCUMENTS: Final = sorted([*ROOT.glob("*.md"), *(ROOT / "docs").rglob("*.md")])
+TASKS: Final = sorted((ROOT / "docs/guide").glob("*.md"))
 CODE: Final = sorted(
     path for folder in ("adapters", "tui", "widgets") for path in (ROOT / folder).rglob("*.py")
 )
@@ -45,8 +48,46 @@ def test_every_quoted_message_is_in_the_code() -> None:
 
 @pytest.mark.parametrize("document", DOCUMENTS, ids=lambda path: path.name)
 def test_links_lead_somewhere(document: Path) -> None:
-    links = re.findall(r"\]\(([^)#\s]+)(?:#[^)]*)?\)", document.read_text())
-    assert [link for link in links if "://" not in link and not (document.parent / link).exists()] == []
+    links = re.findall(r"\]\(([^)#\s:]*)(?:#([^)]*))?\)", document.read_text())
+    targets = [(document.parent / path if path else document, heading) for path, heading in links]
+    assert [path for path, _ in targets if not path.exists()] == []
+    assert [(path, heading) for path, heading in targets if heading and heading not in anchors(path)] == []
+
+
+def anchors(document: Path) -> set[str]:
+    headings = re.findall(r"^#+ (.*)", document.read_text(), re.MULTILINE)
+    return {re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def test_the_guide_lists_each_of_its_pages() -> None:
+    listed = re.findall(r"\]\(guide/([^)]+)\)", (ROOT / "docs/guide.md").read_text())
+    assert sorted(listed) == [path.name for path in TASKS]
+
+
+def test_the_console_has_the_words_and_keys_that_the_guide_names() -> None:
+    text = "\n".join(path.read_text() for path in (ROOT / "docs/guide.md", *TASKS))
+    words = set(re.findall(r"`:([a-z][a-z-]*)", text))
+    keys = set(re.findall(r"`([A-Za-z0-9])`", text))
+    assert words
+    assert keys
+    assert words - {word for command in COMMANDS for word in command.words} == set()
+    assert keys - {command.key_text for command in COMMANDS} == set()
+
+
+def test_the_shell_has_the_commands_and_options_that_the_guide_shows() -> None:
+    text = "\n".join(path.read_text() for path in (ROOT / "docs/guide.md", *TASKS))
+    lines = re.findall(r"(?:`|    |\$ |\| |do )ktui ([a-z][^`|#\n]*)", text)
+    assert len(lines) > 50
+    assert [line for line in lines if not is_a_command(line.split())] == []
+
+
+def is_a_command(words: list[str]) -> bool:
+    command: click.Command | None = command_line()
+    while isinstance(command, click.Group) and words and not words[0].startswith("-"):
+        command = command.get_command(click.Context(command), words.pop(0))
+    if command is None:
+        return False
+    return {word for word in words if word.startswith("--")} <= {o for p in command.params for o in p.opts}
 
 
 def test_every_path_that_the_architecture_names_exists() -> None:
