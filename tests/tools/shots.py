@@ -141,8 +141,10 @@ async def kraft_shots(sandbox: Sandbox, studio: Studio) -> None:
     await studio.take("delete-topic", "escape", "down", "ctrl+d")
     await studio.pilot.press("escape")
     await task_shots(studio)
-    await asyncio.to_thread(sandbox.fault, Fault.KILL, "broker-2")
-    await studio.until(lambda s: (b := s.broker(2)) is not None and b.state is BrokerState.MISSING)
+    # With the only copy of a topic, so that its loss stands before the group that is stuck.
+    victim = Librdkafka(sandbox.bootstrap_servers).topic("audit")[0].leader
+    await asyncio.to_thread(sandbox.fault, Fault.KILL, f"broker-{victim}")
+    await studio.until(lambda s: (b := s.broker(victim)) is not None and b.state is BrokerState.MISSING)
     await studio.until(lambda s: s.topics.health.under_replicated > 0)
     await studio.take("overview-broker-missing", "1", after_s=TRAFFIC_S)
     await studio.take("brokers-broker-missing", "2")
@@ -177,7 +179,7 @@ async def all_clusters(servers: str) -> None:
     known.follow(config)
     try:
         async with ClustersApp(known, ListPlace()).run_test(size=SIZE) as pilot:
-            await save(pilot, "all-clusters", "broker 2", TRAFFIC_S)
+            await save(pilot, "all-clusters", "is missing", TRAFFIC_S)
     finally:
         known.stop()
 
