@@ -51,7 +51,9 @@ class SpeakingApp(App[Any]):
         """The user has moved on: remove the refusals that stood long enough to be read."""
         for standing in self._standing():
             is_read = standing.timeout - standing.time_left >= READ_S
-            if is_read or (younger_too and standing.title in (REFUSED, UNFINISHED)):
+            is_refusal = standing.title in (REFUSED, UNFINISHED)
+            # A change may fail while its user is busy elsewhere: the next key does not mean that it was seen.
+            if (is_read or younger_too) if is_refusal else (is_read and standing.severity != "error"):
                 self._unnotify(standing)
 
     def _stands(self, text: str) -> bool:

@@ -101,6 +101,8 @@ def _why_not_here(shown: Shown, command: Command, offers: frozenset[str]) -> str
 
 
 def _leads_away(shown: Shown, command: Command) -> bool:
-    """To another screen than this one; a list may also be shown in another order."""
-    place = leads_to(shown, command)
-    return place is not None and (command.starts_over or place.screen != shown.page_stack.here.screen)
+    """To another screen than this one, to another order of a list, or within a screen that has a choice."""
+    place, here = leads_to(shown, command), shown.page_stack.here
+    if place is not None and command.name in SCREENS and SCREENS[command.name].choice:
+        return place != here
+    return place is not None and (command.starts_over or place.screen != here.screen)

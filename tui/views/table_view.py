@@ -45,6 +45,7 @@ class TableView(View):
         self.marks: frozenset[Hashable] = frozenset()
         """Keys of the marked rows, in sight or not."""
         self.table = BigTable(self.COLUMNS, sort=self.shown_sort)
+        self.table.can_mark = self.CAN_MARK
         self.rebuild: Rebuild[RowModel] = Rebuild(self, self.build, self.show_model)
         self._made_with = (state.rates, state.groups)
         self._made_at = -SAME_ROWS_S
@@ -176,9 +177,12 @@ class TableView(View):
 
     @property
     def shown_marks(self) -> frozenset[Hashable]:
-        """Those that count: a change is never about rows that the filter hides."""
-        matches = self.name_filter.matches
-        return frozenset(key for key in self.marks if matches(str(key[0] if isinstance(key, tuple) else key)))
+        """Those that count: a change is never about rows that a filter or a key such as `z` hides."""
+        if not self.HAS_FILTER:
+            return self.marks
+        listed = (key for key in self.marks if self.table.model.index_of(key) is not None)
+        matches = self.name_filter.matches  # The rows may still be those of the filter before.
+        return frozenset(key for key in listed if matches(str(key[0] if isinstance(key, tuple) else key)))
 
     def remarks(self) -> Sequence[Line]:
         return tuple(filter(None, (self.mark_remark(), self.sort_remark())))

@@ -113,6 +113,8 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
         self._empty_text = empty_text
         self._sort = sort
         self._follow_top = follow_top
+        self.can_mark = False
+        """Whether its owner shows marks: only then does the cursor go on after one."""
         self._model: RowModel = EMPTY_MODEL
         self._key: Hashable | None = None
         self._index = -1
@@ -372,7 +374,8 @@ class BigTable(ScrollView, can_focus=True, inherit_bindings=False):
     def action_mark(self) -> None:
         if self._index >= 0:
             self.post_message(self.MarkToggled(self, self._key))
-            self.move_to_index(self._index + 1)
+            if self.can_mark:
+                self.move_to_index(self._index + 1)
 
     def on_click(self, event: events.Click) -> None:
         offset = event.get_content_offset(self)

@@ -27,3 +27,16 @@ async def test_the_newest_refusal_takes_the_place_of_the_one_before() -> None:
             ui.app.refuse(sentence)
             await ui.settle()
         assert [standing.message for standing in ui.app._notifications] == ["The second."]
+
+
+async def test_a_change_that_failed_meanwhile_outlasts_keys_and_refusals() -> None:
+    async with console(small()) as ui:
+        ui.app.notify("It was not deleted.", severity="error", timeout=60)
+        ui.app.say("Copied.")
+        await ui.settle()
+        for standing in ui.app._notifications:
+            standing.raised_at -= READ_S
+        await ui.press("3")
+        ui.app.refuse("No.")
+        await ui.settle()
+        assert [standing.message for standing in ui.app._notifications] == ["It was not deleted.", "No."]

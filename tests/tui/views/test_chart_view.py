@@ -176,3 +176,19 @@ async def test_what_is_typed_behind_a_slash_is_no_command_where_nothing_can_be_f
         await ui.press("enter")
         assert ui.lines[2].startswith("Chart")
         assert not ui.app.has_dialog
+
+
+async def test_its_word_keeps_the_chart_that_is_shown() -> None:
+    async with console(small()) as ui:
+        await ui.press("2", "c", "colon")
+        await ui.type("chart")
+        await ui.press("enter")
+        assert ui.app.page_stack.here.subject == 1
+
+
+async def test_a_line_that_filters_nothing_is_not_kept_when_a_tab_is_clicked() -> None:
+    async with console(small()) as ui:
+        await ui.press("9", "slash", "x")
+        quorum = ui.app.pages.view
+        await ui.app.dispatch.run("topics")
+        assert quorum.filter_text == ""

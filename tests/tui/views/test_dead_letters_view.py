@@ -116,3 +116,13 @@ async def test_a_time_in_nanoseconds_is_not_known(
         await ui.until(lambda: "time no time" in ui.text)
         await ui.press("enter")
         await ui.until(lambda: "1 letter of cause" in ui.text and "waiting" in ui.text)
+
+
+async def test_q_leads_from_the_letters_back_to_their_causes(little: LittleLetters, tmp_path: Path) -> None:
+    async with on(little, tmp_path) as ui:
+        await ui.press("3", "down", "Q")
+        await ui.until(lambda: "2 dead letters of 1 cause" in ui.text)
+        await ui.press("enter")
+        await ui.until(lambda: "letters of cause" in ui.text)
+        await ui.press("Q")
+        await ui.until(lambda: "2 dead letters of 1 cause" in ui.text)

@@ -291,3 +291,12 @@ async def test_opened_while_paused_it_says_why_it_waits(brokers: Brokers) -> Non
         await ui.until(lambda: "The console is paused: p resumes it." in ui.text)
         await ui.press("p")
         await ui.until(lambda: "paused" not in ui.text and "Looking…" not in ui.text)
+
+
+async def test_nodes_are_asked_about_together_after_a_change_too(brokers: Brokers) -> None:
+    async with opened(small()) as ui:
+        await ui.press("2", "colon")
+        ui.app.state.changes_done += 1
+        await ui.type("may-stop 1 3")
+        await ui.press("enter")
+        await ui.until(lambda: "Nodes 1 and 3 together" in ui.text)

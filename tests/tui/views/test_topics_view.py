@@ -240,3 +240,27 @@ async def test_marks_that_the_filter_hides_decide_nothing_and_all_end_with_a_cha
         await ui.press("escape")
         await ui.pass_time(1)
         assert "marked" not in ui.lines[2]
+
+
+async def test_marks_that_problems_only_hides_decide_nothing() -> None:
+    async with console(small()) as ui:
+        await ui.press("3", "space", "z")
+        assert not ui.app.pages.view.chosen().is_marked
+        assert "0 marked, 1 hidden" in ui.lines[2]
+        await ui.press("z")
+        assert ui.app.pages.view.chosen().topics == ("audit.log",)
+
+
+async def test_space_leaves_the_cursor_where_nothing_can_be_marked() -> None:
+    async with console(small()) as ui:
+        await ui.press("2", "space")
+        assert ui.app.pages.view.chosen().values["broker"] == 1
+
+
+async def test_marks_on_the_page_of_a_topic_end_with_a_change() -> None:
+    async with console(small()) as ui:
+        await ui.press("3", "G", "enter", "space", "space")
+        assert "2 marked" in ui.text
+        ui.app.state.changes_done += 1
+        await ui.pass_time(1)
+        assert not ui.app.pages.view.chosen().is_marked

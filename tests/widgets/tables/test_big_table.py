@@ -260,6 +260,7 @@ async def test_messages_tell_key_and_index() -> None:
     async with app.run_test(size=SIZE) as pilot:
         await show(pilot, Names(LETTERS))
         app.heard.clear()
+        app.query_one(BigTable).can_mark = True
         await pilot.press("j", "enter", "space")
         highlighted, selected, marked, moved_on = app.heard
         assert isinstance(moved_on, BigTable.Highlighted)

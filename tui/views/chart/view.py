@@ -9,7 +9,7 @@ from typing import ClassVar, Final
 from textual.widget import Widget
 
 from ktui.adapters.rates.view import EMPTY_VIEW
-from ktui.tui.actions.page_stack import Place
+from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.exports.new_files import write_new
 from ktui.tui.text import chart_data as chart
@@ -120,6 +120,9 @@ class ChartView(View):
     def topic_here(self) -> str | None:
         names = chart.names_of(self._subject)
         return names[0] if names else None
+
+    def leads(self, command: str) -> Place | None:
+        return Place(ScreenName.CHART, self._subject) if command == "chart" else None
 
     def copied_text(self) -> str | None:
         return self._chart.export_text()

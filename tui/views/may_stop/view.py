@@ -199,6 +199,9 @@ class MayStopView(DetailedTableView):
         looked = self._looks.value
         return looked is None or any(verdict.id == marked for verdict in looked.verdicts.each.verdicts)
 
+    def _end_used_marks(self) -> None:
+        """These marks ask which nodes may stop together: no change uses them up."""
+
     def set_marks(self, marks: frozenset[Hashable]) -> None:
         super().set_marks(marks)
         self._looks.mark(self._marked)

@@ -46,6 +46,7 @@ class TopicView(TabbedView):
         self._dead_letters = DeadLetterNote(state, self, self.update_view)
         context = TabContext(state, self, self._details, self.update_view)
         self._tabs = {make.NAME: make(context) for make in TABS}
+        self._changes_done = state.changes_done
         super().__init__(state, {name: tab.table for name, tab in self._tabs.items()})
 
     @property
@@ -67,6 +68,7 @@ class TopicView(TabbedView):
             tab.begin(subject)
 
     def update_view(self) -> None:
+        self._end_used_marks()
         topic = self._topic
         if topic is not None and not self.state.is_paused:
             self._details.keep_fresh(topic)
@@ -117,7 +119,14 @@ class TopicView(TabbedView):
     def _mark(self, event: BigTable.MarkToggled) -> None:
         event.stop()
         if self._tab.CAN_MARK:
+            self._end_used_marks()
             self._set_marks(self._tab.marks ^ {event.key})
+
+    def _end_used_marks(self) -> None:
+        if self._changes_done != self.state.changes_done:
+            self._changes_done = self.state.changes_done
+            for tab in self._tabs.values():
+                tab.marks = frozenset()
 
     def _set_marks(self, marks: frozenset[Hashable]) -> None:
         self._tab.marks = marks

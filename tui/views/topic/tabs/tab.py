@@ -48,6 +48,7 @@ class TopicTab:
         self.context = context
         self.state = context.state
         self.table = BigTable(self.COLUMNS)
+        self.table.can_mark = self.CAN_MARK
         self.name_filter = NameFilter()
         self.topic_name = ""
         self.marks: frozenset[Hashable] = frozenset()
