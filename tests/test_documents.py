@@ -87,7 +87,8 @@ def is_a_command(words: list[str]) -> bool:
         command = command.get_command(click.Context(command), words.pop(0))
     if command is None:
         return False
-    return {word for word in words if word.startswith("--")} <= {o for p in command.params for o in p.opts}
+    options = {option for one in command.get_params(click.Context(command)) for option in one.opts}
+    return {word for word in words if word.startswith("--")} <= options
 
 
 def test_every_path_that_the_architecture_names_exists() -> None:
