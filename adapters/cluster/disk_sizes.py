@@ -21,6 +21,7 @@ class SizeStore:
     screen: ScreenPriority = field(default_factory=ScreenPriority)
     _current: Sizes = field(default_factory=Sizes)
     _replicas: dict[int, Mapping[str, Mapping[int, int]]] = field(default_factory=dict)
+    _by_broker: dict[int, int] = field(default_factory=dict)
     _directories: dict[int, tuple[DirectoryUse, ...]] = field(default_factory=dict)
     _told_at: dict[int, float] = field(default_factory=dict)
     """When each broker told that, in seconds since the epoch."""
@@ -33,6 +34,7 @@ class SizeStore:
     def take(self, event: LogDirsObserved) -> None:
         """Hold what a broker told."""
         self._replicas[event.broker] = event.replica_bytes
+        self._by_broker[event.broker] = sum(sum(sizes.values()) for sizes in event.replica_bytes.values())
         self._told_at[event.broker] = event.stamp.seen_at
         self._directories[event.broker] = self._growth.judged(
             event.broker, event.directories, event.stamp.seen_at
@@ -65,7 +67,8 @@ class SizeStore:
         held = self._current
         found = (by_topic, directories, stuck_moves, dict(self._replicas))
         if found != (held.by_topic, held.directories, held.stuck_moves, held.replicas):
-            self._current = Sizes(held.revision + 1, *found)
+            by_broker = {broker: size for broker, size in self._by_broker.items() if self._replicas[broker]}
+            self._current = Sizes(held.revision + 1, *found, by_broker)
         return self._current
 
     def _with_changed(self, topics: TopicMap) -> Mapping[str, int]:

@@ -188,6 +188,8 @@ class Sizes:
     """Topics that are being moved and do not get on, with when they last did."""
     replicas: Mapping[int, Mapping[str, Mapping[int, int]]] = field(default_factory=dict)
     """Bytes by broker, topic and partition, as each broker told them last."""
+    by_broker: Mapping[int, int] = field(default_factory=dict)
+    """The sums of `replicas`; a broker that told of no replica is absent."""
 
     def of_replica(self, broker: int, topic: str, partition: int) -> int | None:
         return self.replicas.get(broker, {}).get(topic, {}).get(partition)

@@ -38,7 +38,7 @@ def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec
     )
     return (
         ColumnSpec("id", "ID", 5, Align.RIGHT),
-        ColumnSpec("host", "HOST", 22, grow=True),
+        ColumnSpec("host", "HOST", 22, grow=True, min_width=16),
         ColumnSpec("rack", "RACK", 12, min_width=6, rank=7),
         ColumnSpec("state", "STATE", 14, min_width=13),
         ColumnSpec("since", "SINCE", 8, rank=9),
@@ -46,6 +46,7 @@ def columns(spark_width: int, *, has_counters: bool = False) -> tuple[ColumnSpec
         ColumnSpec("replicas", "REPLICAS", 8, Align.RIGHT, rank=3),
         ColumnSpec("out", "OUT OF SYNC", 11, Align.RIGHT),
         ColumnSpec("skew", "SKEW", 6, Align.RIGHT, rank=6),
+        ColumnSpec("size", "SIZE", 5, Align.RIGHT, rank=1),
         ColumnSpec("disk", "DISK", max(len(DENIED), disk_bar(spark_width) + 5), Align.RIGHT, rank=1),
         ColumnSpec("free", "FREE", 8, Align.RIGHT, rank=4),
         rates.column(spark_width),
@@ -86,7 +87,7 @@ def disk_of(directories: Sequence[DirectoryUse] | None) -> Disk | None:
     return Disk(sum(total for total, _ in volumes), sum(usable for _, usable in volumes))
 
 
-SORTS: Final = ("id", "leaders", "replicas", "out", "disk", rates.RATE)
+SORTS: Final = ("id", "leaders", "replicas", "out", "size", "disk", rates.RATE)
 GREATEST_FIRST: Final = frozenset(SORTS[1:])
 FULL: Final = (0.95, 0.85)
 """From here on a disk is nearly full, and soon will be."""
@@ -125,11 +126,22 @@ def sorted_ids(snapshot: ClusterSnapshot, sort: tuple[str, bool], look: RateLook
 
 def _sort_value(snapshot: ClusterSnapshot, broker: Broker, column: str) -> float:
     share = snapshot.shares.get(broker.id, BrokerShare())
+    if column == "size":
+        held = _held_bytes(snapshot, broker)
+        return -1.0 if held is None else held
     if column == "disk":
         disk = disk_of(snapshot.sizes.directories.get(broker.id))
         return -1.0 if disk is None or not disk.total else 1 - disk.usable / disk.total
     values = {"leaders": share.leaders, "replicas": share.replicas, "out": share.replicas - share.in_sync}
     return float(values.get(column, broker.id))
+
+
+def _held_bytes(snapshot: ClusterSnapshot, broker: Broker) -> int | None:
+    """Of all its replicas; None where it is away, or has not told of those that it has."""
+    if broker.state is not BrokerState.UP or broker.id not in snapshot.sizes.directories:
+        return None
+    is_empty = snapshot.knows_topics and broker.id not in snapshot.shares
+    return snapshot.sizes.by_broker.get(broker.id, 0 if is_empty else None)
 
 
 @frozen
@@ -158,6 +170,7 @@ def _row(
         state_cell(broker, now, is_unanswered=snapshot.is_unanswered),
         Run(_since(broker, times, now), Tone.MUTED),
         *_share_cells(snapshot, broker, leaders, leaders_bar(look.spark_width)),
+        Run(size(_held_bytes(snapshot, broker))),
         *_disk_cells(snapshot, broker, disk_bar(look.spark_width)),
         *_rate_cells(broker.id, look),
         Run(safe(broker.version or UNKNOWN), Tone.MUTED),

@@ -34,6 +34,7 @@ class BrokersView(DetailedTableView):
             ("LEADERS", "partitions that it serves; REPLICAS: copies it holds"),
             ("OUT OF SYNC", "its copies that are behind their leader, or are away"),
             ("SKEW", "how far its leaders are from an even share"),
+            ("SIZE", "the bytes of all copies that it holds"),
             ("DISK FREE", "the fullest volume that it has logs on"),
             ("missing", "named in a replica list or seen before, and does not answer"),
             ("fenced", "answers, but the controller lets it lead nothing"),

@@ -4,6 +4,8 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.cluster.disk_sizes import SizeStore
+from ktui.adapters.cluster.events import LogDirsObserved, SourceName, Stamp
 from ktui.adapters.cluster.model import NONE_TOLD, Broker, BrokerState, ClusterSnapshot, DirectoryUse, Fault
 from ktui.tui.text.times import Times
 from ktui.tui.views.brokers import rows as brokers
@@ -24,7 +26,7 @@ def test_a_broker_that_is_up() -> None:
     assert shown(small(), 1) == {
         "sign": "", "id": "1", "host": "10.0.0.11:9092", "rack": "a", "state": "up", "since": "?",
         "leaders": "10", "replicas": "30", "out": "0", "skew": "0%", "disk": "41%", "free": "59G",
-        "rate": "?", "bytes": "?", "version": "4.4",
+        "size": "?", "rate": "?", "bytes": "?", "version": "4.4",
     }  # fmt: skip
 
 
@@ -39,7 +41,7 @@ def test_a_missing_broker_says_since_when_and_its_disk_is_not_known() -> None:
 
 def test_in_eighty_columns_the_numbers_have_whole_words() -> None:
     titles = [each.spec.title.strip() for each in lay_out(brokers.COLUMNS, 76)]
-    assert titles == ["ID", "HOST", "STATE", "LEADERS", "OUT OF SYNC", "DISK", "MSG/S"]
+    assert titles == ["ID", "HOST", "STATE", "LEADERS", "OUT OF SYNC", "SIZE", "DISK", "MSG/S"]
 
 
 def test_the_controller_is_marked_where_a_broker_is_it() -> None:
@@ -110,3 +112,13 @@ def test_titles_and_the_line_of_controllers() -> None:
         "Controllers  101 ◆ leader e7  102 caught up  103 caught up"
     )
     assert brokers.controllers_line(zookeeper([])) == ()
+
+
+def test_the_broker_that_holds_most_is_found_where_all_disks_are_equally_full() -> None:
+    store, disk = SizeStore(), (DirectoryUse("/a", None, 100, 30),)
+    for id, held in {1: {}, 2: {"a": {0: 100}}, 3: {"a": {0: 100, 1: 200}, "b": {0: 400}}, 4: {}}.items():
+        store.take(LogDirsObserved(Stamp(SourceName.POLL, NOW), id, disk, held))
+    well = small()
+    snapshot = replace(well, brokers=(*well.brokers, broker(4)), sizes=store.follow(well.topics))
+    assert [shown(snapshot, id)["size"] for id in (1, 2, 3, 4)] == ["?", "100", "700", "0"]
+    assert brokers.sorted_ids(snapshot, ("size", False)) == [3, 2, 4, 1]
