@@ -16,7 +16,7 @@ from ktui.adapters.groups.causes.facts import GroupFacts, PartFacts
 from ktui.adapters.groups.causes.finding import FallsBehind, Finding, LagCause
 from ktui.adapters.groups.causes.pace import BEHIND_S, Pace, behind_s, falling_behind, written_per_s
 from ktui.adapters.groups.causes.restless import restless
-from ktui.adapters.groups.causes.standing import held_together, stuck
+from ktui.adapters.groups.causes.standing import held_together, is_left, stuck
 
 _HOT: Final = 3.0
 """A hot partition gets this many times as much as the others do on average…"""
@@ -74,16 +74,12 @@ def _slow_members(facts: GroupFacts) -> list[Slow]:
     """Without what stands still for another reason; who comes and goes reads little for that."""
     if restless(facts.rosters, facts.now):
         return []
-    others = {part.key for part in stuck(facts)}
     found = []
     for parts in held_together(facts) if facts.members else ():
-        read = [
-            part
-            for part in parts
-            if part.key not in others and part.transaction is None and written_per_s(part) > 0
-        ]
-        pace = falling_behind(read, facts.now) if read else None
-        if pace is not None:
+        read = [part for part in parts if part.transaction is None and written_per_s(part) > 0]
+        if any(part in stuck(facts) for part in parts) or all(is_left(part, facts.now) for part in read):
+            continue  # What it read before it stopped is not its pace.
+        if (pace := falling_behind(read, facts.now)) is not None:
             found.append(Slow(read, pace))
     return found
 

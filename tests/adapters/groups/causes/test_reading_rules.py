@@ -1,0 +1,21 @@
+"""Who has stopped reading is not slow."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.groups.causes.finding import LagCause
+from ktui.adapters.groups.causes.rules import judge
+from tests.adapters.groups.causes.made_facts import NOW, commits, group, member, part, unread, written
+
+
+@pytest.mark.parametrize(("watched_s", "told"), [(600, {LagCause.STUCK_RECORD}), (1, set())])
+def test_what_a_member_read_before_it_got_stuck_is_not_its_pace(watched_s: int, told: set[LagCause]) -> None:
+    owner, parts = member("reader", 0, 1, 2), []
+    for index in range(3):
+        moves = commits(5, 2, for_s=100, until=NOW - 180 - 2 * index)
+        left = unread(moves[-1].offset, 290)
+        parts.append(
+            part(index, ends=written(10), moves=moves, unread=left, owner=owner, watched_s=watched_s)
+        )
+    assert {finding.cause for finding in judge(group(*parts))} == told
