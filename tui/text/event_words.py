@@ -7,7 +7,7 @@ from typing import Final
 
 from ktui import old_names_of
 from ktui.adapters.timeline.entries import Entry, Value
-from ktui.adapters.timeline.kinds import OF_CONNECTORS, OF_ISR, OF_LEADERS, OF_MOVES, OF_TOPICS, Kind
+from ktui.adapters.timeline.kinds import BACK, OF_CONNECTORS, OF_ISR, OF_LEADERS, OF_MOVES, OF_TOPICS, Kind
 from ktui.adapters.timeline.story import Story
 from ktui.tui.text import connector_words
 from ktui.tui.text.formats import age, counted, ids
@@ -286,6 +286,10 @@ def outcome(story: Story, now: float | None = None) -> str:
             return f"done after {age(took)}"
         is_of_connectors = story.head is not None and story.head.kind is Kind.CONNECTOR_FAILED
         has_hurt = story.size + story.dropped > 2 or story.back is not None or is_of_connectors
+        if story.head is not None and story.head.kind in BACK:
+            return "healed" if has_hurt else ""  # Nobody saw when it went.
+        if story.back is not None and took < 1:
+            return ""  # Its going and its return were seen at once, before its replicas showed either.
         return f"healed after {_seconds(took)}" if has_hurt else ""
     if not story.is_open:
         return ""
@@ -294,7 +298,9 @@ def outcome(story: Story, now: float | None = None) -> str:
 
 def short_outcome(story: Story, now: float) -> str:
     """The same in eleven cells: `healed 41s`, `open 3m`."""
-    if story.healed_at is not None and outcome(story):
+    if story.healed_at is not None:
+        if (told := outcome(story)) in ("", "healed"):
+            return told
         word = "done" if story.head and story.head.kind is Kind.REASSIGNMENT_STARTED else "healed"
         return f"{word} {age(story.healed_at - story.started_at)}"
     return f"open {age(now - story.started_at)}" if story.is_open else ""

@@ -8,7 +8,16 @@ from ktui.adapters.cluster.events import ConfigsChanged, MovingChanged, SourceNa
 from ktui.adapters.timeline.entries import Entry
 from ktui.adapters.timeline.kinds import Kind
 from ktui.adapters.timeline.story import Story
-from ktui.tui.text.event_words import consequences, folded, outcome, story_tone, subject, title, what_happened
+from ktui.tui.text.event_words import (
+    consequences,
+    folded,
+    outcome,
+    short_outcome,
+    story_tone,
+    subject,
+    title,
+    what_happened,
+)
 from ktui.widgets.text.cells import Tone
 from tests.adapters.cluster.clusters import partition
 from tests.adapters.timeline.scripted_cluster import LOG, POLL, ScriptedCluster, topic, without
@@ -134,3 +143,23 @@ def test_a_source_that_is_stale_is_named_once() -> None:
         what_happened(Entry(Kind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail="poll: no broker answers"))
         == "no broker answers"
     )
+
+
+def test_an_absence_whose_beginning_nobody_saw_has_no_duration() -> None:
+    scripted = ScriptedCluster(POLL)
+    scripted.load(without(topic("a"), 2), brokers=(1, 3))
+    scripted.wait(30)
+    back = topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))
+    scripted.tell(scripted.brokers(1, 2, 3), scripted.topics(back))
+    (story,) = scripted.stories
+    assert (title(story), outcome(story), short_outcome(story, 0)) == ("broker 2 joined", "healed", "healed")
+
+
+def test_a_broker_that_is_back_before_its_replicas_were_missed_did_not_heal_in_no_time() -> None:
+    scripted = ScriptedCluster(POLL)
+    scripted.load(topic("a"))
+    scripted.tell(scripted.brokers(1, 2))
+    scripted.wait(0.3)
+    scripted.tell(scripted.brokers(1, 2, 3))
+    (story,) = scripted.stories
+    assert (title(story), outcome(story), short_outcome(story, 0)) == ("broker 3 left", "", "")
