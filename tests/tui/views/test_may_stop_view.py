@@ -22,6 +22,7 @@ from ktui.tui.actions.selected import Selection
 from ktui.tui.kinds.brokers import BrokerHere
 from ktui.tui.views.may_stop import looks
 from ktui.tui.views.may_stop.details import partitions_hit
+from ktui.tui.views.may_stop.rows import in_short
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic, without_broker_2
 from tests.tui.harness import SMALL, Console, console
@@ -300,3 +301,11 @@ async def test_nodes_are_asked_about_together_after_a_change_too(brokers: Broker
         await ui.type("may-stop 1 3")
         await ui.press("enter")
         await ui.until(lambda: "Nodes 1 and 3 together" in ui.text)
+
+
+def test_the_row_counts_as_many_offline_as_its_column() -> None:
+    behind = Reason(ReasonKind.OFFLINE, 2, (("clicks", (0, 1)),), waits_for=(2,))
+    alone = Reason(ReasonKind.OFFLINE, 1, (("audit", (0,)),))
+    assert (
+        in_short(Verdict(1, Role.BROKER, (behind,), (alone,))) == "3 partitions of 2 topics would be offline"
+    )

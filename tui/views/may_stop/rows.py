@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Hashable
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.stopping.model import ReasonKind, Role, Unseen, Verdict
 from ktui.adapters.stopping.round import Advice, Round, Stage, Turn
+from ktui.adapters.stopping.survey import joined
 from ktui.tui.text.formats import age, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.stopping_words import harm, partitions
@@ -116,7 +118,10 @@ def in_short(verdict: Verdict) -> str:
         return "nothing is down, nothing refuses writes"
     short = _SHORT.get(reason.kind)
     is_short = short is not None and reason.unseen is None and not reason.is_so_now
-    return short.format(partitions(reason)) if short is not None and is_short else harm(reason)
+    if short is None or not is_short:
+        return harm(reason)
+    alike = [one.by_topic for one in (*verdict.blocks, *verdict.warnings) if one.kind is reason.kind]
+    return short.format(partitions(replace(reason, total=hit(verdict, reason.kind), by_topic=joined(alike))))
 
 
 def stage_cell(turns: Round, turn: Turn | None, now: float) -> Run:

@@ -69,6 +69,8 @@ class MayStopView(DetailedTableView):
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._round = Round()
+        self._round_of_rows = self._round
+        """Rows are made a little later than a round, and the lines below them must say the same."""
         self._round_panel = LinesPanel(classes="round")
         self._is_told = False
         """Whether to ring when the next may go."""
@@ -142,20 +144,21 @@ class MayStopView(DetailedTableView):
     def _show_round(self) -> None:
         keys = {name: self.state.key(name) for name in ("elect", "put-off", "problems")}
         problems = self.state.problems.by_key
-        lines = round_lines(self._round, problems, keys, self.state.now(), self.size.width)
+        lines = round_lines(self._round_of_rows, problems, keys, self.state.now(), self.size.width)
         if len(lines) != len(self._round_panel.lines):
             self._round_panel.refresh(layout=True)
-        self._round_panel.show(lines if self._round.turns else ())
+        self._round_panel.show(lines if self._round_of_rows.turns else ())
 
     def build(self) -> Steps[RowModel]:
         yield from ()
-        looked = self._looks.value
+        looked, self._round_of_rows = self._looks.value, self._round
         if looked is None:
             return TupleModel(())
         return TupleModel(rows.rows(looked, self._round, self.state.now(), self.marks))
 
     def show_model(self, model: RowModel) -> None:
         super().show_model(model)
+        self._show_round()
         if self._seeks is not None and model.index_of(self._seeks) is not None:
             self.table.move_to_key(self._seeks)
             self._seeks = None
