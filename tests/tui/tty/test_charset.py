@@ -113,3 +113,7 @@ async def test_a_terminal_without_utf8_gets_nothing_that_it_cannot_show() -> Non
     async with console(snapshot, size=(120, 24)) as shown:
         await shown.press("3")
         assert "größe" in shown.text
+
+
+def test_a_dotted_bar_is_not_a_row_of_question_marks() -> None:
+    assert "╌╌━".translate(TABLE) == "~~="

@@ -42,6 +42,8 @@ class SearchLook(TailLook):
 
     def line(self, record: Record, before: Record | None = None) -> Line:
         since = "" if before is None else time_since(before.timestamp, record.timestamp)
+        if since.startswith("-"):  # While it follows, records stand in the order in which they came.
+            since = "earlier"
         return (
             Run(f"{self.time_of(record):<{TIME_WIDTH}}  {since:>{SINCE_WIDTH}}  ", Tone.MUTED),
             Run(f"{fit(cut_start(safe(record.topic), self.topic_width), self.topic_width)}  "),

@@ -74,3 +74,9 @@ def test_the_filter_finds_exactly_that_key(key: bytes) -> None:
 
 def test_a_masked_key_is_not_given_away() -> None:
     assert not list(ways_to_follow(record(1), Decoder(masks=Masks((MaskRule("*", part=RecordPart.KEY),)))))
+
+
+async def test_a_record_that_comes_late_is_earlier_and_has_no_negative_time(tails: Tails) -> None:
+    async with tail_of(tails, "tail order*,pay*,invoices c42") as ui:
+        await give(ui, tails.last, FOUND[::-1], topics=TOPICS, places=())
+        assert ui.lines[5].startswith("  14:00:00.000  earlier  orders")
