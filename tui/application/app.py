@@ -210,7 +210,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
             self.key_bar.show(hints)
             return
         way_back = self.page_stack.has_way_back or self.state.settings.leads_back
-        first = self.pages.view.KEYS
+        first = self.pages.view.first_keys()
         keymap, offered = self.state.settings.keymap, self.dispatch.offered()
         self.key_bar.show(keys.bar(offered, keymap, self.size.width, has_way_back=way_back, first=first))
 

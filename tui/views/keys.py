@@ -48,7 +48,8 @@ def bar(
 ) -> tuple[KeyEntry, ...]:
     """The entries that fit into `width` cells: a wider line never shows less.
 
-    `first`: the commands that a view puts before all others, and what they do there.
+    `first`: the commands that a view puts before all others, and what they do there. Where it names the
+    command line among them, that gives way to those before it.
     """
     is_of_topics = _DELETE in offered and _OF_OTHERS.isdisjoint(offered)
     strange = {_CREATE: not is_of_topics, "chart": "tail-here" not in offered}
@@ -57,7 +58,8 @@ def bar(
         command = BY_NAME[name]
         return key_text(command, keymap), first.get(name, command.title)
 
-    always = [*map(entry, _ALWAYS), (entry("quit")[0], "back" if has_way_back else "quit")]
+    always = [entry(name) for name in _ALWAYS if name not in first]
+    always.append((entry("quit")[0], "back" if has_way_back else "quit"))
     while len(always) > 1 and not _fits(always, width):
         always.pop(0)
     kept: list[KeyEntry] = []

@@ -141,6 +141,10 @@ class View(Vertical):
         """The groups that this view shows."""
         return NOTHING
 
+    def first_keys(self) -> Mapping[str, str]:
+        """`KEYS`, where they do not depend on what is shown."""
+        return self.KEYS
+
     def topic_here(self) -> str | None:
         """The topic under the cursor or shown."""
         return None

@@ -51,17 +51,10 @@ class TailView(View):
     ABOUT = tail_lines.ABOUT
     FILTER_HINTS = WHILE_FILTERING_RECORDS
     KEYS: ClassVar[Mapping[str, str]] = {
-        "filter": "search",
-        "from": "from when",
-        "follow": "follow",
-        "open": "record",
-        "produce": "write",
-        "find-elsewhere": "where else",
-        "schema-here": "schema",
-        "all-partitions": "all partitions",
-        "export": "save",
-        "copy": "copy",
-    }
+        "filter": "search", "from": "from when", "follow": "follow", "open": "open", "produce": "write",
+        "tail": "topics", "command": "go", "find-elsewhere": "where else", "schema-here": "schema",
+        "all-partitions": "all partitions", "export": "save", "copy": "copy",
+    }  # fmt: skip
 
     class Arrived(Message):
         """Posted on the feed's thread: there is a newer view."""
@@ -251,6 +244,9 @@ class TailView(View):
             self._tail, is_following=self.lines.is_following, newer=self.lines.newer
         )
         return (remark,)
+
+    def first_keys(self) -> Mapping[str, str]:
+        return self.KEYS if self._record_here() is None else {**self.KEYS, "produce": "resend"}
 
     def offers(self) -> frozenset[str]:
         offered = {"follow", "filter", "from", "budget", "export"}

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Hashable, Sequence
+from collections.abc import Collection, Hashable, Mapping, Sequence
 
 from textual import on
 
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.groups.view import Wanted
+from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.selected import Selection
 from ktui.tui.cells.rates import RateLook
 from ktui.tui.console.state import ConsoleState
@@ -94,6 +95,11 @@ class TopicView(TabbedView):
 
     def filter_remark(self) -> Line:
         return self._tab.name_filter.remark
+
+    def first_keys(self) -> Mapping[str, str]:
+        if self.state.settings.schema_registry is None:
+            return self.KEYS
+        return {name: BY_NAME[name].title for name in ("open", "next-tab", "tail-here", "schema-here")}
 
     def offers(self) -> frozenset[str]:
         offered = {"next-tab", "copy", "schema-here", *self._tab.offers()}

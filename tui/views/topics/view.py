@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Hashable, Mapping, Sequence
 from dataclasses import replace
+from itertools import takewhile
 from typing import ClassVar, Final
 
 from textual import on
@@ -282,6 +283,12 @@ class TopicsView(DetailedTableView):
         if self.state.snapshot.knows_topics and not self.state.snapshot.topics:
             return NO_TOPICS
         return super().empty_text(model)
+
+    def first_keys(self) -> Mapping[str, str]:
+        if self.state.settings.schema_registry is None or "schema-here" not in self.KEYS:
+            return self.KEYS
+        up_to_delete = takewhile(lambda entry: entry[0] != "open", self.KEYS.items())
+        return {**dict(up_to_delete), "schema-here": "schema", "command": "go", **self.KEYS}
 
     def offers(self) -> frozenset[str]:
         offered = super().offers() | {"internal", "problems-only"}

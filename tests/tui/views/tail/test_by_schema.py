@@ -8,6 +8,8 @@ import pytest
 
 from tests.adapters.records.decoding.test_decoder import framed
 from tests.adapters.schemas.living_registry import LivingRegistry
+from tests.tui.builders import small
+from tests.tui.harness import console
 from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import give, tail_of
 
@@ -60,3 +62,13 @@ async def test_records_without_a_schema_have_no_such_key(tails: Tails, server: L
         assert "v schema" not in ui.keys
         await ui.press("enter", "v")
         assert "No schema of the registry is named in it." in ui.text
+
+
+async def test_a_topic_leads_to_its_schema_in_eighty_columns(server: LivingRegistry) -> None:
+    async with console(small(), schema_registry=server.url) as ui:
+        await ui.press("3", "/", *"orders", "enter")
+        await ui.until(lambda: "e edit  n new  ^d delete  v schema  ? help" in ui.keys)
+        await ui.press("enter")
+        await ui.until(lambda: "t tail  v schema" in ui.keys)
+        await ui.press("v")
+        await ui.until(lambda: "orders-value" in ui.text)

@@ -55,7 +55,7 @@ async def test_a_key_of_a_topic_at_eighty_by_twenty_four(tails: Tails) -> None:
         assert ui.lines[-2] == (
             "38 of 1.2M records: the last 10,000 of each partition, then live  12 to read"
         )
-        assert ui.keys.startswith("/ search  b from when  f follow  enter record  P write  ")
+        assert ui.keys.startswith("/ search  b from when  f follow  enter open  P resend  8 topics  ? help")
 
 
 async def test_title_and_lines_answer_f_in_the_same_frame(tails: Tails) -> None:
