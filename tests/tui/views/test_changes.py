@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from dataclasses import replace
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -15,6 +16,7 @@ from ktui.adapters.changes.admin_client import Defaults, Identity
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.watch import Patience
+from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.common.errors import NoAnswer
 from ktui.adapters.connections.target import Target
 from ktui.adapters.polling import topic_details
@@ -91,6 +93,19 @@ async def test_three_brokers_hold_three_copies_although_the_default_is_one(
         await ui.press("ctrl+s")
         await ui.until(lambda: bool(admin.sent))
         assert admin.sent == [CreateTopic("fresh", 1, 3, {"min.insync.replicas": "2"})]
+
+
+async def test_the_form_says_why_it_offers_fewer_copies(cluster: Any, admin: FakeAdmin) -> None:
+    admin.broker_defaults = Defaults(partitions=1, replication_factor=1, min_isr=1)
+    *up, away = SNAPSHOT.brokers
+    snapshot = replace(SNAPSHOT, brokers=(*up, replace(away, state=BrokerState.MISSING)))
+    async with console(snapshot, cluster=cluster) as ui:
+        await opened(ui, "3", "n")
+        await ui.until(lambda: ui.text.count("only 2 of 3 brokers are up") == 2)
+        await ui.type("fresh")
+        await ui.press("ctrl+s")
+        await ui.until(lambda: bool(admin.sent))
+        assert admin.sent == [CreateTopic("fresh", 1, 2, {})]
 
 
 async def test_a_topic_is_tried_created_and_shown(cluster: Any, admin: FakeAdmin) -> None:

@@ -83,9 +83,10 @@ class CreateTopicForm(FormScreen):
         intro = Run("ctrl+y copies the same for a shell; ctrl+n completes a setting.", Tone.MUTED)
         if like is not None and like.overrides is None:
             intro = Run("▲ Its settings could not be read: none of them is copied.", Tone.WARN)
+        offer = _Offer.of(defaults, _up(state.newest), like, again, len(state.newest.brokers))
         super().__init__(
             title,
-            _fields(defaults, name, _Offer.of(defaults, _up(state.newest), like, again), tuple(self._known)),
+            _fields(defaults, name, offer, tuple(self._known)),
             check=lambda values: new_topic.check(values, state.newest),
             submit=self._send_off,
             preview=self._command_and_warnings,
@@ -169,8 +170,10 @@ class _Offer:
     """Where the number of copies comes from, if not from `origin`."""
 
     @staticmethod
-    def of(defaults: Defaults, up: int, like: Model | None, again: CreateTopic | None) -> _Offer:
-        """`up`: brokers that can hold copies."""
+    def of(
+        defaults: Defaults, up: int, like: Model | None, again: CreateTopic | None, brokers: int = 0
+    ) -> _Offer:
+        """`up`: those of the `brokers` that can hold copies."""
         if again is not None:
             shape = (again.partitions, again.replication_factor, again.configs)
             return _Offer("as it had", *shape, defaults.min_isr)
@@ -179,6 +182,9 @@ class _Offer:
             shape = (topic.partition_count, topic.replication_factor, like.overrides or {})
             return _Offer("as that topic has", *shape, defaults.min_isr)
         copies = min(SAFE_COPIES, up)
+        if defaults.replication_factor == 1 <= copies < min(SAFE_COPIES, brokers):
+            why = f"only {up} of {brokers} brokers {'is' if up == 1 else 'are'} up"
+            return _Offer(_DEFAULT, defaults.partitions, copies, {MIN_ISR: "1"}, defaults.min_isr, why)
         if defaults.replication_factor == 1 < copies:
             settings = {} if copies - 1 == defaults.min_isr else {MIN_ISR: str(copies - 1)}
             return _Offer(_DEFAULT, defaults.partitions, copies, settings, defaults.min_isr, _SAFER)
