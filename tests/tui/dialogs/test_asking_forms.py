@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+from pathlib import Path
+from typing import Any
+
 import pytest
+from textual import events
 
 from ktui.adapters.changes.operations.reassign import ReassignOperation
 from ktui.adapters.changes.reassignments.wanted import OFF_BROKER
@@ -11,7 +15,9 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.typed.fields import Now
 from ktui.tui.cli.changes.change_command import values_given
 from ktui.tui.dialogs.change_form import ChangeForm, values_typed
+from ktui.tui.views.topics import changes
 from ktui.tui.views.topics.edit_config import RESET, SET, SEVERAL, EditConfigForm
+from tests.tui.views.administration import Stage, on_topics, opened
 
 MOVE = ReassignOperation()
 NOW = Now(lambda: 0)
@@ -62,3 +68,18 @@ def test_a_reset_takes_no_value() -> None:
     assert "value" in form.faults({"key": "retention.ms", "what": RESET, "value": "5"})
     assert form.faults({"key": "retention.ms", "what": RESET, "value": ""}) == {}
     assert form.faults({"key": "retention.ms", "what": SET, "value": "5"}) == {}
+
+
+async def test_the_beginning_of_a_setting_is_enough_where_the_names_came_too_late(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    async def too_late(*_: Any) -> dict[str, Any]:
+        return {}
+
+    monkeypatch.setattr(changes, "_settings", too_late)
+    async with on_topics(Stage(tmp_path)) as ui:
+        await opened(ui, "G", "e")
+        ui.app.post_message(events.Paste("retention"))
+        await ui.until(lambda: "> retention" in ui.text)
+        await ui.press("tab", "tab", "5", "d", "ctrl+s")
+        await ui.until(lambda: "retention.ms   1s (topic) → 5d" in ui.text)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import contextlib
 from collections.abc import Awaitable, Callable, Mapping
 from typing import TYPE_CHECKING, Final, TypeVar
 
@@ -29,7 +30,7 @@ from ktui.tui.kinds.brokers import BrokerHere
 from ktui.tui.views.messages import Go, TopicGone
 from ktui.tui.views.topics.create_topic import CreateTopicForm, Model
 from ktui.tui.views.topics.delete_topic import DeleteTopicDialog
-from ktui.tui.views.topics.edit_config import RESET, EditConfigForm, more_settings
+from ktui.tui.views.topics.edit_config import RESET, EditConfigForm, more_settings, setting_meant
 
 if TYPE_CHECKING:
     from ktui.adapters.live.connect import Cluster
@@ -130,6 +131,12 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
 
     async def change_of(values: Mapping[str, str]) -> Change:
         key, everyone = values["key"].strip(), ConfigOwner.all_brokers()
+        if not known:  # They did not come in time, so the form could not complete the name.
+            with contextlib.suppress(AdapterError):
+                names = await on_feed(
+                    app.state.feed, lambda cluster: read_configs(cluster.operator.admin, owners[0])
+                )
+                key = setting_meant(key, names)
         whose = (everyone,) if values.get("whose") == everyone.text else owners
         if values["what"] == RESET:
             return alter_configs_of(whose, {}, (key,))

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
@@ -28,6 +28,17 @@ _MEANT_FIRST: Final = frozenset(
 """What is meant by `ret`, of all that begins so."""
 
 
+def setting_meant(typed: str, names: Collection[str]) -> str:
+    """The beginning of a name stands for the name that is suggested."""
+    if not typed or typed in names:
+        return typed
+    return next((name for name in _in_order(names) if name.startswith(typed)), typed)
+
+
+def _in_order(names: Collection[str]) -> tuple[str, ...]:
+    return tuple(sorted(names, key=lambda name: (name not in _MEANT_FIRST, name)))
+
+
 def more_settings(values: Values) -> dict[str, str]:
     """Those that are set in the same step. BadSettings."""
     return parse_configs(SETTINGS.split(values.get(SETTINGS.name, "")))
@@ -48,7 +59,7 @@ class EditConfigForm(FormScreen):
         value = self._known.get(key or "")
         text = "" if value is None or value.is_sensitive or value.value is None else value.value
         self._offered = text
-        names = self._names = tuple(sorted(self._known, key=lambda name: (name not in _MEANT_FIRST, name)))
+        names = _in_order(self._known)
         fields: tuple[FieldSpec, ...] = (
             FieldSpec(
                 "key", "Setting", value=key or "", required=True, suggestions=names,
@@ -74,12 +85,8 @@ class EditConfigForm(FormScreen):
         )
 
     def values(self) -> dict[str, str]:
-        """The beginning of a name stands for the name that is suggested."""
         values = super().values()
-        key = values["key"].strip()
-        if key and key not in self._known:
-            values["key"] = next((name for name in self._names if name.startswith(key)), key)
-        return values
+        return {**values, "key": setting_meant(values["key"].strip(), self._known)}
 
     def faults(self, values: Values) -> Values:
         key = values["key"].strip()
