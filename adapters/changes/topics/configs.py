@@ -94,8 +94,8 @@ SETTING_FIELDS: Final = (
     OneOf("whose", "For", (
         Field("topic", "topics", "A topic; again for more.", option="--topic", metavar="T", is_many=True,
               value_label="Topics"),
-        Field("broker", "a broker", "A broker.", option="--broker", metavar="ID", read=whole_number,
-              value_label="Broker"),
+        Field("broker", "a broker", "A broker.", option="--broker", metavar="ID", value_label="Broker",
+              read=lambda text, now: whole_number(text.removeprefix("+"), now)),
         Field("broker_defaults", "all brokers", "The defaults for all brokers.", option="--broker-defaults",
               is_flag=True),
     )),

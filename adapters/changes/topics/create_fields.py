@@ -32,7 +32,7 @@ def parse_duration(text: str) -> str:
 
 
 CREATE_FIELDS: Final = (
-    Field("name", "Name", metavar="T", is_needed=True, hint="letters, digits, . _ -"),
+    Field("name", "Name", metavar="T", is_needed=True, may_be_blank=True, hint="letters, digits, . _ -"),
     Field("partitions", "Partitions", _BY_DEFAULT, option="--partitions", metavar="N", read=positive_number),
     Field("replication_factor", "Replication factor", _BY_DEFAULT, option="--replication-factor", metavar="N",
           read=positive_number),

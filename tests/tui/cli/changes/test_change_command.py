@@ -6,6 +6,7 @@ import click
 import pytest
 
 from ktui.adapters.changes.registry import BY_NAME, OPERATIONS
+from ktui.adapters.common.errors import BadSettings
 from ktui.tui.cli.changes.change_command import ChangeCommand, values_given
 from ktui.tui.cli.groups.commands import group
 
@@ -44,3 +45,14 @@ def test_offsets_go_back_by_a_number_below_zero() -> None:
 def test_an_empty_argument_does_not_stand_for_all(operation: str, given: dict[str, str]) -> None:
     with pytest.raises(click.UsageError, match=r"^\[(SUBJECT|VERSION)\]: is empty"):
         values_given(BY_NAME[operation], given)
+
+
+def test_a_broker_id_may_have_a_plus() -> None:
+    given = {"sets": ("a=1",), "deletes": (), "topic": (), "broker": "+1", "broker_defaults": False}
+    assert values_given(BY_NAME["alter-configs"], given)["whose"] == ("broker", 1)
+
+
+def test_a_topic_without_a_name_is_refused_in_a_sentence() -> None:
+    operation = BY_NAME["create-topic"]
+    with pytest.raises(BadSettings, match="A topic needs a name"):
+        operation.check(operation.asked(values_given(operation, {"name": ""})))
