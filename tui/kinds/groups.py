@@ -26,10 +26,8 @@ class GroupHere(Thing):
 
     kind = "group"
     name: str
-    is_stuck: bool = False
-    """Whether it stands still at the next record of the partition that is chosen."""
     record: str = field(default="", compare=False)
-    """That record, in a few words."""
+    """The record at which it is stuck, in a few words."""
 
     @property
     def values(self) -> Mapping[str, Any]:

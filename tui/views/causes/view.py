@@ -201,7 +201,7 @@ class CausesView(DetailedTableView):
             return Selection(thing=GroupHere(self._group))
         partitions = {} if found.partition is None else {found.topic: (found.partition,)}
         is_stuck = found.cause is LagCause.STUCK_RECORD
-        group = GroupHere(self._group, is_stuck, _record_of(found) if is_stuck else "")
+        group = GroupHere(self._group, _record_of(found) if is_stuck else "")
         return Selection((found.topic,), partitions, thing=group)
 
     def history_here(self) -> Place | None:
