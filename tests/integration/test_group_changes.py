@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import time
 import uuid
 from collections.abc import Iterator, Mapping
@@ -126,7 +127,7 @@ def test_refused_in_words_while_a_member_reads(group: Group) -> None:
             ("delete", group.name, "--confirm", group.name),
             ("delete-offsets", group.name, "--topic", group.topic, "--confirm", group.name),
         ):
-            assert "stop them first" in group.real.refused(1, "group", *words)
+            assert re.search("stop (it|them) first", group.real.refused(1, "group", *words))
         assert group.offsets() == {0: 3, 1: 2}
     finally:
         consumer.close()

@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from typing import Final
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.common.errors import AdapterError
 from ktui.tui.dialogs.host import DialogHost, show_change
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.form import FormScreen, Values
+
+_ASK_AGAIN: Final = "esc goes back to the form, where ctrl+s asks again."
 
 
 async def ask_and_show(
@@ -28,7 +31,7 @@ async def ask_and_show(
         except AdapterError as error:
             refusal = safe(str(error))
         else:
-            if await show_change(app, change, title, action):
+            if await show_change(app, change, title, action, _ASK_AGAIN):
                 return
         form = make_form()
         form.refill(values, refusal)

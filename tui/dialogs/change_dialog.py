@@ -61,7 +61,9 @@ class ChangeDialog(ConfirmName):
         *,
         action: str,
         prompt: str = "",
+        if_refused: str = "",
     ) -> None:
+        """`if_refused` says how to go on after a refusal."""
         operation = operation_of(change)
         asked = operation.confirmation(change)
         subject = operation.subject(change)
@@ -81,6 +83,7 @@ class ChangeDialog(ConfirmName):
         )
         self._state = state
         self._change = change
+        self._if_refused = if_refused
         self._typed_text = asked.expected
         self.is_done = False
         self._planning: asyncio.Task[Plan] | None = None
@@ -121,6 +124,11 @@ class ChangeDialog(ConfirmName):
         if plan.refusals:
             self.refuse()
 
+    def refuse(self) -> None:
+        super().refuse()
+        if self.is_refused and self._if_refused:
+            self.set_status((line(Run(self._if_refused, Tone.MUTED)),))
+
     def action_copy_command(self) -> None:
         if self._command:
             self.app.copy_to_clipboard(self._command)
@@ -154,16 +162,16 @@ class ChangeDialog(ConfirmName):
 
     def _end(self, lines: tuple[Line, ...], *, went_well: bool) -> None:
         self._state.refresh()
-        if self.is_attached and not went_well:
+        if self.is_open and not went_well:
             self._refused = lines
             self.finish(lines)
             return
         self._tell(lines, went_well=went_well)
-        if self.is_attached:
+        if self.is_open:
             self.action_leave()
 
     def make_way(self) -> None:
-        if self._refused:
+        if self._refused and self.is_open:
             self._tell(self._refused, went_well=False)
         super().make_way()
 

@@ -34,13 +34,13 @@ class DialogHost(Protocol):
     def post_message(self, message: Any) -> bool: ...
 
 
-async def show_change(app: DialogHost, change: Change, title: str, action: str) -> bool:
+async def show_change(app: DialogHost, change: Change, title: str, action: str, if_refused: str = "") -> bool:
     """The dialog of a change, unless it cannot be thought of at all; False: it was refused. Runs in a worker."""
     try:
         operation_of(change).check(change)
     except AdapterError as error:
         app.refuse(str(error))
         return False
-    dialog = ChangeDialog(app.state, change, title, action=action)
+    dialog = ChangeDialog(app.state, change, title, action=action, if_refused=if_refused)
     await app.push_screen_wait(dialog)
     return not dialog.is_refused

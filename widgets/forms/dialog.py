@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+from functools import partial
 from typing import TypeVar
 
+from textual.await_complete import AwaitComplete
 from textual.containers import Vertical
 from textual.content import Content
 from textual.screen import ModalScreen
@@ -17,7 +20,29 @@ WIDE_FROM = 140
 """Columns of a terminal in which a dialog is wider, unless something stands to its left."""
 
 
-class Dialog(ModalScreen[Result]):
+class ClosesOnce(ModalScreen[Result]):
+    """Textual's `dismiss` takes away whichever screen is on top; this one closes only itself, and only once."""
+
+    _close_on_top: Callable[[], object] | None = None
+
+    @property
+    def is_open(self) -> bool:
+        """A screen that was closed stays attached for a moment."""
+        return self.is_attached and self in self.app.screen_stack
+
+    def dismiss(self, result: Result | None = None) -> AwaitComplete:
+        """Below another screen it closes as soon as that one has gone."""
+        if self.is_open and self.app.screen is self:
+            return super().dismiss(result)
+        self._close_on_top = self._close_on_top or partial(self.dismiss, result)
+        return AwaitComplete()
+
+    def on_screen_resume(self) -> None:
+        if self._close_on_top is not None:
+            self._close_on_top()
+
+
+class Dialog(ClosesOnce[Result]):
     """Gives its one scrolling part the height that the other parts leave."""
 
     DEFAULT_CSS = """

@@ -182,10 +182,11 @@ def refuse_live(there: GroupThere, undone: str) -> None:
     clients = sorted({member.client_id for member in seen.members})
     shown = ", ".join(clients[:3]) + (", …" if len(clients) > 3 else "")
     who = f"{counted(len(seen.members), 'member')} now ({shown})" if seen.members else f"state {seen.state}"
+    them = "it" if len(seen.members) == 1 else "them"
     raise Refused(
         Code.NON_EMPTY_GROUP,
         name_of(Code.NON_EMPTY_GROUP),
-        f"{undone}: it has {who}; stop them first. Offsets can be changed only while nobody reads. "
+        f"{undone}: it has {who}; stop {them} first. Offsets can be changed only while nobody reads. "
         "A member that was killed stays until its session times out.",
     )
 

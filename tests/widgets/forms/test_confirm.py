@@ -203,3 +203,26 @@ async def test_a_long_body_is_paged_through_while_the_name_is_typed() -> None:
         await pilot.press("pageup")
         await pilot.pause()
         assert "topic-0\n" in part(pilot, "body")
+
+
+async def test_a_dialog_that_is_closed_twice_closes_once() -> None:
+    app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders"))
+    async with app.run_test(size=SIZE) as pilot:
+        app.dialog.action_leave()
+        app.dialog.action_leave()
+        await pilot.pause()
+        assert (app.results, len(app.screen_stack)) == ([False], 1)
+
+
+async def test_a_dialog_below_another_closes_when_that_has_gone() -> None:
+    app = DialogApp(ConfirmName("Delete a topic", BODY, expected="orders"))
+    async with app.run_test(size=SIZE) as pilot:
+        above = Notice("Notice", "Read this.")
+        await app.push_screen(above)
+        app.dialog.action_leave()
+        await pilot.pause()
+        assert (app.results, app.screen) == ([], above)
+        await pilot.press("escape")
+        while not app.results:
+            await pilot.pause()
+        assert (app.results, len(app.screen_stack)) == ([False], 1)

@@ -7,7 +7,6 @@ from typing import ClassVar, Final
 
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.screen import ModalScreen
 
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
@@ -17,6 +16,7 @@ from ktui.tui.actions.permissions import SEEING, changing
 from ktui.tui.text.rates_help import rates_lines
 from ktui.tui.views.help_page import HelpPage
 from ktui.widgets.bars.status_line import StatusLine
+from ktui.widgets.forms.dialog import ClosesOnce
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import Line, Run, Tone, line
@@ -71,7 +71,7 @@ _WIDTH: Final = 74
 _RIGHT: Final = 27
 
 
-class HelpScreen(ModalScreen[None]):
+class HelpScreen(ClosesOnce[None]):
     """All keys; those that work in the view below first."""
 
     BINDINGS: ClassVar[list[BindingType]] = [

@@ -9,7 +9,6 @@ from typing import ClassVar, Final, NamedTuple
 from textual import on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
-from textual.screen import ModalScreen
 from textual.worker import Worker, WorkerState
 
 from ktui.adapters.common.errors import AdapterError
@@ -40,6 +39,7 @@ from ktui.tui.views.tail.record_text import (
 from ktui.tui.views.tail.run import TailRun
 from ktui.widgets.bars.key_bar import KeyBar
 from ktui.widgets.bars.status_line import StatusLine
+from ktui.widgets.forms.dialog import ClosesOnce
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import Line, Run, Tone
@@ -67,7 +67,7 @@ class RecordCommand(NamedTuple):
     record: Record
 
 
-class RecordScreen(ModalScreen[RecordCommand | None]):
+class RecordScreen(ClosesOnce[RecordCommand | None]):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,q,enter", "dismiss", "Back", show=False, id="record.close"),
         Binding("tab", "mode", "Other form", show=False, priority=True, id="record.mode"),

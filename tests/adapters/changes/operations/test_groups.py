@@ -200,7 +200,9 @@ EACH = pytest.mark.parametrize("change", CHANGES, ids=lambda change: type(change
 async def test_refused_while_members_are_there(stage: Stage, change: Change) -> None:
     stage.groups.members["billing"] = [MEMBER]
     told = await stage.refused(change)
-    assert "stop them first" in told
+    assert f"stop {'them' if isinstance(change, DeleteGroupOffsets) else 'it'} first" in told
+    stage.groups.members["billing"] = [MEMBER, MEMBER]
+    assert "stop them first" in await stage.refused(change)
     assert stage.admin.link.changes == []
 
 
@@ -208,7 +210,7 @@ async def test_refused_while_members_are_there(stage: Stage, change: Change) -> 
 async def test_refused_when_members_come_between_plan_and_apply(stage: Stage, change: Change) -> None:
     plan = await stage.plan(change)
     stage.groups.members["billing"] = [MEMBER]
-    with pytest.raises(Refused, match="stop them first"):
+    with pytest.raises(Refused, match=r"stop (it|them) first"):
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
     assert stage.admin.link.changes == []
 

@@ -127,7 +127,7 @@ async def test_no_group_is_set_when_one_has_members(
     assert await reset_groups(Target(), changes, exports=False, executes=False) == 0
     assert capsys.readouterr().out.splitlines()[:2] == ["audit:", "orders 0   3 → 9   lag 1 afterwards"]
     groups.members["billing"] = [MEMBER]
-    with pytest.raises(Refused, match="stop them first"):
+    with pytest.raises(Refused, match="stop it first"):
         await reset_groups(Target(), changes, exports=False, executes=True)
     assert groups.offsets["audit"] == {("orders", 0): 3, ("orders", 1): 4}
     groups.members.clear()
