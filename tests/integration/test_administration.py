@@ -80,7 +80,7 @@ def test_a_setting_of_several_topics_is_one_change(real: Real) -> None:
         real.client.create(name, settings=settings)
     topics = [word for name in before for word in ("--topic", name)]
     told = real.done("config", "set", *topics, "retention.ms=1d")
-    assert told == "Changed 3 topics: retention.ms=86400000.\n"
+    assert told == "Changed 3 topics: retention.ms=1d.\n"
     for name in before:
         real.client.wait_for_settings(name, {"retention.ms": "86400000"})
     assert "Not a number" in real.refused(1, "config", "set", *topics, "retention.ms=soon")

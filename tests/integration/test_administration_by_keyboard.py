@@ -118,7 +118,7 @@ def test_leaders_settings_and_moves_by_keyboard(real: Real) -> None:
         terminal.press("e")
         terminal.wait_for("Settings of", PATIENCE_S)
         terminal.type("retention.ms")
-        terminal.wait_for("retention.ms is 7200000", PATIENCE_S)
+        terminal.wait_for("retention.ms is 2h", PATIENCE_S)
         terminal.press("tab", "right")
         terminal.wait_for("reset to what it inherits", PATIENCE_S)
         terminal.press("ctrl+s")

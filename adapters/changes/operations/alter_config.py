@@ -156,7 +156,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
         return Evidence(
             lost,
             await context.sees(proof_of(context.admin, change, is_taken=lost is None)),
-            done=f"Changed {owner}: {what_text(change)}.",
+            done=f"Changed {owner}: {done_text(change)}.",
             unknown=f"Whether {change.owner.subject_text} changed is not known: the brokers do not tell of it.",
             unseen=f"The cluster took the change of {owner}, but its brokers do not tell of it yet.",
         )
@@ -287,7 +287,7 @@ def _warnings(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> Ite
     for key in (*change.sets, *change.deletes):
         name = _topics_name(key)
         is_harmless = (name in _HARMLESS and change.sets.get(key) == _HARMLESS[name]) or (
-            name in _RETENTION and _only_compacts(change, now)
+            name in _RETENTION and (_only_compacts(change, now) or _keeps_as_much(change, key, now))
         )
         if name in _RISKY and not is_harmless:
             yield f"{key}: {_limit_words(key, change.sets.get(key)) or _RISKY[name]}"
@@ -314,6 +314,15 @@ def _limit_words(key: str, value: str | None) -> str | None:
     if name == "retention.ms":
         return f"Records older than {duration_text(int(value) * factor)} are deleted, for good."
     return f"The oldest records beyond {int(value):,} bytes a partition are deleted, for good."
+
+
+def _keeps_as_much(change: AlterConfig, key: str, now: Mapping[str, ConfigValue] | None) -> bool:
+    """Whether the new limit is known to be no lower. Where none is set for all brokers, each has its own."""
+    value = (now or {}).get(key)
+    if value is None or (change.owner.name == ALL_BROKERS and value.source is not change.owner.own_source):
+        return False
+    old, new = value.value or "", change.sets.get(key, "")
+    return old.isdecimal() and new.isdecimal() and Decimal(new) >= Decimal(old)
 
 
 def _only_compacts(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> bool:
@@ -355,6 +364,13 @@ def _way_back(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> Alt
 
 def what_text(change: AlterConfig) -> str:
     return ", ".join((*_pairs(change), *(f"{key} deleted" for key in change.deletes)))
+
+
+def done_text(change: AlterConfig) -> str:
+    """With times as people type them: `retention.ms=5d`."""
+    return what_text(
+        replace(change, sets={key: for_people(key, value) for key, value in change.sets.items()})
+    )
 
 
 def _pairs(change: AlterConfig) -> list[str]:

@@ -21,6 +21,7 @@ from ktui.adapters.changes.operations.alter_config import (
     AlterConfig,
     AlterConfigOperation,
     config_words,
+    done_text,
     draft_and_way_back,
     proof_of,
     refusal_of,
@@ -148,7 +149,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         seen = await asyncio.gather(*map(context.sees, proofs))
         unseen = ", ".join(one.owner.name for one, is_seen in zip(taken, seen, strict=True) if not is_seen)
         done, count = sum(seen), len(change.topics)
-        text = f"Changed {count if done == count else f'{done} of {count}'} topics: {what_text(change.topics[0])}."
+        text = f"Changed {count if done == count else f'{done} of {count}'} topics: {done_text(change.topics[0])}."
         others = (text,) if done and unseen else ()  # "Changed 0" would say that none was.
         return Evidence(
             lost,

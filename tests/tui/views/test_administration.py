@@ -93,7 +93,7 @@ async def test_a_setting_is_shown_with_its_documentation_and_its_difference(stag
         await ui.press("backspace", "backspace")
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "Changed payments: retention.ms=5000." in ui.text)
+        await ui.until(lambda: "Changed payments: retention.ms=5s." in ui.text)
         assert stage.little.topics["payments"]["retention.ms"] == "5000"
 
 
@@ -131,6 +131,7 @@ async def test_a_refusal_of_the_dry_run_is_told_before_anything_is_typed(stage: 
         await ui.type("5")
         await ui.press("ctrl+s")
         await ui.until(lambda: "✕ payments was not changed: a policy" in ui.text and "Friday" in ui.text)
+        await ui.until(lambda: "esc goes back to the form, where ctrl+s asks again." in ui.text)
 
 
 async def test_several_marked_topics_are_listed_and_deleted_by_phrase(stage: Stage) -> None:
@@ -309,7 +310,7 @@ async def test_a_setting_of_marked_topics_is_one_change(stage: Stage) -> None:
         assert "orders   retention.ms   7d (default) → 5s" in ui.text
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "Changed 2 topics: retention.ms=5000." in ui.text)
+        await ui.until(lambda: "Changed 2 topics: retention.ms=5s." in ui.text)
         assert len(stage.sent(Api.INCREMENTAL_ALTER_CONFIGS)) == 1
         assert {name: values["retention.ms"] for name, values in stage.little.topics.items()} == {
             "payments": "5000",

@@ -20,6 +20,7 @@ from tests.adapters.changes.little_cluster import LittleCluster, with_orders
     ("owner", "key", "value"),
     [
         (ConfigOwner.topic("orders"), "retention.ms", "-1"),
+        (ConfigOwner.topic("orders"), "retention.ms", "691200000"),
         (ConfigOwner.broker(1), "log.retention.bytes", "-1"),
         (ConfigOwner.broker(1), "unclean.leader.election.enable", "false"),
     ],
@@ -36,7 +37,7 @@ async def test_what_keeps_all_records_is_not_warned_of(
     ("owner", "key", "value", "limit"),
     [
         (ConfigOwner.topic("orders"), "retention.ms", "7", "older than 7ms are"),
-        (ConfigOwner.topic("orders"), "retention.ms", "604800000", "older than 7d are"),
+        (ConfigOwner.topic("orders"), "retention.ms", "518400000", "older than 6d are"),
         (ConfigOwner.topic("orders"), "retention.bytes", "5000000", "beyond 5,000,000 bytes a partition are"),
         (ConfigOwner.all_brokers(), "log.retention.hours", "36", "older than 36h are"),
     ],

@@ -41,7 +41,7 @@ async def test_one_request_and_each_gets_its_own_value_back(
         "payments   retention.ms   1s (topic) → 1d",
         "refunds   retention.ms   7d (default) → 1d",
     )
-    assert plan.warnings == ("retention.ms: Records older than 1d are deleted, for good.",)
+    assert plan.warnings == ("refunds: retention.ms: Records older than 1d are deleted, for good.",)
     assert plan.undo == (
         "ktui config set --topic orders --topic payments retention.ms=1000; "
         "ktui config delete --topic refunds retention.ms"
@@ -51,7 +51,7 @@ async def test_one_request_and_each_gets_its_own_value_back(
     outcome = await operator_of().apply(plan, typed="yes")
     assert (outcome.state, outcome.sentence) == (
         OutcomeState.DONE,
-        "Changed 3 topics: retention.ms=86400000.",
+        "Changed 3 topics: retention.ms=1d.",
     )
     assert len(admin.link.changes) == 1
     assert retentions(little) == ["86400000"] * 3
@@ -62,7 +62,7 @@ async def test_one_is_refused_and_the_others_are_changed(operator_of: Make, litt
     little.refusing = {"payments": 29}
     outcome = await operator_of().apply(plan, typed="yes")
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert outcome.sentence == "Changed 2 of 3 topics: retention.ms=86400000."
+    assert outcome.sentence == "Changed 2 of 3 topics: retention.ms=1d."
     assert outcome.notes == (
         "Not permitted: payments was not changed; needs the right AlterConfigs on topic payments.",
     )
@@ -86,7 +86,7 @@ async def test_a_lost_answer_is_looked_up_for_each(
     little.refusing = {"payments": 29}
     with pytest.raises(UnknownOutcome) as caught:
         await operator_of().apply(plan, typed="yes")
-    assert str(caught.value).endswith("Changed 2 of 3 topics: retention.ms=86400000.")
+    assert str(caught.value).endswith("Changed 2 of 3 topics: retention.ms=1d.")
     assert "What became of payments is not known" in str(caught.value)
     little.refusing = {}
     plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
