@@ -84,7 +84,8 @@ def run(words: Sequence[str], *, pipe_to: Sequence[str] = ()) -> Ran | str:
             process.stdout.close()
         if reader is not None:
             reader.wait()
-    return Ran(seconds, most / 1e6)
+    # 1 is an answer: nothing was found, or a broker is missing.
+    return Ran(seconds, most / 1e6) if process.returncode in (0, 1) else f"failed with {process.returncode}"
 
 
 def whole_cluster(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
