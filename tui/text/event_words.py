@@ -136,10 +136,8 @@ def _stale(detail: str) -> str:
     words = reason.partition("; ")[0]
     if words.lower().startswith((f"{source} ", "no broker ")):
         return words
-    whom = {"poll": "the brokers", "metadata-log": "the metadata log", "zookeeper": "ZooKeeper"}.get(
-        source, source
-    )
-    return f"no news from {whom}{': ' if words else ''}{words}"
+    silent = {"poll": "brokers tell", "zookeeper": "ZooKeeper tells"}.get(source, f"{source} tells")
+    return f"{silent} nothing new{': ' if words else ''}{words}"
 
 
 def _with(words: str, detail: str) -> str:

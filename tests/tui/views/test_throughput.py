@@ -144,7 +144,7 @@ async def test_brokers_and_partitions() -> None:
         await ui.press("4", "slash")
         await ui.type("orders")
         await ui.press("enter")
-        assert ui.line_with("orders               ").split()[-2:] == ["650", "ok"]
+        assert ui.line_with("orders               ").split()[-3:] == ["650", "?", "ok"]
 
 
 async def test_a_paused_screen_keeps_its_rates() -> None:

@@ -78,7 +78,7 @@ def test_a_source_that_is_stale_says_why_in_the_wide_cell() -> None:
     for reason in ("it does not answer", None):
         scripted.tell(SourceState(scripted.stamp(), "connection", "zookeeper", reason, blocks=True))
         assert texts(rows(scripted.reducer.timeline.view))[0].startswith(
-            "zookeeper|stale: it does not answer"
+            "ZooKeeper|tells nothing new: it does not answer"
         )
         scripted.wait(5)
 
