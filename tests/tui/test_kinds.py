@@ -13,10 +13,11 @@ import pytest
 from ktui.tui.actions.commands import BY_NAME, BY_WORD, COMMANDS, Command
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.kinds import KINDS, meant
-from ktui.tui.kinds import FILES, ScreenName
+from ktui.tui.kinds import FILES
 from ktui.tui.kinds.acls import RuleHere
 from ktui.tui.kinds.connectors import ConnectorHere
 from ktui.tui.kinds.groups import GroupHere
+from ktui.tui.screen_names import ScreenName
 
 TUI = Path(__file__).resolve().parents[2] / "tui"
 CENTRE = sorted(

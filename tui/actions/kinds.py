@@ -9,11 +9,11 @@ from ktui.tui.actions.command_kinds import Command
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.selected import Thing
-from ktui.tui.kinds import FILES
 
 if TYPE_CHECKING:
     from ktui.adapters.live.picture import ClusterPicture
 
+FILES: Final[tuple[str, ...]] = import_module("ktui.tui.kinds").FILES
 KINDS: Final[tuple[Kind, ...]] = tuple(import_module(f"ktui.tui.kinds.{name}").KIND for name in FILES)
 _BY_NAME: Final = {kind.name: kind for kind in KINDS}
 

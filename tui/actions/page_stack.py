@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ktui.frozen import frozen
-from ktui.tui.kinds import ScreenName
+from ktui.tui.screen_names import ScreenName
 
 __all__ = ("PageStack", "Place", "ScreenName")
 

@@ -18,7 +18,7 @@ MODULES: Final = (
         if view
     ),
     "ktui.tui.views.help.view",
-    "ktui.tui.views.tail.choice",
+    "ktui.tui.views.topics.choice",
     "ktui.tui.dialogs.opening",
     *dict.fromkeys(f"ktui.tui.{command.opens.rpartition('.')[0]}" for command in COMMANDS if command.opens),
 )

@@ -12,8 +12,8 @@ from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selected import Shown, Thing
-from ktui.tui.kinds import ScreenName
 from ktui.tui.kinds.topics import names_from
+from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
     from ktui.adapters.records.record import Record
@@ -63,7 +63,8 @@ KIND: Final = Kind(
     "record",
     (
         Screen("tail", "tail.view.TailView", "8", "what is in a topic, for a key, now", ("records",),
-               argument=Argument("[TOPIC [KEY]]", names=names_from), in_replay=False, choice="tail.choice.TopicChoice",
+               argument=Argument("[TOPIC [KEY]]", names=names_from), in_replay=False,
+               choice="topics.choice.TopicChoice",
                tab=("Records", "Read"), short="records", named=_tail_of, begins_anew=True),
     ),
     (

@@ -11,8 +11,8 @@ from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selected import Shown, Thing
-from ktui.tui.kinds import ScreenName
 from ktui.tui.kinds.topics import TOPICS_FILTER
+from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
     from ktui.tui.actions.rights import Seen

@@ -10,7 +10,7 @@ from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selected import Selection, Shown
-from ktui.tui.kinds import ScreenName
+from ktui.tui.screen_names import ScreenName
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot

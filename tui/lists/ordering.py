@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Iterable, Sequence
+from collections.abc import Hashable, Iterable, Iterator, Sequence
+from itertools import islice
 from typing import Final, Generic, TypeVar
 
 from ktui.adapters.cluster.topics import TopicMap
@@ -12,7 +13,9 @@ LIMIT: Final = 10_000
 """Rows shown in an order other than by name."""
 
 _RUN: Final = 2_000
+_BATCH: Final = 1_000
 
+NameAndBytes = tuple[str, int]
 Entry = TypeVar("Entry", tuple[int, str], tuple[int, str, int])
 Key = TypeVar("Key", bound=Hashable)
 
@@ -67,3 +70,13 @@ def same_names(before: TopicMap, now: TopicMap) -> Steps[bool]:
             return False
         yield
     return True
+
+
+def largest_of(topics: Iterable[NameAndBytes], limit: int) -> Steps[tuple[NameAndBytes, ...]]:
+    found = yield from first_in_order(_batches(iter(topics)), limit)
+    return tuple((name, -negative) for negative, name in found)
+
+
+def _batches(held: Iterator[NameAndBytes]) -> Iterator[list[tuple[int, str]]]:
+    while batch := list(islice(held, _BATCH)):
+        yield [(-size, name) for name, size in batch if size]

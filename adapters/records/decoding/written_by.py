@@ -58,15 +58,6 @@ def guid_header(guid: UUID, message_path: bytes) -> bytes:
     return bytes([_GUID]) + guid.bytes + message_path
 
 
-def type_reference(payload: bytes) -> bytes:
-    """What Apicurio's serializers write where the path of a message would be; empty: it does not begin so.
-
-    It is the length of a message whose one field is the name of the type. The name begins at the fourth byte.
-    """
-    is_one = len(payload) > 3 and payload[1] == 0x0A and payload[0] == payload[2] + 2
-    return payload[: payload[0] + 1] if is_one and payload[3:4].isalpha() else b""
-
-
 def _in_headers(wanted: str, headers: Headers) -> WrittenSchema | None:
     """The last one counts, as for Confluent's deserializers."""
     told = next((value for name, value in reversed(headers) if name == wanted), None)

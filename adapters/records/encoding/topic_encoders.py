@@ -13,12 +13,12 @@ from ktui.adapters.common.exact_json import parse_json
 from ktui.adapters.common.schema_file import SchemaFile, file_of
 from ktui.adapters.records.decoding.registry_client import PROTOBUF, Absent, IdFor, RegistryClient, Schema
 from ktui.adapters.records.decoding.schema_files import read_schema
-from ktui.adapters.records.decoding.written_by import WrittenSchema, guid_header, type_reference
+from ktui.adapters.records.decoding.written_by import WrittenSchema, guid_header
 from ktui.adapters.records.encoding.kinds import encoder_of
 from ktui.adapters.records.encoding.misfit import Misfit
 from ktui.adapters.records.encoding.part_encoder import PartEncoder
 from ktui.adapters.records.record import Headers
-from ktui.adapters.records.schema_ids import ID_HEADERS, MAGIC
+from ktui.adapters.records.schema_ids import ID_HEADERS, MAGIC, type_reference
 from ktui.frozen import frozen
 
 

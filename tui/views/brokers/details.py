@@ -12,6 +12,7 @@ from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.damage import DamageSearch, Loss
+from ktui.tui.lists.ordering import NameAndBytes, largest_of
 from ktui.tui.lists.questions import PartitionQuestion, on_broker, troubled_on
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.event_words import consequences
@@ -20,7 +21,6 @@ from ktui.tui.text.sanitise import safe
 from ktui.tui.text.words import STATE_SIGN, STATE_TONE
 from ktui.tui.views.brokers.rows import absence, whereabouts
 from ktui.tui.views.detailed_table import heading
-from ktui.tui.views.overview.largest_topics import NameAndBytes, largest_of
 from ktui.widgets.charts.share_bar import share_bar
 from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import cut_start, fit, text_width

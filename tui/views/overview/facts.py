@@ -16,8 +16,8 @@ from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineView
 from ktui.tui.actions.commands import BY_NAME, key_text
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.lists.damage import NO_DAMAGE, Damage
+from ktui.tui.lists.ordering import NameAndBytes
 from ktui.tui.text.times import Times
-from ktui.tui.views.overview.largest_topics import NameAndBytes
 from ktui.widgets.charts.area_chart import Points
 from ktui.widgets.charts.sparklines import Glyphs
 

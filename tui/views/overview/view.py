@@ -15,6 +15,7 @@ from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.lists.damage import NO_DAMAGE, Damage, DamageSearch
+from ktui.tui.lists.ordering import NameAndBytes
 from ktui.tui.lists.rebuild import Rebuild
 from ktui.tui.lists.slices import Steps
 from ktui.tui.views.help_page import HelpPage
@@ -22,7 +23,7 @@ from ktui.tui.views.messages import Go
 from ktui.tui.views.overview.arrangement import arranged
 from ktui.tui.views.overview.facts import Opens, OverviewFacts, is_internal
 from ktui.tui.views.overview.group_panel import wanted
-from ktui.tui.views.overview.largest_topics import NameAndBytes, largest
+from ktui.tui.views.overview.largest_topics import largest
 from ktui.tui.views.overview.traffic import curve_of
 from ktui.tui.views.view import View
 from ktui.widgets.charts.area_chart import Points

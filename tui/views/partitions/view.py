@@ -33,7 +33,6 @@ from ktui.tui.views.partitions.change_marks import ChangeMarks
 from ktui.tui.views.partitions.orders import GREATEST_FIRST, OrderedPartitions, largest_first, ordered
 from ktui.tui.views.partitions.rows import SIZE
 from ktui.tui.views.table_view import TableView
-from ktui.tui.views.topics.rows import Held
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
 from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone, line
@@ -122,7 +121,8 @@ class PartitionTableView(TableView):
         return ((topic.name, index) for topic, index in self._seen())
 
     def columns(self, spark_width: int) -> Sequence[ColumnSpec]:
-        return partitions.columns(spark_width, Held.by(self.state.snapshot).name)
+        longest = max([8, *(chunk.longest_name for chunk in self.state.snapshot.topics.chunks)])
+        return partitions.columns(spark_width, longest)
 
     def show_model(self, model: RowModel) -> None:
         self._fit_columns()  # A longer name may have come.
