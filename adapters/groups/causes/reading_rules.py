@@ -74,10 +74,10 @@ def _slow_members(facts: GroupFacts) -> list[Slow]:
     """Without what stands still for another reason; who comes and goes reads little for that."""
     if restless(facts.rosters, facts.now):
         return []
-    found = []
+    found, standing = [], stuck(facts)
     for parts in held_together(facts) if facts.members else ():
         read = [part for part in parts if part.transaction is None and written_per_s(part) > 0]
-        if any(part in stuck(facts) for part in parts) or all(is_left(part, facts.now) for part in read):
+        if any(part in standing for part in parts) or all(is_left(part, facts.now) for part in read):
             continue  # What it read before it stopped is not its pace.
         if (pace := falling_behind(read, facts.now)) is not None:
             found.append(Slow(read, pace))
