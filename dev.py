@@ -226,8 +226,7 @@ def word_run(arguments: list[str]) -> None:
 
 def word_test(arguments: list[str]) -> None:
     """the tests, those on one real cluster of each kind included"""
-    told = ("--durations=40", "--rerun-show-tracebacks")
-    become_module("pytest", *TWO_AT_A_TIME, *told, "-m", "not matrix and not bench", *arguments)
+    become_module("pytest", *TWO_AT_A_TIME, "--durations=40", "-m", "not matrix and not bench", *arguments)
 
 
 def word_unit(arguments: list[str]) -> None:

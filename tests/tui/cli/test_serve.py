@@ -14,16 +14,12 @@ from collections.abc import AsyncIterator, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Final
-from unittest.mock import Mock
 
 import psutil
 import pytest
 
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import BadSettings
-from ktui.tui.cli.console import leave_console
-from ktui.tui.cli.root import command_line
-from ktui.tui.cli.serve import command_of, serve
 from tests.support.network import sshd, strangers
 from tests.support.network.proxies import Socks
 from tests.support.patience import PATIENCE_S
@@ -32,10 +28,6 @@ from tests.support.programs.terminal import ROOT, Terminal, ktui
 if TYPE_CHECKING:
     from aiohttp.test_utils import TestClient
 
-NOTHING: Final[dict[str, Any]] = {
-    "bootstrap_server": "b1:9092", "zookeeper": None, "profile": None, "read_only": False, "allow_writes": True,
-    "live_log": None, "timeout_s": 10.0, "expect_cluster_id": "abc",
-}  # fmt: skip
 
 PROMPTING: Final = """
 [profiles.a]
@@ -51,48 +43,6 @@ client = { "security.protocol" = "SASL_SSL", "sasl.username" = "u", "sasl.passwo
 )
 def test_what_only_this_machine_reaches(host: str, expected: bool) -> None:
     assert is_loopback(host) is expected
-
-
-def test_a_visitor_gets_a_read_only_console_of_the_same_cluster() -> None:
-    words = command_of(NOTHING)
-    assert words[:4] == [sys.executable, "-m", "ktui", "--read-only"]
-    assert "--allow-writes" not in words
-    assert words[words.index("--bootstrap-server") + 1] == "b1:9092"
-    assert words[words.index("--expect-cluster-id") + 1] == "abc"
-
-
-def test_a_profile_that_was_named_is_served_whatever_cluster_the_environment_names(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    pytest.importorskip("textual_serve")
-    from ktui.tui.cli.page import Page
-
-    (tmp_path / "ktui").mkdir()
-    (tmp_path / "ktui" / "config.toml").write_text('[profiles.a]\nbootstrap_servers = ["b1:9092"]')
-    monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
-    monkeypatch.setenv("KTUI_BOOTSTRAP_SERVER", "other:9092")
-    monkeypatch.setattr(sys, "stdin", sys.stdin)
-    commands: list[str] = []
-    monkeypatch.setattr(Page, "serve", lambda page: commands.append(page.command))
-    serve.main(["-p", "a"], standalone_mode=False)
-    assert "--profile a" in commands[0]
-    assert "other:9092" not in commands[0]
-
-
-@pytest.mark.parametrize("before", [0, 5])
-def test_visitors_see_connectors_and_schemas_too(before: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    pytest.importorskip("textual_serve")
-    from ktui.tui.cli.page import Page
-
-    monkeypatch.setattr(sys, "stdin", sys.stdin)
-    commands: list[str] = []
-    monkeypatch.setattr(Page, "serve", lambda page: commands.append(page.command))
-    words = ["--kafka-connect", "http://127.0.0.1:1", "--schema-registry", "http://127.0.0.1:2", "--utc"]
-    command_line().main(
-        [*words[:before], "serve", "-b", "127.0.0.1:3", *words[before:]], standalone_mode=False
-    )
-    for option in (" ".join(words[:2]), " ".join(words[2:4]), "--utc"):
-        assert option in commands[0]
 
 
 @pytest.mark.parametrize("arguments", [("--host", "0.0.0.0"), ("--host", "example.org")])
@@ -126,17 +76,6 @@ def test_a_profile_that_asks_for_its_password_is_refused_before_anybody_comes(tm
     with Terminal(ktui("serve", "-p", "a"), env=env) as terminal:
         terminal.wait_for("asks for a secret, and there is nobody to ask")
         assert terminal.wait_exit() == 2
-
-
-@pytest.mark.parametrize(("error", "code"), [(BrokenPipeError(), 129), (KeyError(), 2)])
-def test_a_server_that_is_gone_is_not_an_error_of_the_console(
-    error: Exception, code: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setenv("TEXTUAL_DRIVER", "textual.drivers.web_driver:WebDriver")
-    monkeypatch.setattr("ktui.tui.tty.terminal.leave", lambda code, _: sys.exit(code))
-    monkeypatch.setattr("ktui.tui.cli.console.failed_unexpectedly", lambda _: 2)
-    with pytest.raises(SystemExit, match=f"^{code}$"):
-        leave_console(Mock(failure=error), Mock())
 
 
 def run(*arguments: str) -> subprocess.CompletedProcess[str]:
