@@ -10,8 +10,8 @@ import pytest
 
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.tail_start import Since, parse_start
+from ktui.adapters.typed.fields import Now, moment
 from ktui.tui.cli.groups.changing import resets_of
-from ktui.tui.cli.topics.changing import moment
 from tests.adapters.records.filters.test_filter_text import record
 
 AT: Final = "2026-10-25T01:00:00"
@@ -27,6 +27,10 @@ def in_new_york(monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
     time.tzset()
 
 
+def of_a_change(text: str) -> int:
+    return moment(text, Now(lambda: AT_MS)).ms
+
+
 def of_a_tail(text: str) -> int:
     start = parse_start(text, AT_MS)
     assert isinstance(start, Since)
@@ -39,7 +43,7 @@ def of_a_group(text: str) -> int:
 
 
 @pytest.mark.usefixtures("in_new_york")
-@pytest.mark.parametrize("read", [moment, of_a_tail, of_a_group])
+@pytest.mark.parametrize("read", [of_a_change, of_a_tail, of_a_group])
 def test_without_a_zone_it_is_utc(read: Callable[[str], int]) -> None:
     assert read(AT) == read(f"{AT}Z") == AT_MS
 
