@@ -19,7 +19,7 @@ from tests.support.patience import PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.watch import Watch
 
-pytestmark = [pytest.mark.integration, pytest.mark.kraft]
+pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
 
 SHOWN_S: Final = 3.0
 PLANTED: Final = "planted-7f3a"

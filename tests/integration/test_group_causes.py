@@ -104,9 +104,8 @@ def lose_broker_3(cluster: Sandbox, sick: Sick) -> None:
     )
 
 
-@pytest.mark.parametrize(
-    "turn", [0, *(pytest.param(turn, marks=pytest.mark.matrix) for turn in range(1, TURNS))]
-)
+@pytest.mark.matrix
+@pytest.mark.parametrize("turn", range(TURNS))
 def test_each_cause_is_told(healed: Sandbox, tmp_path: Path, turn: int) -> None:
     """Side by side; in each turn by other clients."""
     kinds = kinds_of(healed)

@@ -23,7 +23,7 @@ from tests.integration.test_produce import OwnTopic
 from tests.integration.test_tail_command import run
 from tests.support.tails import Pen
 
-pytestmark = [pytest.mark.integration, pytest.mark.kraft]
+pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
 
 ITEM: Final = {"type": "record", "name": "shop.Item", "fields": [{"name": "sku", "type": "string"}]}
 ORDER: Final = {

@@ -57,8 +57,9 @@ BY_SSH: Final = pytest.mark.parametrize(
 RECORDS: Final = 20_000
 TOPIC: Final = "orders"
 GROUP: Final = "billing"
+TAIL: Final = next(screen.argument for screen in SCREENS if screen.name == "tail")
 ARGUMENTS: Final = {
-    topics.TOPIC: TOPIC, topics.TOPICS: TOPIC, topics.TAIL: TOPIC, GROUP_NAME: GROUP, BROKER: "1",
+    topics.TOPIC: TOPIC, topics.TOPICS: TOPIC, TAIL: TOPIC, GROUP_NAME: GROUP, BROKER: "1",
 }  # fmt: skip
 TROUBLE: Final = (
     "cannot reach",

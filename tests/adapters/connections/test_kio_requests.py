@@ -114,7 +114,7 @@ def test_a_count_that_cannot_be_does_not_end_the_process() -> None:
         codec.decode(bytes(4) + b"\x7f\xff\xff\xff")
 
 
-@pytest.mark.parametrize("code", [134, 10_005, -7])
+@pytest.mark.parametrize("code", [999, 10_005, -7])
 def test_an_error_code_that_is_not_in_the_list_is_a_code_too(code: int) -> None:
     topic = b"\0\x01a" + code.to_bytes(2, "big", signed=True)
     answer = codec_of(Api.DELETE_TOPICS, 1).decode(bytes(4) + (1).to_bytes(4, "big") + topic)
