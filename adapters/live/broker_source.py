@@ -161,6 +161,8 @@ class PollSource:
         for question in (self.log_dirs, self.disks):
             if question in self._questions:
                 await question.first_round.wait()
+        if self.log_dirs in self._questions and not self.topics.is_covered:
+            await self.topics.hidden.look_again(self.topics.names, self.topics.bytes)
 
     def awaited(self) -> Mapping[tuple[str, str], str]:
         """What the first round has not brought yet: what and where, as in a fault, and how much is left."""

@@ -77,6 +77,12 @@ class HiddenTopics:
         else:
             self._tell(is_any, len(self.names) if may_ask or self._state.may_see_disks else None)
 
+    async def look_again(self, told: Collection[str], answer_bytes: int) -> None:
+        """Count again at once, if we counted before: disks may have answered or refused since."""
+        if self._was_any is not None:
+            self._looked_at = -inf
+            await self.look(told, answer_bytes)
+
     async def _find(self, told: Collection[str], *, may_ask: bool) -> None:
         untold: set[str] = set()
         for on_disk in await self._names_on_disk(may_ask=may_ask):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import subprocess
 import sys
@@ -19,6 +20,8 @@ from ktui.adapters.connections.link import Lane
 from ktui.adapters.connections.target import Target
 from ktui.adapters.live.checkup import Reached, check_up
 from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.polling.hidden_topics import HiddenTopics
+from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller
 from ktui.adapters.requests.topic_partitions import describe_topic_partitions
 from ktui.tui.cli.cluster.status import verdict
 from ktui.tui.cli.cluster.status_json import status_document
@@ -120,10 +123,31 @@ async def test_the_doctor_reaches_every_broker_at_the_one_address(how: int | Non
 
 
 async def test_what_is_not_refused_is_shown_beside_what_is() -> None:
-    """One thing missing takes nothing else away."""
+    """Only the disks can tell whether there are hidden topics; nothing else is lost with them."""
     with refusing(CLUSTER_AUTHORIZATION_FAILED, [Api.DESCRIBE_LOG_DIRS]) as server:
         snapshot = await picture(server)
-    assert {fault.what for fault in snapshot.faults} == {"log dirs"}
+    assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}
+
+
+async def test_disks_that_refuse_after_the_topics_were_told_count_as_well(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    ask, counted = LogDirsPoller.ask, asyncio.Event()
+    look = HiddenTopics.look
+
+    async def look_first(self, *told):
+        await look(self, *told)
+        counted.set()
+
+    async def ask_later(self):
+        await counted.wait()
+        await ask(self)
+
+    monkeypatch.setattr(HiddenTopics, "look", look_first)
+    monkeypatch.setattr(LogDirsPoller, "ask", ask_later)
+    with refusing(CLUSTER_AUTHORIZATION_FAILED, [Api.DESCRIBE_LOG_DIRS]) as server:
+        snapshot = await picture(server)
+    assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}
 
 
 async def test_a_server_that_throttles_is_slow_and_whole() -> None:
