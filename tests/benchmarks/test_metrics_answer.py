@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import http.client
+import sys
 import threading
 import time
 from collections.abc import Iterator
@@ -22,6 +23,7 @@ from ktui.adapters.metrics.server import MetricsServer
 from ktui.adapters.metrics.text import pack_page, without
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Mode, SandboxSpec
+from ktui.tui.cli.watch.running import SWITCH_S
 from tests.benchmarks.process_costs import core_share, resident_mb
 from tests.integration.test_watch_metrics import commit
 from tests.support.clients.independent import Librdkafka, wait_until
@@ -140,7 +142,8 @@ def test_as_many_partitions_of_topics_while_the_next_page_is_written(report: Rep
         while not is_over.is_set():
             pack_page(page_of(picture, ranges, 0.0, each_partition=each), "large")
 
-    writing = threading.Thread(target=write_on)
+    writing, switch_s = threading.Thread(target=write_on), sys.getswitchinterval()
+    sys.setswitchinterval(SWITCH_S)  # as `ktui watch` does
     with MetricsServer(Address(HOST, 0), {"large": lambda: packed}) as server:
         server.start()
         writing.start()
@@ -149,4 +152,5 @@ def test_as_many_partitions_of_topics_while_the_next_page_is_written(report: Rep
         finally:
             is_over.set()
             writing.join()
+            sys.setswitchinterval(switch_s)
             server.shutdown()
