@@ -21,6 +21,8 @@ RESTLESS_S: Final = 300.0
 """While members come and go, as in a deployment."""
 _PAUSES: Final = 2.0
 """A group may stand still this many times as long as it usually pauses."""
+_FADES: Final = 0.8
+"""The share of a long pause that is left after each shorter one."""
 _LONGER_S: Final = 15.0
 """A group that pauses this much longer than usual is no longer called slow; it may be stuck."""
 _SEEN_SHARE: Final = 0.8
@@ -60,8 +62,10 @@ def may_be_stuck(detail: GroupDetail) -> bool:
 
 
 def is_late_since_ever(detail: GroupDetail) -> bool:
-    """Whether it was late before it was watched: the age of what it has not read is to be found."""
-    return detail.behind_s is None and not is_quiet(detail)
+    """Whether it may wait for records from before we watched: only these records can tell how old they are."""
+    if detail.behind_s is not None:
+        return is_far_behind(detail)
+    return not is_quiet(detail) or (is_manned(detail) and detail.status is LagStatus.OK)
 
 
 def lacks_habit(detail: GroupDetail) -> bool:
@@ -119,6 +123,11 @@ def _patience_s(standing: Standing, status: LagStatus | None) -> float:
     if standing.paused_s is None:
         return _WATCHED_S if status in _TELLS_WHY else UNKNOWN_PATIENCE_S
     return max(PATIENCE_S, _PAUSES * standing.paused_s)
+
+
+def usual_pause_s(usual_s: float, paused_s: float) -> float:
+    """What counts as usual after one more pause. A group that was stuck once must not get that much time again."""
+    return max(min(paused_s, max(PATIENCE_S, _PAUSES * usual_s)), _FADES * usual_s)
 
 
 def catches_up(detail: GroupDetail) -> bool:

@@ -16,7 +16,7 @@ from operator import gt
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.steps import StepPace, Steps, portions
-from ktui.adapters.groups.judgement import settled
+from ktui.adapters.groups.judgement import settled, usual_pause_s
 from ktui.adapters.groups.model import STILL, GroupPart, LagStatus, Member, Pace, PartKey, Standing
 from ktui.adapters.groups.ranges import Ranges, Written
 from ktui.adapters.groups.unread import FirstRecord
@@ -38,8 +38,6 @@ PRECISE_SHARE: Final = 0.1
 _NOT_KNOWN: Final = -1
 _BEGINS: Final = -2
 """In place of a pause: the next one will be seen from its beginning."""
-_FADES: Final = 0.8
-"""The share of a long pause that is left after each shorter one: being stuck once excuses nobody for ever."""
 
 
 class Sample(NamedTuple):
@@ -111,7 +109,9 @@ class Series:
     There may be a hundred thousand partitions, most of which say the same for hours.
     """
 
-    __slots__ = ("_asked", "_moved_ms", "_numbers", "_paused_s", "_read", "_still_ms", "first_unread")
+    __slots__ = (
+        "_asked", "_moved_ms", "_numbers", "_paused_s", "_read", "_still_ms", "_was_at_end", "first_unread",
+    )  # fmt: skip
 
     def __init__(self) -> None:
         self._numbers = array("q")
@@ -122,6 +122,7 @@ class Series:
         self._moved_ms = _NOT_KNOWN
         """When its newest offset was committed; only the log tells it."""
         self._paused_s: float = _NOT_KNOWN
+        self._was_at_end = False
         self.first_unread = _NOT_KNOWN
         """Its offset; that of the end where only ends of transactions follow."""
 
@@ -131,7 +132,8 @@ class Series:
         if numbers and sample.end < numbers[_END - _WIDTH]:
             # Another topic of that name.
             del numbers[:]
-            self._read = None
+            self._read, self._was_at_end = None, False
+        self._was_at_end |= sample.committed == sample.end > 0
         self._time_pause(sample, row[0])
         last, last_but_one = numbers[-_WIDTH:], numbers[-2 * _WIDTH : -_WIDTH]
         if row[1:] == last[1:] == last_but_one[1:]:
@@ -151,11 +153,12 @@ class Series:
         if not numbers:
             self._still_ms, self._moved_ms, self._paused_s = now_ms, _NOT_KNOWN, _NOT_KNOWN
         elif committed != numbers[_COMMITTED - _WIDTH]:
-            paused_s = (numbers[-_WIDTH] - self._still_ms) / 1000
-            # The first pause began before anybody watched.
-            is_whole = self._paused_s != _NOT_KNOWN
+            paused_s, usual_s = max(0.0, (numbers[-_WIDTH] - self._still_ms) / 1000), self._paused_s
             self._still_ms, self._moved_ms = now_ms, _NOT_KNOWN
-            self._paused_s = max(paused_s, _FADES * self._paused_s, 0.0) if is_whole else _BEGINS
+            if usual_s == _NOT_KNOWN:
+                self._paused_s = _BEGINS  # This pause began before anybody watched.
+            else:
+                self._paused_s = paused_s if usual_s == _BEGINS else usual_pause_s(usual_s, paused_s)
         elif committed == end or (committed < end and not self.has_unread):
             self._still_ms = now_ms
             if self._paused_s == _NOT_KNOWN:
@@ -191,8 +194,9 @@ class Series:
         samples = Samples(*(self._numbers[column::_WIDTH] for column in range(_WIDTH)))
         if lag and not self.has_unread:
             samples = samples.without_lag()
-        behind_s = self._behind_s(ranges.written(key, self.first_unread))
-        standing = self._standing(behind_s) if committed > end or self.has_unread else None
+        has_unread = self.has_unread and not self._may_be_marker
+        behind_s = self._behind_s(ranges.written(key, self.first_unread)) if has_unread else 0.0
+        standing = self._standing(behind_s) if committed > end or has_unread else None
         status = judged(samples, is_held=is_held, behind_s=behind_s, waits=self.waits)
         status = settled(status, standing, behind_s)
         if committed > end:
@@ -223,6 +227,15 @@ class Series:
     def has_unread(self) -> bool:
         return self._numbers[_LAG - _WIDTH] > 0 and self.first_unread < self._numbers[_END - _WIDTH]
 
+    @property
+    def _may_be_marker(self) -> bool:
+        """Whether the one offset that is left may be the end of a transaction, which many clients never commit.
+
+        Without Read we cannot look. A group that once reached the very end either passes markers or meets none.
+        """
+        is_denied = self._read is not None and self._read.record.is_denied
+        return is_denied and self._numbers[_LAG - _WIDTH] == 1 and not self._was_at_end
+
     def _place(self) -> None:
         offset, read = max(self.committed, self._numbers[-1]), self._read
         is_known = read is not None and read.asked <= offset <= read.record.offset
@@ -241,7 +254,9 @@ class Series:
         is_precise = written is not None and written.doubt_s <= max(
             PRECISE_S, PRECISE_SHARE * (now - written.at)
         )
-        if (is_known or is_precise) and not self.waits:
+        # Where it stands still, the age is not enough: there may be no record at all, or an open transaction.
+        moves = self._numbers[-_WIDTH] - self._still_ms < 1000 * LATE_S
+        if (is_known or (is_precise and moves)) and not self.waits:
             return None
         self._asked = offset
         return offset
@@ -272,8 +287,6 @@ class Series:
     def _behind_s(self, written: Written | None) -> float | None:
         """The age of the first unread record; None: not known."""
         offset, read = self.first_unread, self._read
-        if not self.has_unread:
-            return 0.0
         is_known = read is not None and read.record.offset == offset
         at = read.written_at if read is not None and is_known else None
         if at is None and written is not None:

@@ -23,6 +23,7 @@ from ktui.adapters.groups.judgement import (
     LATE_S,
     catches_up,
     held,
+    is_far_behind,
     is_manned,
     is_quiet,
     moving,
@@ -110,8 +111,9 @@ def _hides(detail: GroupDetail, view: GroupsView) -> bool:
     """Whether something may be wrong with it that cannot be seen; who looks for some seconds cannot tell all."""
     is_unread = detail.is_partial or (detail.parts is None and detail.reason is not None)
     # Until the age of what waits is known, it may be an hour behind.
-    is_unjudged = view.watched_s is not None or (is_manned(detail) and detail.behind_s is None)
-    return is_unread or (is_unjudged and detail.status is None and bool(detail.lag))
+    lacks_age = is_manned(detail) and detail.behind_s is None and detail.status in (None, LagStatus.OK)
+    is_unjudged = lacks_age or (view.watched_s is not None and detail.status is None)
+    return is_unread or (is_unjudged and bool(detail.lag))
 
 
 def judged(detail: GroupDetail, before: _Found | None = None, watched_s: float | None = None) -> _Found:
@@ -139,7 +141,9 @@ def _told(
 
 def _is_well(detail: GroupDetail) -> bool:
     """At first sight, or nothing is known of it."""
-    return (is_quiet(detail) and not detail.lost) or detail.read_at is None or not detail.parts
+    if detail.read_at is None or not detail.parts:
+        return True
+    return is_quiet(detail) and not detail.lost and not is_far_behind(detail)
 
 
 def _is_settled(detail: GroupDetail) -> bool:

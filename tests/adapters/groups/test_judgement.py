@@ -155,6 +155,23 @@ def test_a_slow_group_is_amber_when_it_is_five_minutes_late(monkeypatch: pytest.
     assert all(late)
 
 
+@pytest.mark.parametrize("phase", PHASES)
+def test_a_group_an_hour_behind_is_amber_although_its_lag_dips(
+    monkeypatch: pytest.MonkeyPatch, phase: float
+) -> None:
+    group = WatchedGroup(monkeypatch, lambda at: end_at(at - 3_600) + 20 * (at // 20 % 2 == 1))
+    late = [problems for at, problems in group.watch(1_500.0, phase) if at > 100]
+    assert {tuple(one.kind for one in problems) for problems in late} == {(Kind.GROUP_BEHIND,)}
+    assert group.detail.behind_s == pytest.approx(3_600, abs=60)
+
+
+def test_a_long_stall_does_not_excuse_the_next_one(monkeypatch: pytest.MonkeyPatch) -> None:
+    """It stands still from 300 s on, skips one record at 1,500 s, and stands still again."""
+    group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 300.0)) + (at >= 1_500))
+    late = [problems for at, problems in group.watch(2_000.0) if at > 1_500 + 150]
+    assert {tuple(one.kind for one in problems) for problems in late} == {(Kind.GROUP_STUCK,)}
+
+
 def test_a_late_group_that_catches_up_is_no_problem(monkeypatch: pytest.MonkeyPatch) -> None:
     group = WatchedGroup(
         monkeypatch, lambda at: min(end_at(at), end_at(-1_800) + round(2 * PER_S * (at // 5 * 5)))

@@ -152,6 +152,7 @@ def test_a_group_with_lag_of_unknown_age_is_not_known_to_be_well() -> None:
     """As in the first seconds of a console."""
     assert not is_known(view(detail("new", part(status=None, standing=None, behind_s=None))))
     assert is_known(view(detail("new", part(status=None, standing=None, behind_s=2.0))))
+    assert not is_known(view(detail("dips", part(status=LagStatus.OK, standing=None, behind_s=None))))
 
 
 def test_of_a_thousand_groups_those_are_judged_that_changed() -> None:

@@ -4,8 +4,8 @@ import pytest
 
 from ktui.adapters.groups import lag
 from ktui.adapters.groups.lag import WINDOW_S, Sample, Series
-from ktui.adapters.groups.model import STILL, GroupPart, Pace
-from ktui.adapters.groups.ranges import WATCHED_S, EndTimes, Ranges
+from ktui.adapters.groups.model import STILL, GroupPart, LagStatus, Pace
+from ktui.adapters.groups.ranges import WATCHED_S, EndTimes, Ranges, Written
 from ktui.adapters.groups.unread import FirstRecord
 
 
@@ -53,6 +53,34 @@ def test_where_only_the_end_of_a_transaction_is_left_there_never_was_a_lag() -> 
     series.take(FirstRecord(6, None, 6))
     part = series.part(("t", 0), None, Ranges(), is_held=True)
     assert (part.lag, part.trend) == (0, 0.0)
+
+
+def test_who_stands_still_is_looked_at_although_the_age_is_known(monkeypatch: pytest.MonkeyPatch) -> None:
+    """What was written while we watched may be the end of a transaction, too."""
+    monkeypatch.setattr(lag.time, "monotonic", lambda: 40.0)
+    series, asked = Series(), []
+    for at in (0, 10, 40):
+        series.add(Sample(at, 5, 6, 1, 0))
+        asked.append(series.ask(Written(0.0, 5.0)))
+    assert asked == [None, None, 5]
+
+
+@pytest.mark.parametrize(
+    ("first_end", "end", "status"),
+    [(6, 6, LagStatus.OK), (5, 6, LagStatus.STALLED), (7, 7, LagStatus.STALLED)],
+    ids=["maybe a marker", "it once reached the end", "more than a marker"],
+)
+def test_without_read_one_last_offset_may_be_the_end_of_a_transaction(
+    first_end: int, end: int, status: LagStatus
+) -> None:
+    series = Series()
+    series.add(Sample(0, 5, first_end, first_end - 5, 0))
+    for at in range(20, 600, 20):
+        series.add(Sample(at, 5, end, end - 5, 0))
+    assert series.ask(None) == 5
+    series.take(FirstRecord(5, None, None))
+    part = series.part(("t", 0), None, Ranges(), is_held=True)
+    assert (part.status, part.lag) == (status, end - 5)
 
 
 def test_who_may_not_read_a_record_seldom_asks_again(monkeypatch: pytest.MonkeyPatch) -> None:
