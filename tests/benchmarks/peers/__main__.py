@@ -6,6 +6,7 @@ import argparse
 import json
 import sys
 import time
+import traceback
 from collections.abc import Callable, Mapping
 from pathlib import Path
 from typing import Final
@@ -35,14 +36,21 @@ def main() -> None:
 
     tools, told = found(say)
     figures = Figures(given.json, told, keeps_others=bool(given.only))
+    failed = []
     for name in given.only or PLACES:
         say(f"starting a cluster: {name}")
-        with PLACES[name]() as place:
-            measure(tools, place, figures, say)
-    if given.write:
+        try:
+            with PLACES[name]() as place:
+                measure(tools, place, figures, say)
+        except Exception:  # noqa: BLE001 - the other clusters can still be measured
+            say(traceback.format_exc())
+            failed.append(f"--only {name}")
+    if given.write and not failed:
         write(given.json)
     say("done")
     print("\n".join(lines(figures.document)))
+    if failed:
+        sys.exit(f"Not all was measured, and the manual is unchanged. For the rest, add: {' '.join(failed)}")
 
 
 def measure(tools: Mapping[str, Tool], place: Place, figures: Figures, say: Callable[[str], None]) -> None:

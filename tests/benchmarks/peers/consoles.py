@@ -15,14 +15,15 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from functools import partial
+from pathlib import Path
 from types import TracebackType
 from typing import Final, Self
 
 import psutil
 
-from tests.benchmarks.peers.commands import ONCE_S
 from tests.benchmarks.peers.figures import Figures
 from tests.benchmarks.peers.places import Place
+from tests.benchmarks.peers.runs import ONCE_S
 from tests.benchmarks.peers.tools import Tool
 from tests.benchmarks.process_costs import speed
 from tests.support.clients.independent import time_listing, wait_until
@@ -106,6 +107,9 @@ class Bounds:
 def opened(tool: Tool, place: Place) -> Iterator[Terminal]:
     """With a home of its own, so that nothing is left behind and nothing of before is read."""
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as home:
+        settings = Path(home, ".config", "kafui", "config.yaml")
+        settings.parent.mkdir(parents=True)
+        settings.write_text("releaseCheck: {enabled: false}\n")  # Or it asks GitHub at each start.
         env = {
             "HOME": home,
             "XDG_CONFIG_HOME": None,
@@ -120,7 +124,10 @@ def opened(tool: Tool, place: Place) -> Iterator[Terminal]:
 
 def measure(tools: Sequence[Tool], place: Place, figures: Figures, runs: int) -> None:
     """All that shows on one cluster; consoles that cannot show it are told so once."""
-    able = _first_rows(tools, place, figures, runs)
+    spared = [tool for tool in tools if figures.has_failed_below(place.partitions, "first_row", tool.name)]
+    for tool in spared:  # The broker would work for minutes on what such a console leaves behind.
+        figures.note("first_row", tool.name, "not tried")
+    able = _first_rows([tool for tool in tools if tool not in spared], place, figures, runs)
     for tool in able:
         with opened(tool, place) as terminal:
             _until_first_row(tool, place, terminal)

@@ -3,78 +3,109 @@
 from __future__ import annotations
 
 import os
+import re
+import statistics
 import subprocess
 import tempfile
 import time
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
-from typing import Final
+from typing import Any, Final
 
 import psutil
-from confluent_kafka import ConsumerGroupTopicPartitions, TopicPartition
+from confluent_kafka import ConsumerGroupTopicPartitions, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from tests.benchmarks.peers.figures import Figures
+from tests.benchmarks.peers.figures import Figures, Value
 from tests.benchmarks.peers.places import READY_S, TOPICS, Place
 from tests.benchmarks.peers.tools import Tool
 from tests.benchmarks.process_costs import resident_mb, usual_cores
 from tests.integration.test_watch_metrics import commit
-from tests.support.clients.independent import wait_until
+from tests.support.clients.independent import becomes_so
 from tests.support.programs.terminal import ROOT
 from tests.support.programs.watch_process import HOST, answers, fetch, free_port
 
+FIRST_ANSWER_S: Final = 60.0
 SCRAPE_S: Final = 15.0
 SCRAPES: Final = 4
+WRITTEN: Final = 10
+"""Records in each partition."""
+_LAG: Final = re.compile(r'^kafka_consumergroup_lag\{(.*consumergroup="group-.*)\} (\S+)$', re.MULTILINE)
+
+Lags = dict[frozenset[str], float]
+"""By labels, which each exporter writes in an order of its own."""
 
 
 def measure(tools: Mapping[str, Tool], place: Place, figures: Figures) -> None:
-    """One exporter after the other; each group has an offset in each partition of one topic."""
-    _make_groups(place)
+    """One exporter after the other; each answer must have the true lag of each group in each partition."""
+    truth = _make_groups(place)
     for tool in (tools[name] for name in ("ktui", "kafka_exporter") if name in tools):
-        with _serving(tool, place) as (process, port):
-            before, began, waited_ms = sum(process.cpu_times()[:2]), time.monotonic(), []
-            for _ in range(SCRAPES):
-                asked = time.monotonic()
-                fetch(port, "/metrics")
-                waited_ms.append(1000 * (time.monotonic() - asked))
-                time.sleep(max(0.0, asked + SCRAPE_S - time.monotonic()))
-            share = 100 * (sum(process.cpu_times()[:2]) - before) / (time.monotonic() - began)
-            figures.note("scrape", tool.name, waited_ms)
-            figures.note("exporter_idle", tool.name, usual_cores(share))
-            figures.note("exporter_memory", tool.name, resident_mb(process.pid))
+        with _started(tool, place) as (process, port):
+            costs = _costs(process, port, truth)
+        for row, value in (costs or {"scrape": "wrong answer"}).items():
+            figures.note(row, tool.name, value)
 
 
-def _make_groups(place: Place) -> None:
+def _costs(process: psutil.Process, port: int, truth: Lags) -> dict[str, Value] | None:
+    """From its first right answer on; None where one is wrong."""
+    if not becomes_so(lambda: answers(port, "/") and lags(fetch(port, "/metrics")) == truth, FIRST_ANSWER_S):
+        return None
+    before, began, waited_ms = sum(process.cpu_times()[:2]), time.monotonic(), []
+    for number in range(1, SCRAPES + 1):
+        time.sleep(max(0.0, began + number * SCRAPE_S - time.monotonic()))
+        asked = time.monotonic()
+        page = fetch(port, "/metrics")
+        waited_ms.append(1000 * (time.monotonic() - asked))
+        if lags(page) != truth:
+            return None
+    share = 100 * (sum(process.cpu_times()[:2]) - before) / (time.monotonic() - began)
+    return {
+        "scrape": statistics.median(waited_ms),
+        "exporter_idle": usual_cores(share),
+        "exporter_memory": resident_mb(process.pid),
+    }
+
+
+def lags(page: str) -> Lags:
+    return {frozenset(labels.split(",")): float(lag) for labels, lag in _LAG.findall(page)}
+
+
+def _make_groups(place: Place) -> Lags:
+    """Each has an offset in each partition of one topic; returns their lag."""
     assert place.sandbox is not None
     commit(place.sandbox, "group-000", place.first_topic, {0: 0})  # waits for the topic of the offsets
-    admin = AdminClient({"bootstrap.servers": place.servers, "log_level": 0})
+    settings: dict[str, Any] = {"bootstrap.servers": place.servers, "log_level": 0}
+    admin, producer = AdminClient(settings), Producer({**settings, "enable.idempotence": True})
+    truth: Lags = {}
     for number in range(TOPICS):
-        offsets = [TopicPartition(f"topic-{number:03}", index, 0) for index in range(place.rows)]
-        group = ConsumerGroupTopicPartitions(f"group-{number:03}", offsets)
-        for done in admin.alter_consumer_group_offsets([group]).values():
-            done.result(READY_S)
+        group, topic = f"group-{number:03}", f"topic-{number:03}"
+        offsets = [TopicPartition(topic, index, (number + index) % WRITTEN) for index in range(place.rows)]
+        for one in offsets:
+            labels = (f'consumergroup="{group}"', f'topic="{topic}"', f'partition="{one.partition}"')
+            truth[frozenset(labels)] = WRITTEN - one.offset
+            for _ in range(WRITTEN):
+                producer.produce(topic, b"", partition=one.partition)
+        admin.alter_consumer_group_offsets([ConsumerGroupTopicPartitions(group, offsets)])[group].result(
+            READY_S
+        )
+    if producer.flush(READY_S):
+        raise RuntimeError("the records that the groups are behind were not written")
+    return truth
 
 
 @contextmanager
-def _serving(tool: Tool, place: Place) -> Iterator[tuple[psutil.Process, int]]:
-    """From when its page has the lag of every group."""
+def _started(tool: Tool, place: Place) -> Iterator[tuple[psutil.Process, int]]:
     port = free_port()
     if tool.name == "ktui":
         words = ["watch", "--listen", f"{HOST}:{port}", "-b", place.servers]
     else:
         servers = (f"--kafka.server={server}" for server in place.servers.split(","))
         words = [f"--web.listen-address={HOST}:{port}", *servers]
-
-    def has_all() -> bool:
-        lags = fetch(port, "/metrics").count("kafka_consumergroup_lag{") if answers(port, "/") else 0
-        return lags >= TOPICS * place.rows
-
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as home:
         env = {**os.environ, "PYTHONPATH": str(ROOT / "src"), "XDG_CONFIG_HOME": home, "XDG_STATE_HOME": home}
         quiet = subprocess.DEVNULL
         with psutil.Popen([*tool.words, *words], env=env, stdin=quiet, stdout=quiet, stderr=quiet) as process:
             try:
-                wait_until(has_all, READY_S, f"{tool.name} tells the lag of all groups")
                 yield process, port
             finally:
                 process.kill()

@@ -41,10 +41,11 @@ ROWS: Final = {
     "listing": Row("the state of the whole cluster, as a command", "s"),
     "listing_memory": Row("memory of that command", "MB"),
     "connected": Row("that state from the first connection on, beside the least possible", "s"),
-    "search": Row("a key that is in none of 1,000,000 records of 500 bytes", "s"),
+    "search": Row("a key that is in one of 1,000,000 records of 500 bytes", "s"),
     "search_one": Row("the same, where only the partition of the key is read", "s"),
     "search_connected": Row("that search from the first connection on, beside the least possible", "s"),
-    "search_many": Row("a key that is in none of 12 topics with as many records together", "s"),
+    "search_many": Row("a key in 12 topics with as many records together", "s"),
+    "search_many_one": Row("the same, where only one partition of each topic is read", "s"),
     "clusters": Row("the state of twenty such clusters, as a command", "s"),
     "scrape": Row("an answer to Prometheus, with 200 groups", "ms"),
     "exporter_idle": Row("processor of that exporter, asked every 15 s", "% of a usual core"),
@@ -79,6 +80,11 @@ class Figures:
             "partitions": place.partitions,
             "rows": self._rows,
         }
+
+    def has_failed_below(self, partitions: int, row: str, tool: str) -> bool:
+        """Whether it was tried on a smaller cluster and gave no figure."""
+        smaller = (one["rows"] for one in self.document["places"].values() if one["partitions"] < partitions)
+        return any(isinstance(rows.get(row, {}).get(tool), str) for rows in smaller)
 
     def note(self, row: str, tool: str, value: Value | Iterable[float]) -> None:
         """Numbers of several rounds count by their median."""

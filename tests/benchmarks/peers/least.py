@@ -10,14 +10,16 @@ import subprocess
 import threading
 import time
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.routes.parse import parse_via
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkConfig
 from ktui.tui.tty.terminal import favour_the_screen
-from tests.benchmarks.peers.commands import ABSENT, SEARCHED, Ran, run
+from tests.benchmarks.peers.commands import SEARCHED, listings, tail
 from tests.benchmarks.peers.figures import LEAST, Figures
 from tests.benchmarks.peers.places import Place
+from tests.benchmarks.peers.runs import Command, Ran, run
 from tests.benchmarks.peers.tools import Tool
 from tests.benchmarks.test_offsets_sweep import NEWEST, Sweep
 from tests.benchmarks.told_source import told_source
@@ -30,7 +32,8 @@ PARTITIONS_A_TOPIC: Final = 20
 
 def of_state(tool: Tool, place: Place, figures: Figures, runs: int) -> None:
     """Of the whole cluster, as `ktui status` reads it."""
-    _beside_least(tool, ("status", *place.address_words), place, figures, "connected", runs)
+    status = listings({tool.name: tool}, place, is_whole=False)[tool.name]
+    _beside_least(status, place, figures, "connected", runs)
 
 
 def of_zookeeper(place: Place, figures: Figures, runs: int) -> None:
@@ -50,33 +53,33 @@ def of_zookeeper(place: Place, figures: Figures, runs: int) -> None:
 
 def of_search(tool: Tool, place: Place, figures: Figures, runs: int) -> None:
     """Of all records that were searched."""
-    words = ("tail", SEARCHED, "--key", ABSENT, "--all-partitions", "-b", place.servers)
-    _beside_least(tool, words, place, figures, "search_connected", runs)
+    _beside_least(tail(tool, place, SEARCHED, "--all-partitions"), place, figures, "search_connected", runs)
 
 
-def _beside_least(
-    tool: Tool, words: Sequence[str], place: Place, figures: Figures, row: str, runs: int
-) -> None:
+def _beside_least(command: Command, place: Place, figures: Figures, row: str, runs: int) -> None:
     with NotingProxy() as proxy:
-        run((*tool.words, *words, "--via", f"socks5://{proxy.address}"))
-        ours, least = [], []
-        for _ in range(runs):
-            ran = run((*tool.words, *words))
-            if isinstance(ran, Ran):
-                ours.append(ran.seconds - _until_connecting(tool, words, place))
-            least.append(proxy.seconds_to_ask_again()[0])
-    figures.note(row, tool.name, ours)
-    figures.note(row, LEAST, least)
+        ran = run(replace(command, words=(*command.words, "--via", f"socks5://{proxy.address}")))
+        ours: list[float] = []
+        least: list[float] = []
+        while isinstance(ran, Ran) and len(ours) < runs:
+            if isinstance(ran := run(command), Ran):
+                ours.append(ran.seconds - _until_connecting(command.words, place))
+                least.append(proxy.seconds_to_ask_again()[0])
+    if isinstance(ran, str):
+        figures.note(row, "ktui", ran)
+    else:
+        figures.note(row, "ktui", ours)
+        figures.note(row, LEAST, least)
 
 
-def _until_connecting(tool: Tool, words: Sequence[str], place: Place) -> float:
+def _until_connecting(words: Sequence[str], place: Place) -> float:
     """Seconds from the start of the same command to its first connection."""
     with black_hole() as server:
         addresses = (place.servers, place.coordinators)
         elsewhere = [server.address if word in addresses else word for word in words]
         began = time.monotonic()
         process = subprocess.Popen(
-            (*tool.words, *elsewhere),
+            elsewhere,
             env={**os.environ, "PYTHONPATH": str(ROOT / "src")},
             stdout=subprocess.DEVNULL,
             stderr=subprocess.DEVNULL,

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import shlex
 import tempfile
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Final
 
-from tests.benchmarks.peers.commands import ABSENT, RECORDS, fill, in_turn
+from tests.benchmarks.peers.commands import RECORDS, fill, kcat_and_grep, tail
 from tests.benchmarks.peers.figures import Figures
 from tests.benchmarks.peers.places import Place
+from tests.benchmarks.peers.runs import Command, at_once, in_turn
 from tests.benchmarks.peers.tools import Tool
+from tests.support.clients.independent import Librdkafka
 
 TOPICS: Final = tuple(f"step-{number:02}" for number in range(12))
 PARTITIONS: Final = 12
@@ -18,27 +21,29 @@ CLUSTERS: Final = 20
 
 
 def topics(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
-    """The key is nowhere. kcat reads all topics at once, without the pause that it makes when its queue is full."""
+    """The key is in each topic once. Beside kcat ktui reads all partitions too."""
     for topic in TOPICS:
         fill(place.servers, topic, PARTITIONS, RECORDS // len(TOPICS))
-    commands = {"ktui": (*tools["ktui"].words, "tail", "step-*", "--key", ABSENT, "-b", place.servers)}
+    commands = {"ktui": tail(tools["ktui"], place, "step-*", "--all-partitions", times=len(TOPICS))}
     if "kcat" in tools:
-        kcat = f'"$0" -b {place.servers} -C -e -q -K : -X queued.min.messages=1000000 -X fetch.wait.max.ms=10'
-        script = f"for topic in {' '.join(TOPICS)}; do {kcat} -t $topic | grep ^{ABSENT}: & done; wait"
-        commands["kcat"] = ("sh", "-c", script, *tools["kcat"].words)
+        commands["kcat"] = kcat_and_grep(tools["kcat"], place, TOPICS)
     in_turn(commands, figures, "search_many", runs)
+    by_key = tail(tools["ktui"], place, "step-*", times=len(TOPICS))
+    in_turn({"ktui": by_key}, figures, "search_many_one", runs)
 
 
 def clusters(tools: Mapping[str, Tool], place: Place, figures: Figures, runs: int) -> None:
     """All profiles name this cluster; each has connections of its own. kcat asks all at once."""
+    partitions = len(Librdkafka(place.servers).look().partitions)
     with tempfile.TemporaryDirectory(prefix="ktui-peers-") as folder:
         config = Path(folder, "ktui", "config.toml")
         config.parent.mkdir()
         profiles = (f'[profiles.c{n}]\nbootstrap_servers = "{place.servers}"\n' for n in range(CLUSTERS))
         config.write_text("".join(profiles))
         home = ("env", f"XDG_CONFIG_HOME={folder}", f"XDG_STATE_HOME={folder}")
-        commands = {"ktui": (*home, *tools["ktui"].words, "status", "--all-profiles")}
+        ours = (*home, *tools["ktui"].words, "status", "--all-profiles")
+        commands = {"ktui": Command(ours, rf" 3/3 +\d+ +{partitions:,}\b", CLUSTERS)}
         if "kcat" in tools:
-            script = f'for n in $(seq {CLUSTERS}); do "$0" -L -b {place.servers} & done; wait'
-            commands["kcat"] = ("sh", "-c", script, *tools["kcat"].words)
+            theirs = at_once([f"{shlex.join(tools['kcat'].words)} -L -m 60 -b {place.servers}"] * CLUSTERS)
+            commands["kcat"] = Command(theirs, r"partition \d+, leader", CLUSTERS * partitions)
         in_turn(commands, figures, "clusters", runs)

@@ -1,0 +1,108 @@
+"""A command is timed only if it ends with the right code and prints the right answer."""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Iterable, Mapping
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
+
+import psutil
+
+from tests.benchmarks.peers.figures import Figures
+from tests.support.programs.terminal import ROOT
+
+WAIT_S: Final = 180.0
+ONCE_S: Final = 10.0
+"""What takes longer is measured once."""
+
+Words = tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Command:
+    """Its answer is right if it prints the pattern `answer` so many `times` and ends with one of `codes`."""
+
+    words: Words
+    answer: str
+    times: int = 1
+    codes: tuple[int, ...] = (0,)
+
+
+@dataclass(frozen=True, slots=True)
+class Ran:
+    """A process that gave the right answer."""
+
+    seconds: float
+    memory_mb: float
+
+
+def at_once(lines: Iterable[str]) -> Words:
+    """Runs these lines of the shell side by side, each into a file of its own; fails if any part of one fails."""
+    started = "".join(f"{line} >{number} & all+=($!); " for number, line in enumerate(lines))
+    return "bash", "-o", "pipefail", "-c", started + 'for one in "${all[@]}"; do wait "$one" || exit; done'
+
+
+def run(command: Command) -> Ran | str:
+    """What it took, or why that does not count."""
+    with tempfile.TemporaryDirectory(prefix="ktui-peers-") as folder:
+        code, ran = _timed(command.words, Path(folder))
+        printed = "".join(file.read_text(errors="replace") for file in sorted(Path(folder).iterdir()))
+    if ran.seconds > WAIT_S:
+        return f"not within {WAIT_S:.0f} s"
+    if code in command.codes and len(re.findall(command.answer, printed, re.MULTILINE)) == command.times:
+        return ran
+    sys.stderr.write(f"expected {command.answer!r} {command.times} times; it ended with {code}:\n")
+    sys.stderr.write(f"{printed[-1500:]}\n")
+    return "wrong answer" if code in command.codes else f"failed with {code}"
+
+
+def _timed(words: Words, folder: Path) -> tuple[int, Ran]:
+    env = {name: value for name, value in os.environ.items() if name != "PYTHONDONTWRITEBYTECODE"}
+    env["PYTHONPATH"] = str(ROOT / "src")
+    with (folder / "printed").open("wb") as file:
+        began = time.monotonic()
+        process = subprocess.Popen(
+            words, cwd=folder, env=env, stdin=subprocess.DEVNULL, stdout=file, stderr=file, process_group=0
+        )
+    watched, most = psutil.Process(process.pid), 0
+    try:
+        while process.returncode is None and time.monotonic() - began <= WAIT_S:
+            with contextlib.suppress(psutil.Error):
+                most = max(most, watched.memory_info().rss)
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                process.wait(0.005)
+        ran = Ran(time.monotonic() - began, most / 1e6)
+    finally:
+        if process.returncode is None:
+            os.killpg(process.pid, signal.SIGKILL)
+    return process.wait(), ran
+
+
+def in_turn(
+    commands: Mapping[str, Command], figures: Figures, row: str, runs: int, *, memory_row: str | None = None
+) -> None:
+    """The first round is not counted. A tool that fails once has no figure."""
+    taken: dict[str, list[Ran]] = {name: [] for name in commands}
+    for turn in range(runs + 1):
+        for name, before in tuple(taken.items()):
+            if before and before[0].seconds > ONCE_S:
+                continue
+            ran = run(commands[name])
+            if isinstance(ran, str):
+                figures.note(row, name, ran)
+                del taken[name]
+            elif turn or ran.seconds > ONCE_S:
+                before.append(ran)
+    for name, rounds in taken.items():
+        figures.note(row, name, [ran.seconds for ran in rounds])
+        if memory_row:
+            figures.note(memory_row, name, [ran.memory_mb for ran in rounds])
