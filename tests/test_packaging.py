@@ -64,9 +64,17 @@ def test_developers_run_the_versions_that_are_shipped() -> None:
     assert declared <= {entry.split("==")[0] for entry in shipped}
 
 
+def statements(node: ast.AST) -> Iterator[ast.AST]:
+    """At any depth. Most of a tree is expressions, which hold none."""
+    for child in ast.iter_child_nodes(node):
+        if not isinstance(child, ast.expr):
+            yield child
+            yield from statements(child)
+
+
 def imported(path: Path) -> Iterator[str]:
     """Top-level names that a file imports."""
-    for node in ast.walk(ast.parse(path.read_text())):
+    for node in statements(ast.parse(path.read_text())):
         if isinstance(node, ast.Import):
             yield from (alias.name.split(".")[0] for alias in node.names)
         elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
@@ -101,7 +109,7 @@ def test_no_function_is_long() -> None:
     long = {
         f"{in_repository(path)}:{node.lineno} {node.name}": node.end_lineno - node.lineno + 1
         for path in [*PACKAGE, *TESTS, ROOT / "dev.py"]
-        for node in ast.walk(ast.parse(path.read_text()))
+        for node in statements(ast.parse(path.read_text()))
         if isinstance(node, FUNCTIONS) and node.end_lineno and node.end_lineno - node.lineno >= 50
     }
     assert long == {}

@@ -34,16 +34,22 @@ def check_saved(
     chance = random.Random(file.name)
     for _ in range(times):
         text = texts(chance)
-        file.write_bytes(as_saved(text, chance))
+        write_anew(file, as_saved(text, chance))
         assert read(file) == expected, text
         data = as_saved(text, chance, UNMARKED)
-        file.write_bytes(data)
+        write_anew(file, data)
         found = read_or_told(read, file)
         if isinstance(found, AdapterError):
             assert str(file) in str(found), found
             assert "save it as UTF-8" in str(found), found
         else:
             assert found == expected, data
+
+
+def write_anew(file: Path, data: bytes) -> None:
+    """Linux waits for the disk when a file is overwritten, but not for a new one."""
+    file.unlink(missing_ok=True)
+    file.write_bytes(data)
 
 
 def read_or_told(read: Callable[[Path], object], file: Path) -> object:

@@ -9,7 +9,9 @@ from typing import Any, Final
 import pytest
 
 SOON_S: Final = 0.04
-"""A timer that is due by then belongs to what is under way: Textual paints sixty times a second, or leaves one out."""
+"""A timer that is due by then belongs to what is under way: a frame, or a step of an animation."""
+FRAME_S: Final = 0.004
+"""Instead of a sixtieth of a second, of which each key would wait for two or three."""
 LOOK_S: Final = 0.004
 PASSES: Final = 2
 """Rounds in which there was nothing to do, one after the other: another thread may just have said something."""
@@ -43,3 +45,4 @@ def look_instead_of_sleeping(patch: pytest.MonkeyPatch) -> None:
     """For all that Textual's pilot waits for."""
     patch.setattr("textual.pilot.wait_for_idle", until_quiet)
     patch.setattr("textual.app.wait_for_idle", until_quiet)
+    patch.setattr("textual.screen.UPDATE_PERIOD", FRAME_S)

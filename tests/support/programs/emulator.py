@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from typing import Final
 
 import pyte
-from wcwidth import wcswidth
+from wcwidth import wcswidth, wcwidth
 
 CSI: Final = re.compile(rb"\x1b\[([?<>=]?)([0-9;:]*)([ $!\"']?)([@-~])")
 UNFINISHED: Final = re.compile(rb"\x1b(\[[?<>=]?[0-9;:]*[ $!\"']?)?\Z")
@@ -51,6 +51,16 @@ class NoticingScreen(pyte.Screen):
     def draw(self, data: str) -> None:
         self.overflows += self.cursor.x + max(0, wcswidth(data)) > self.columns
         super().draw(data)
+
+    def text_of(self, row: int) -> str:
+        """One row of `display`, which makes all rows anew and measures every cell."""
+        line = self.buffer[row]
+        shown, is_covered = [], False
+        for cell in (line[column].data for column in range(self.columns)):
+            if not is_covered:
+                shown.append(cell)
+            is_covered = not is_covered and not cell.isascii() and wcwidth(cell[0]) == 2
+        return "".join(shown)
 
 
 class Emulator:
@@ -124,8 +134,13 @@ class Emulator:
         self._stream.feed(data)
 
     def _show(self) -> None:
-        """Dear: once a frame."""
-        self.lines, self._has_drawn = list(self._screen.display), False
+        """Once a frame, and only the rows that were drawn on."""
+        screen = self._screen
+        self.lines = [
+            screen.text_of(row) if row in screen.dirty else old for row, old in enumerate(self.lines)
+        ]
+        screen.dirty.clear()
+        self._has_drawn = False
 
     def _feed_parts(self, data: bytes) -> Iterator[bytes]:
         shown = 0

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ast
 import importlib
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 
 import pytest
@@ -23,7 +24,12 @@ WITHOUT_CLIENTS = ("aiokafka.conn", "aiokafka.abc", "aiokafka.errors", "aiokafka
 """Modules of aiokafka that send nothing themselves but ApiVersions and logins."""
 
 
-def imports() -> Iterator[tuple[Path, str]]:
+@cache
+def imports() -> tuple[tuple[Path, str], ...]:
+    return tuple(_imports())
+
+
+def _imports() -> Iterator[tuple[Path, str]]:
     """Every module that is imported in the adapters; the sandbox fills clusters of its own, with producers."""
     for file in sorted(ADAPTERS.rglob("*.py")):
         if "sandbox" in file.relative_to(ADAPTERS).parts:

@@ -1,0 +1,24 @@
+"""Style sheets are parsed once in a process: Textual would parse them for each of a thousand apps."""
+
+from __future__ import annotations
+
+from typing import Any, Final
+
+import pytest
+from textual.css.model import RuleSet
+from textual.css.stylesheet import Stylesheet
+
+_PARSE: Final = Stylesheet._parse_rules
+_parsed: Final[dict[object, list[RuleSet]]] = {}
+
+
+def _parse_once(sheet: Stylesheet, *source: Any, **options: Any) -> list[RuleSet]:
+    """The rules depend on nothing but the source and the variables of the theme."""
+    key = (source, tuple(options.items()), tuple(sheet._variables.items()))
+    if (rules := _parsed.get(key)) is None:
+        rules = _parsed[key] = _PARSE(sheet, *source, **options)
+    return rules
+
+
+def parse_styles_once(patch: pytest.MonkeyPatch) -> None:
+    patch.setattr(Stylesheet, "_parse_rules", _parse_once)
