@@ -21,7 +21,6 @@ from tests.support.clients.independent import Librdkafka
 from tests.support.programs.recorder import Recorder
 
 HERE: Final = Path(__file__).parent
-FIXTURE_OF: Final = {Mode.KRAFT: "kraft", Mode.ZOOKEEPER: "zookeeper_cluster"}
 HEAL_TIMEOUT_S: Final = 300.0
 ASK_TIMEOUT_S: Final = 5.0
 ASK_PAUSE_S: Final = 0.2
@@ -109,13 +108,9 @@ def pytest_generate_tests(metafunc: pytest.Metafunc) -> None:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Mark the tests that ask for a cluster by its name; what fails on real servers is tried once more, and told."""
+    """Mark the tests that ask for a shared cluster; what fails on real servers is tried once more, and told."""
     for item in items:
-        names = getattr(item, "fixturenames", ())
-        for mode, fixture in FIXTURE_OF.items():
-            if fixture in names:
-                item.add_marker(getattr(pytest.mark, mode.value))
-        if "sandboxes" in names:
+        if "sandboxes" in getattr(item, "fixturenames", ()):
             item.add_marker(pytest.mark.integration)
         if item.get_closest_marker("integration"):
             item.add_marker(pytest.mark.flaky(reruns=1))
@@ -170,18 +165,6 @@ def sandboxes(
     yield shared
     shared.stop()
     shutil.rmtree(folder, ignore_errors=True)
-
-
-@pytest.fixture(scope="module")
-def kraft(sandboxes: SharedSandboxes) -> Sandbox:
-    """Three brokers and three controllers."""
-    return sandboxes.of(Mode.KRAFT)
-
-
-@pytest.fixture(scope="module")
-def zookeeper_cluster(sandboxes: SharedSandboxes) -> Sandbox:
-    """Three brokers and one ZooKeeper."""
-    return sandboxes.of(Mode.ZOOKEEPER)
 
 
 @pytest.fixture(

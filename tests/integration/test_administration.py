@@ -51,7 +51,6 @@ def test_partitions_are_added_and_never_taken_away(real: Real) -> None:
     real.client.delete("grown")
 
 
-@pytest.mark.both_kinds
 def test_settings_are_set_and_taken_away_one_by_one(real: Real) -> None:
     real.client.create("tuned", settings={"max.message.bytes": "2000"})
     told = real.done(

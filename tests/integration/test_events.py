@@ -122,8 +122,9 @@ def test_topics_that_come_grow_change_and_go(cluster: Sandbox) -> None:
         assert reader.end(signal.SIGTERM) == 143
 
 
-def test_a_reader_that_goes_away_ends_it_quietly(kraft: Sandbox) -> None:
-    command = ktui("events", "--json", "-b", kraft.bootstrap_servers)
+@pytest.mark.kraft
+def test_a_reader_that_goes_away_ends_it_quietly(cluster: Sandbox) -> None:
+    command = ktui("events", "--json", "-b", cluster.bootstrap_servers)
     process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
     assert process.stdout is not None
     assert process.stderr is not None

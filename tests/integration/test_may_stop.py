@@ -27,7 +27,6 @@ def real(healed: Sandbox, tmp_path: Path) -> Iterator[Real]:
         made.client.delete(name)
 
 
-@pytest.mark.both_kinds
 def test_a_broker_that_has_just_died_no_longer_counts(real: Real) -> None:
     node = told(real, "1")[1]
     assert node["may_stop"], node

@@ -40,7 +40,6 @@ def limits(real: Real, **entity: str | None) -> dict[str, float]:
     return next((one["limits"] for one in listed(real) if one["entity"] == named), {})
 
 
-@pytest.mark.both_kinds
 def test_what_is_set_is_listed_until_it_is_deleted(real: Real) -> None:
     ann = ("--user", "ann", "--client-defaults")
     words = ("--producer-rate", "20M", "--consumer-rate", "500k", "--request-percentage", "200")

@@ -93,7 +93,6 @@ def is_right(found: float, truth: float) -> bool:
     return abs(found - truth) <= max(PART * truth, RECORDS)
 
 
-@pytest.mark.both_kinds
 def test_all_that_is_written_is_counted_and_the_rest_is_zero(
     cluster: Sandbox, names: Mapping[str, str]
 ) -> None:

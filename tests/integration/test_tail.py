@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import replace
 
+import pytest
+
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import EARLIEST, Back, Offset
@@ -32,6 +34,7 @@ def write_of_every_kind(cluster: Sandbox, name: str, count: int = 300) -> list[S
     return sent
 
 
+@pytest.mark.both_kinds
 def test_everything_comes_out_as_it_went_in(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(4)
     sent = write_of_every_kind(cluster, name)

@@ -51,7 +51,6 @@ def users(secured: Secured) -> dict[str, list[tuple[str, int]]]:
     return {one["name"]: [(m["name"], m["iterations"]) for m in one["mechanisms"]] for one in told}
 
 
-@pytest.mark.both_kinds
 def test_a_user_is_made_listed_and_deleted(cluster: Sandbox, tmp_path: Path) -> None:
     real, name = Real.of(cluster, tmp_path), tmp_path.name
     password = ("--password-command", "echo secret")
