@@ -170,11 +170,8 @@ def take(lock: int, mode: int) -> None:
     try:
         fcntl.flock(lock, mode | fcntl.LOCK_NB)
     except BlockingIOError:
-        step(
-            "waiting for another dev.py, which is "
-            + ("using" if mode == fcntl.LOCK_EX else "making")
-            + " .venv"
-        )
+        doing = "using" if mode == fcntl.LOCK_EX else "making"
+        step(f"waiting for another dev.py, which is {doing} .venv")
         fcntl.flock(lock, mode)
 
 
@@ -226,7 +223,8 @@ def word_run(arguments: list[str]) -> None:
 
 def word_test(arguments: list[str]) -> None:
     """the tests, those on one real cluster of each kind included"""
-    become_module("pytest", *TWO_AT_A_TIME, "--durations=40", "-m", "not matrix and not bench", *arguments)
+    chosen = "not thorough and not matrix and not bench"
+    become_module("pytest", *TWO_AT_A_TIME, "--durations=40", "-m", chosen, *arguments)
 
 
 def word_unit(arguments: list[str]) -> None:

@@ -8,16 +8,18 @@ import os
 import shutil
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Generator, Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
 from xdist.scheduler import LoadScopeScheduling
 
+from ktui.adapters.common.garbage import collect_in_short_steps
+from tests.support.parsed_styles import parse_styles_once
 from tests.support.quiet_loop import look_instead_of_sleeping
 
-pytest_plugins = ["tests.support.figures"]
+pytest_plugins = ["tests.support.figures", "tests.support.only_in_test_all"]
 
 REAL_SERVERS = ("integration", "matrix", "bench")
 REAL_SERVERS_TIMEOUT_S = 1800
@@ -88,10 +90,21 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     items.sort(key=lambda item: ROUNDS.index(round_of(item)))
 
 
+@pytest.hookimpl(wrapper=True)
+def pytest_collection() -> Generator[None, object, object]:
+    """What is imported stays: there is little garbage to look for."""
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.enable()
+
+
 def pytest_collection_finish() -> None:
     """Keep the collector away from ten thousand tests and their modules: it would go through them again and again."""
     gc.collect()
     gc.freeze()
+    collect_in_short_steps()  # As ktui does, and so as every test after the first that runs a command.
 
 
 class ByCluster(LoadScopeScheduling):  # type: ignore[misc]
@@ -127,9 +140,10 @@ def own_home(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) ->
 
 @pytest.fixture(autouse=True)
 def quiet_by_facts(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Have Textual's pilot look whether all is done: it would sleep, several times for each key."""
+    """Have Textual's pilot look whether all is done: it would sleep, several times for each key. Parse styles once."""
     if not needs_servers(request.node):
         look_instead_of_sleeping(monkeypatch)
+        parse_styles_once(monkeypatch)
 
 
 @pytest.fixture(autouse=True)

@@ -2,7 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+import re
+from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
 from typing import Final
 
@@ -22,14 +23,20 @@ ROUNDS: Final = 10
 """More than any layout needs until it stands still."""
 
 
+@pytest.mark.parametrize("sizes", ["smallest", "all"])
 @pytest.mark.parametrize("make", ALL, ids=lambda make: make.__name__)
-async def test_screens_look_as_they_did(make: Callable[[], State], request: pytest.FixtureRequest) -> None:
+async def test_screens_look_as_they_did(
+    make: Callable[[], State], sizes: str, request: pytest.FixtureRequest
+) -> None:
+    if sizes != "all" and request.config.getoption("--renew-snapshots"):
+        pytest.skip("a file holds all sizes")
     state = make()
+    shown_at, left_out = (state.sizes, ()) if sizes == "all" else (state.sizes[:1], state.sizes[1:])
     seen = dict.fromkeys(state.places, "")
     async with console(size=state.sizes[0], **state.settings) as shown:
         await tell(shown, state)
         looks = Looks(shown.app.current_theme)
-        for columns, rows in state.sizes:
+        for columns, rows in shown_at:
             await shown.pilot.resize_terminal(columns, rows)
             for place in state.places:
                 strips = await look_at(shown, place)
@@ -38,7 +45,7 @@ async def test_screens_look_as_they_did(make: Callable[[], State], request: pyte
     found = {str(place.screen): text for place, text in seen.items()}
     if request.config.getoption("--renew-snapshots"):
         renew(FOLDER / make.__name__, found)
-    compare(FOLDER / make.__name__, found)
+    compare(FOLDER / make.__name__, found, left_out)
 
 
 async def tell(shown: Console, state: State) -> None:
@@ -88,13 +95,14 @@ def renew(folder: Path, found: dict[str, str]) -> None:
         (folder / f"{name}.txt").write_text(text, encoding="utf-8")
 
 
-def compare(folder: Path, found: dict[str, str]) -> None:
+def compare(folder: Path, found: dict[str, str], left_out: Sequence[tuple[int, int]]) -> None:
     assert set(found) == set(kept(folder)), f"{folder}: see python3 dev.py snapshots"
     for name, text in found.items():
         file = folder / f"{name}.txt"
-        assert text == file.read_text(encoding="utf-8"), (
-            f"{file}: if it ought to, run python3 dev.py snapshots"
-        )
+        expected = file.read_text(encoding="utf-8")
+        for columns, rows in left_out:
+            expected = re.split(f"(?m)^{columns}x{rows}$", expected)[0]
+        assert text == expected, f"{file}: if it ought to, run python3 dev.py snapshots"
 
 
 def kept(folder: Path) -> Iterator[str]:
