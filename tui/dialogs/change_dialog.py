@@ -13,7 +13,8 @@ from ktui.adapters.changes.change import Change, ConfirmKind
 from ktui.adapters.changes.plan import ChangeProgress, Plan
 from ktui.adapters.changes.registry import operation_of
 from ktui.adapters.changes.topics.several import MOST
-from ktui.adapters.common.errors import AdapterError, NotSupported
+from ktui.adapters.common.errors import AdapterError, NotSupported, Refused
+from ktui.adapters.protocol.error_codes import Code
 from ktui.tui.console.asking import on_feed
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_plan import READING, outcome_lines, plan_lines, went_well, where_line
@@ -36,6 +37,9 @@ LINE_S: Final = 3.0
 """How long each line of what was done stays on the screen."""
 UNREAD_S: Final = 60.0
 """What went wrong stands for longer: nobody may have looked."""
+AGAIN_S: Final = 2.0
+"""Between two looks whether the members of a group are gone."""
+_WAITING: Final = line(Run("Leave this open: the plan comes when the group has no members.", Tone.ACCENT))
 
 
 class ChangeDialog(ConfirmName):
@@ -92,9 +96,24 @@ class ChangeDialog(ConfirmName):
 
     def on_mount(self) -> None:
         super().on_mount()
-        self._planning = asyncio.create_task(on_feed(self._state.feed, self._plan))
+        self._planning = asyncio.create_task(self._plan_when_possible())
         self._planning.add_done_callback(_mark_as_seen)
         self.run_worker(self._show_plan(self._planning), exit_on_error=False)
+
+    async def _plan_when_possible(self) -> Plan:
+        """Members of a group are waited for: whoever stops them need not ask again."""
+        settings = self._state.settings
+        while True:
+            try:
+                return await on_feed(self._state.feed, self._plan)
+            except Refused as refused:
+                if refused.code != Code.NON_EMPTY_GROUP:
+                    raise
+                where = where_line(self._subject, settings.name, settings.environment)
+                self.wait((where, line(Run(f"▲ {safe(str(refused))}", Tone.WARN)), _WAITING))
+                await asyncio.sleep(AGAIN_S)
+                if not self.is_open:
+                    raise
 
     async def _plan(self, cluster: Cluster) -> Plan:
         """With the cluster's own word, where it can be tried without being done."""

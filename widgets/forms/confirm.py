@@ -100,6 +100,21 @@ class ConfirmName(Dialog[bool]):
     def set_body(self, lines: Sequence[Line]) -> None:
         self._awaits_body = False
         self._show(self._body, lines)
+        if self.is_attached and not (self._entry.display or self.is_refused):
+            self._prompt.display = self._entry.display = True
+            self._act.block(self._locked)
+            self._typed_name.focus()
+
+    def wait(self, lines: Sequence[Line]) -> None:
+        """Say why the body is not there yet. Until it is nothing can be typed, and nothing typed counts."""
+        self._show(self._body, lines)
+        if self.is_attached and self._entry.display:
+            with self.prevent(LineInput.Changed):
+                self._typed_name.value = ""
+            self._prompt.display = self._entry.display = False
+            self._act.block("waiting")
+            self.set_status(())
+            self._body.focus()
 
     def set_status(self, lines: Sequence[Line]) -> None:
         self._show(self._status, lines[-MOST_STATUS_LINES:])

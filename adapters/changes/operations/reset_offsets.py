@@ -81,7 +81,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     )
     did = "set"
     fields = FIELDS
-    intro = "You see each offset first; it is refused while the group has members."
+    intro = "You see each offset first, as soon as the group has no members."
 
     def asked(self, values: Values) -> ResetOffsets:
         (way, value), only = values["aim"], values["only"]

@@ -16,10 +16,12 @@ from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.watch import Patience
 from ktui.adapters.connections.target import Target
+from ktui.tui.dialogs import change_dialog
 from ktui.tui.text.times import Times
 from ktui.tui.views.acls import view as access
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_groups import READ, LittleGroups, with_groups
+from tests.adapters.changes.operations.test_groups import MEMBER
 from tests.tui.builders import NOW, small
 from tests.tui.harness import Console, console
 from tests.tui.made_up_groups import BILLING, view
@@ -77,6 +79,23 @@ async def test_offsets_are_set_after_each_was_shown(stage: Stage) -> None:
         await ui.press("enter")
         await ui.until(lambda: "Set the offsets of billing in 2 partitions." in ui.text)
         assert list(stage.groups.offsets["billing"].values()) == [7, 7]
+
+
+async def test_the_plan_waits_until_the_members_are_gone(
+    stage: Stage, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(change_dialog, "AGAIN_S", 0.05)
+    stage.groups.members["billing"] = [MEMBER]
+    async with on_billing(stage) as ui:
+        await opened(ui, "R")
+        await ui.press("left", "ctrl+s")
+        await ui.until(lambda: "Leave this open" in ui.text)
+        assert "Type yes" not in ui.text
+        del stage.groups.members["billing"]
+        await ui.until(lambda: "orders 0   3 → 0" in ui.text)
+        await ui.type("yes")
+        await ui.press("enter")
+        await ui.until(lambda: list(stage.groups.offsets["billing"].values()) == [0, 0])
 
 
 async def test_what_the_form_opens_on_rewinds_nothing(stage: Stage) -> None:
