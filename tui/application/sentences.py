@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any, Final
 
 from textual.app import App
@@ -29,12 +31,26 @@ class SpeakingApp(App[Any]):
         if not self._stands(text):
             self.notify(text, timeout=SHOWN_S, markup=False)
 
+    @contextmanager
+    def saying(self, sentence: str) -> Iterator[None]:
+        """A sentence that stands for as long as something is under way."""
+        text = safe(sentence)
+        self.notify(text, timeout=KEPT_S if hasattr(self, "_unnotify") else SHOWN_S, markup=False)
+        try:
+            yield
+        finally:
+            self.call_later(self._take_back, text)  # Behind the message that shows it.
+
+    def _take_back(self, text: str) -> None:
+        for standing in self._standing():
+            if standing.message == text:
+                self._unnotify(standing)
+
     def remark(self, sentence: str) -> None:
         """Say what a key did, in place of the previous key's remark."""
         text = safe(sentence)
-        for standing in self._standing():
-            if standing.message == self._remarked != text:
-                self._unnotify(standing)
+        if self._remarked != text:
+            self._take_back(self._remarked)
         self._remarked = text
         self.say(sentence)
 

@@ -56,7 +56,7 @@ class View(Vertical):
         self.places: Sequence[Place] = ()
         """The way here, and what is shown."""
         self._inputs_before = 0
-        self._offers: frozenset[str] = frozenset()
+        self._offers: tuple[frozenset[str], Mapping[str, str]] = (frozenset(), self.KEYS)
 
     def compose(self) -> ComposeResult:
         yield self.title_line
@@ -85,7 +85,7 @@ class View(Vertical):
         """The picture, the time or the user's choice has changed."""
         self.show_title()
         self.show_faults()
-        offers = self.offers()
+        offers = self.offers(), self.first_keys()
         if offers != self._offers:
             self._offers = offers
             self.post_message(OffersChanged())

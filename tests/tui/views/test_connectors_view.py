@@ -16,6 +16,7 @@ from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors import watch
 from ktui.adapters.connectors.clusters import workers_of
 from ktui.tui.actions.page_stack import Place, ScreenName
+from ktui.tui.application.sentences import KEPT_S
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.tui.builders import small, without_broker_2
@@ -124,8 +125,9 @@ async def test_what_failed_is_restarted_by_one_key(stub: StubWorker, ui: Console
     await ui.press("A")
     await ui.until(lambda: "bad is restarted and runs." in ui.text)
     assert stub.changes == ["POST /connectors/bad/restart?includeTasks=true&onlyFailed=true"]
-    await ui.until(lambda: "● OK" in ui.header)
+    await ui.until(lambda: "● OK" in ui.header and "A restart" not in ui.keys)
     await ui.press("A")
+    await ui.until(lambda: "Nothing was restarted" in ui.text)
     assert len(stub.changes) == 1
 
 
@@ -133,10 +135,12 @@ async def test_keys_do_not_wait_for_a_worker_that_is_silent(stub: StubWorker, ui
     await go(ui, "connectors", CAUSE)
     stub.goes_on.clear()
     await ui.press("A")
+    await ui.until(lambda: "Restarting what failed of bad…" in ui.text)
+    assert [each.timeout for each in ui.app._notifications] == [KEPT_S]
     await ui.press("2")
     assert ui.lines[2].startswith("Brokers")
     stub.goes_on.set()
-    await ui.until(lambda: "bad is restarted and runs." in ui.text)
+    await ui.until(lambda: "bad is restarted and runs." in ui.text and "Restarting" not in ui.text)
 
 
 async def test_what_fails_again_says_so(stub: StubWorker, ui: Console) -> None:

@@ -62,8 +62,8 @@ def _at_once(kind: Kind, doing: str) -> Open:
             return await cluster.operator.apply(plan)
 
         app.opens_no_more()
-        app.say(f"{doing} {safe(here.name)}…")
-        outcome = await on_feed(app.state.feed, make)
+        with app.saying(f"{doing} {here.name}…"):
+            outcome = await on_feed(app.state.feed, make)
         tell = app.say if outcome.is_done else partial(app.refuse, was_made=True)
         tell(safe(" ".join((outcome.sentence, *outcome.notes))))
 

@@ -22,7 +22,7 @@ from ktui.tui.kinds.connectors import ConnectorHere
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors import page_rows
 from ktui.tui.views.connectors.lines import failures
-from ktui.tui.views.connectors.view import ON_CONNECTOR, unknown_text
+from ktui.tui.views.connectors.view import ON_CONNECTOR, keys_on, unknown_text
 from ktui.tui.views.fresh_reader import FreshReader
 from ktui.tui.views.groups import group_rows
 from ktui.tui.views.help_page import HelpPage
@@ -211,11 +211,12 @@ class ConnectorView(TabbedView):
         if found is None:
             return frozenset()
         offered = {"next-tab", "copy", "filter", *ON_CONNECTOR}
-        if found.can_restart:
-            offered.add("restart-connector")
         if self._leads_somewhere(found):
             offered.add("open")
         return frozenset(offered)
+
+    def first_keys(self) -> Mapping[str, str]:
+        return keys_on(self._connector, self.KEYS)
 
     def _leads_somewhere(self, found: Connector) -> bool:
         if self.tab == ConnectorTab.TASKS:

@@ -31,7 +31,7 @@ from ktui.widgets.text.fitting import wrap_line
 _SCROLLBAR: Final = 1
 ON_CONNECTOR: Final = frozenset({
     "pause-connector", "resume-connector", "stop-connector", "delete-connector", "delete",
-    "edit-connector", "edit-config",
+    "edit-connector", "edit-config", "restart-connector",
 })  # fmt: skip
 
 
@@ -40,6 +40,12 @@ def unknown_text(view: ConnectorsView) -> str:
     if not view.is_asked:
         return "Give --kafka-connect http://HOST:8083, or kafka_connect in the profile."
     return safe(view.reason or "Asking for the connectors…")
+
+
+def keys_on(connector: Connector | None, keys: Mapping[str, str]) -> Mapping[str, str]:
+    """A restart is advised only where something failed; elsewhere its key says that nothing did."""
+    can_restart = connector is not None and connector.can_restart
+    return {name: words for name, words in keys.items() if can_restart or name != "restart-connector"}
 
 
 class ConnectorListView(DetailedTableView):
@@ -127,8 +133,10 @@ class ConnectorListView(DetailedTableView):
         create = {"create-connector"} if self.state.connectors.connectors is not None else set()
         if found is None:
             return super().offers() | create
-        restart = {"restart-connector"} if found.can_restart else set()
-        return super().offers() | create | restart | ON_CONNECTOR | {"open"}
+        return super().offers() | create | ON_CONNECTOR | {"open"}
+
+    def first_keys(self) -> Mapping[str, str]:
+        return keys_on(self._here(), self.KEYS)
 
     def chosen(self) -> Selection:
         found = self._here()
