@@ -9,6 +9,7 @@ from textual import on
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.problems.model import Kind
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.cells.rates import RATE, RateLook
@@ -40,7 +41,7 @@ class BrokersView(DetailedTableView):
             ("fenced", "answers, but the controller lets it lead nothing"),
         ),
         (
-            ("open", "its partitions"),
+            ("open", "its partitions, the largest first"),
             ("describe", "settings and log directories"),
             ("history", "what it did"),
         ),
@@ -67,12 +68,12 @@ class BrokersView(DetailedTableView):
         self._order: Sequence[int] = ()
         self._ordered_by: tuple[str, bool] | None = None
         self._ordered_at = 0.0
-        self._down: frozenset[int] = frozenset()
-        """Those that were not up when the screen was opened last."""
+        self._troubled: frozenset[int] = frozenset()
+        """Those that were not up, or full, when the screen was opened last."""
         self._seeks_trouble = False
 
     def show_place(self, place: Place) -> None:
-        """Begins at a broker that went since it was opened last."""
+        """Begins at a broker that went or ran full since it was opened last."""
         self._seeks_trouble = True
         super().show_place(place)
 
@@ -119,13 +120,15 @@ class BrokersView(DetailedTableView):
         super().show_model(model)
         if self._seeks_trouble and self.state.snapshot.brokers_loaded:
             self._seeks_trouble = False
-            self._select_who_left(seeks=self.is_untouched)
+            self._select_trouble(seeks=self.is_untouched)
 
-    def _select_who_left(self, *, seeks: bool) -> None:
+    def _select_trouble(self, *, seeks: bool) -> None:
         down = frozenset(each.id for each in self.state.snapshot.brokers if each.state is not BrokerState.UP)
-        if seeks and down - self._down:
-            self.table.move_to_key(min(down - self._down))
-        self._down = down
+        full = {each.about.broker for each in self.state.problems.of(Kind.DISK_FULL)}
+        troubled = down | {broker for broker in full if broker is not None}
+        if seeks and (new := down - self._troubled or troubled - self._troubled):
+            self.table.move_to_key(min(new))
+        self._troubled = troubled
 
     def update_view(self) -> None:
         line = brokers.controllers_line(self.state.snapshot)

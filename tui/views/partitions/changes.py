@@ -11,12 +11,14 @@ from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperatio
 from ktui.adapters.changes.reassignments.partition_selection import Running, not_preferred
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.wanted import OFF_BROKER
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.problems.model import Kind
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.asking import on_feed
 from ktui.tui.dialogs.host import PATIENCE_S, DialogHost, show_change
 from ktui.tui.dialogs.opening import fill_in
 from ktui.tui.kinds.brokers import BrokerHere
-from ktui.tui.text.formats import counted
+from ktui.tui.text.formats import counted, size
 from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
@@ -61,7 +63,27 @@ async def move(app: DialogHost, chosen: Selection) -> None:
     count = sum(map(len, chosen.partitions.values()))
     here = {"topics": chosen.partitions} if count else {}
     about = f"Move {counted(count, 'partition') if count else 'partitions'}"
+    if broker is not None and not (count or broker.topic):
+        is_full = any(each.about.broker == broker.id for each in app.state.problems.of(Kind.DISK_FULL))
+        if found := await asyncio.to_thread(first_to_go, app.state.newest, broker.id, is_full=is_full):
+            offered["topics"] = safe(found[0])
+            about += f": the largest topic that can leave has {size(found[1])} here"
     await fill_in(app, ReassignOperation(), here, about, offered=offered, finish=finish)
+
+
+def first_to_go(snapshot: ClusterSnapshot, broker: int, *, is_full: bool) -> tuple[str, int] | None:
+    """The largest topic that another broker can take, and its bytes there; None: everything is meant.
+
+    A topic is meant where the disk is full, and where the broker cannot be emptied anyway.
+    """
+    up = {each.id for each in snapshot.brokers if each.state is BrokerState.UP}
+    held = snapshot.sizes.replicas.get(broker, {}) if broker in up else {}
+    topics = list(filter(None, map(snapshot.topics.get, held)))
+    free = [topic for topic in topics if (topic.replication_factor or len(up)) < len(up)]
+    if len(free) == len(topics) and not is_full:
+        return None
+    sizes = ((topic.name, sum(held[topic.name].values())) for topic in free if not topic.is_internal)
+    return max(sizes, key=lambda each: each[1], default=None)
 
 
 async def _running(cluster: Cluster) -> Running:

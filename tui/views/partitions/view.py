@@ -10,7 +10,6 @@ from textual import on
 
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.problems.model import Kind
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.actions.selected import Selection, by_topic
 from ktui.tui.cells.partition_cells import BrokerStates
@@ -248,7 +247,7 @@ class BrokerView(PartitionTableView):
         if isinstance(place.subject, int) and place.subject != self._broker:
             self._broker, self._ask = place.subject, PartitionQuestion.ALL
             self.marks = frozenset()
-            self.sort = (self._first_order(place.subject), False)
+            self.sort, self._stays_on_top = (self._first_order(place.subject), False), True
             self.set_filter("")
         super().show_place(place)
 
@@ -257,12 +256,11 @@ class BrokerView(PartitionTableView):
         return () if self.sort == (self._first_order(self._broker), False) else super().sort_remark()
 
     def _first_order(self, broker: int) -> str:
-        """Of one that is not up the worst partitions come first, of a full one the largest."""
+        """Of one that is not up the worst partitions come first, else the largest, where sizes are known."""
         known = self.state.snapshot.broker(broker)
         if known is not None and known.state is not BrokerState.UP:
             return "health"
-        is_full = any(problem.about.broker == broker for problem in self.state.problems.of(Kind.DISK_FULL))
-        return SIZE if is_full else "topic"
+        return SIZE if self.state.snapshot.sizes.replicas.get(broker) else "topic"
 
     @property
     def measured(self) -> int:
