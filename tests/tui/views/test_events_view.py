@@ -37,6 +37,7 @@ async def test_nothing_has_happened_yet() -> None:
         assert "Nothing has been read yet." in running.text
         await show(running, cluster_at_noon())
         assert "Nothing has happened since this console began to watch." in running.text
+        assert "ktui replay --metadata-log DIR" in running.text
         assert running.line_with("Events").startswith("Events  0 changes since 13:55:00")
 
 

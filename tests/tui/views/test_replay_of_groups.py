@@ -60,7 +60,7 @@ async def test_a_live_console_opens_what_was_recorded_of_its_cluster(
         await command(running, "earlier never")
         await shows(running, "is not a moment")
         await running.press("7")
-        await shows(running, ":earlier shows what came before")
+        await shows(running, "What came before is recorded: :earlier")
         assert state.wanted_past is None
         await command(running, "seek 2023-11-14T22:14:05Z")
         await running.until(lambda: running.app.wants_another_cluster)

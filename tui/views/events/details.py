@@ -1,10 +1,12 @@
-"""What stands below the events: what the selected story set off, in its own order."""
+"""What stands below the events: what the selected story set off, in its own order, and where the past is."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from typing import Final
 
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.timeline.entries import Entry
 from ktui.adapters.timeline.kinds import Kind
 from ktui.adapters.timeline.story import Story
 from ktui.tui.text.event_words import consequences, entry_tone, outcome, story_tone, time_words, title
@@ -12,7 +14,7 @@ from ktui.tui.text.formats import number
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.events.rows import EventLook, in_two_cells, is_folded
 from ktui.widgets.text.cells import Line, Run, Tone
-from ktui.widgets.text.fitting import fit, text_width
+from ktui.widgets.text.fitting import fit, text_width, wrap_line
 
 _LEAST_ABOUT: Final = 14
 _INDENT: Final = "   "
@@ -22,6 +24,26 @@ def _tone(kind: Kind) -> Tone:
     """Only what is bad stands out: nearly every line of a lost broker would be a warning."""
     tone = entry_tone(kind)
     return tone if tone is Tone.BAD else Tone.NORMAL
+
+
+def past_lines(mode: Mode, *, is_recorded: bool) -> Sequence[Line]:
+    """Where to find what happened before this console came."""
+
+    def way(words: str, command: str) -> Line:
+        return (Run(words, Tone.MUTED), Run(command, Tone.KEY))
+
+    if is_recorded:
+        return (way("What came before is recorded: ", ":earlier 02:14"),)
+    record = way("What came before is not recorded here. From now on: ", "ktui watch --record FOLDER")
+    replay = way("A KRaft controller has it: ", "ktui replay --metadata-log DIR --from 02:14")
+    return (record,) if mode is Mode.ZOOKEEPER else (record, replay)
+
+
+def entry_lines(entry: Entry, look: EventLook, width: int) -> Sequence[Line]:
+    """One change, whole."""
+    above = heading((Run(time_words(entry, look.times, look.now), Tone.MUTED),), width)
+    text = Run(" ".join(in_two_cells(entry)), _tone(entry.kind))
+    return (above, *((Run(_INDENT), *part) for part in wrap_line((text,), width - len(_INDENT) - 1)))
 
 
 def story_lines(story: Story, look: EventLook, width: int, height: int) -> Sequence[Line]:
@@ -47,4 +69,5 @@ def story_lines(story: Story, look: EventLook, width: int, height: int) -> Seque
     left = story.size - shown
     if left:
         lines.append((Run(f"{_INDENT}and {number(left)} more", Tone.MUTED),))
-    return (above, *lines)
+    wrapped = [part for one in lines for part in wrap_line(one, width)]
+    return (above, *(wrapped if len(wrapped) <= room else lines))

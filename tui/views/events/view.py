@@ -7,6 +7,7 @@ from collections.abc import Mapping, Sequence
 from typing import ClassVar
 
 from textual import on
+from textual.widget import Widget
 
 from ktui.adapters.timeline.entries import Entry
 from ktui.tui.actions.page_stack import Place, ScreenName
@@ -17,13 +18,14 @@ from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import Steps
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.events import rows as events
-from ktui.tui.views.events.details import story_lines
+from ktui.tui.views.events.details import entry_lines, past_lines, story_lines
 from ktui.tui.views.events.export import folded_text, raw_lines
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Go, Say
+from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.tables.big_table import BigTable
 from ktui.widgets.tables.rows import RowModel
-from ktui.widgets.text.cells import Line, Run, Tone
+from ktui.widgets.text.cells import Line
 
 
 class EventsView(DetailedTableView):
@@ -39,6 +41,7 @@ class EventsView(DetailedTableView):
     )
     KEYS: ClassVar[Mapping[str, str]] = {"open": "open", "filter": "filter", "export": "export"}
     COLUMNS = events.COLUMNS
+    KEEPS_DETAILS = True
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -46,7 +49,10 @@ class EventsView(DetailedTableView):
         self._opened: set[int] = set()
         self._broker: int | None = None
         self._search = events.StorySearch(NameFilter())
-        self._has_past = False
+        self._past = LinesPanel(wrap=True, classes="footnote")
+
+    def content(self) -> Sequence[Widget]:
+        return (*super().content(), self._past)
 
     def show_place(self, place: Place) -> None:
         """Of everything, or of one broker."""
@@ -54,7 +60,11 @@ class EventsView(DetailedTableView):
         if broker != self._broker:
             self._broker = broker
             self._search = events.StorySearch(self.name_filter, broker)
-        self._has_past = self.state.player is None and is_recorded(self.state.settings.name)
+        self._past.display = self.state.player is None
+        if self._past.display:
+            self._past.show(
+                past_lines(self.state.snapshot.mode, is_recorded=is_recorded(self.state.settings.name))
+            )
         super().show_place(place)
 
     def set_filter(self, text: str) -> None:
@@ -67,30 +77,20 @@ class EventsView(DetailedTableView):
         return events.EventRows(chosen, events.EventLook(state.times, state.now()))
 
     def details(self) -> Steps[Sequence[Line]]:
-        """What the story under the cursor set off, unless it is unfolded."""
+        """What the story under the cursor set off; of a single line all that it says, as the table cuts it."""
         yield from ()
         model, index = self.table.model, self.table.cursor_index
         if not isinstance(model, events.EventRows) or not 0 <= index < model.count:
             return ()
         story, number = model.at(index)
-        if number is not None or story.id in self._opened:
-            return ()
         look = events.EventLook(self.state.times, self.state.now())
+        if number is not None or (story.size and not events.is_folded(story)):
+            return entry_lines(story.entry(number or 0), look, self.size.width)
         return story_lines(story, look, self.size.width, self.detail_height)
 
     def title(self) -> Line:
         about = "" if self._broker is None else f" of broker {self._broker}"
         return events.title_line(self.state.timeline, self.state.times, self.state.now(), about)
-
-    def remarks(self) -> Sequence[Line]:
-        if not self.name_filter.is_empty:
-            return ()
-        if self._has_past:
-            return ((Run(":earlier shows what came before", Tone.MUTED),),)
-        timeline = self.state.timeline
-        if self.state.player is None and timeline.since is not None and not timeline.stories:
-            return ((Run("ktui watch --record keeps the past", Tone.MUTED),),)
-        return ()
 
     def empty_text(self, model: RowModel) -> str:
         since = self.state.timeline.since

@@ -2,8 +2,9 @@ from __future__ import annotations
 
 from datetime import UTC
 
+from ktui.adapters.cluster.model import Mode
 from ktui.tui.text.times import Times
-from ktui.tui.views.events.details import story_lines
+from ktui.tui.views.events.details import entry_lines, past_lines, story_lines
 from ktui.tui.views.events.rows import EventLook
 from ktui.widgets.text.cells import plain
 from tests.adapters.timeline.scripted_cluster import ScriptedCluster, topic, without
@@ -43,3 +44,18 @@ def test_nothing_below_what_is_said_in_one_line() -> None:
     scripted.wait(30)
     scripted.tell(scripted.topics(topic("new")))
     assert lines(scripted, 20) == []
+
+
+def test_what_the_table_cuts_stands_whole_below_it() -> None:
+    scripted, name = ScriptedCluster(), "long." * 20 + "end"
+    scripted.load(topic("orders"))
+    scripted.tell(scripted.topics(topic(name)))
+    told = entry_lines(scripted.reducer.timeline.view.stories[-1].entry(0), LOOK, 80)
+    assert max(len(plain(line)) for line in told) <= 80
+    assert name in "".join(plain(line).strip() for line in told)
+
+
+def test_only_kraft_has_a_past_that_nobody_recorded() -> None:
+    told = {mode: " ".join(map(plain, past_lines(mode, is_recorded=False))) for mode in Mode}
+    assert "--metadata-log" in told[Mode.KRAFT]
+    assert "--metadata-log" not in told[Mode.ZOOKEEPER]
