@@ -37,7 +37,8 @@ async def test_a_subject_and_what_its_newest_version_changed() -> None:
         stub.add_subject("item", item, kind="PROTOBUF")
         stub.add_subject("orders-value", order(), order(CURRENCY), rule="FULL")
         async with console(small(), size=WIDE, schema_registry=stub.url) as ui:
-            await go(ui, "schemas")
+            assert "v schemas" in ui.keys
+            await ui.press("v")
             await ui.until(lambda: "string sku = 1;" in ui.text and "FULL" in ui.text)
             assert "Schemas  2 of 2" in ui.text
             assert ui.line_with(" item  ").split() == ["item", "PROTOBUF", "1", "BACKWARD"]

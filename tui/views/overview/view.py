@@ -55,6 +55,7 @@ class OverviewView(View):
         "open": "open",
         "next-tab": "next panel",
         "create": "new topic",
+        "schema-here": "schemas",
         "chart": "chart",
         "elect": "leaders back",
     }
@@ -144,6 +145,8 @@ class OverviewView(View):
         return selected.place if isinstance(selected, Opens) else None
 
     def leads(self, command: str) -> Place | None:
+        if command == "schema-here":
+            return Place(ScreenName.SCHEMAS)
         place = self._place
         has_rate = place is not None and place.screen in (ScreenName.TOPIC, ScreenName.BROKER)
         return Place(ScreenName.CHART, place.subject) if command == "chart" and place and has_rate else None
@@ -167,7 +170,8 @@ class OverviewView(View):
         return ()
 
     def offers(self) -> frozenset[str]:
-        return frozenset({"open", "next-tab", "copy", "elect"}) | helps_at(self.chosen().thing)
+        schemas = {"schema-here"} if self.state.settings.schema_registry else set()
+        return frozenset({"open", "next-tab", "copy", "elect", *schemas}) | helps_at(self.chosen().thing)
 
     def run_command(self, name: str) -> None:
         if name == "next-tab":
