@@ -115,7 +115,9 @@ class Dispatch:
         if command.changes_cluster:
             self._change(command)
         elif (place := leads_to(self._host, command) or self._place_of(name)) is not None:
-            await (self._start if command.starts_over else self._ask_for)(place)
+            await (self._start if command.starts_over else self.go)(place)
+            if place.subject is None:  # Who asks for a whole list has forgotten the filter of an earlier job.
+                self._host.pages.view.set_filter("")
         elif name in self._handlers:
             if (waiting := self._handlers[name]()) is not None:
                 await waiting
@@ -126,12 +128,11 @@ class Dispatch:
             self._host.show_keys()
 
     def _place_of(self, name: str) -> Place | None:
-        """A screen with a choice shows what it has shown last; where that is shown already, the choice."""
+        """A screen with a choice shows the choice; where that is shown already, what it has shown last."""
         if name not in SCREENS:
             return None
-        here = self._host.page_stack.here
-        is_shown = here.screen == name and here.subject is not None
-        return Place(name) if is_shown else self._last.get(name, Place(name))
+        place = Place(name)
+        return self._last.get(name, place) if self._host.page_stack.here == place else place
 
     def starter(self, name: str) -> Callable[[], Awaitable[None]]:
         """Make the palette's callback, which runs the command later on what is selected now."""
@@ -168,7 +169,7 @@ class Dispatch:
             case "quit":
                 self._host.leave(0)
             case name if argument and name in SCREENS and not SCREENS[name].is_whole:
-                await self._ask_for(SCREENS[name].place_of(argument))
+                await self.go(SCREENS[name].place_of(argument))
             case "theme" if argument:
                 self._host.wear(theme_named(argument))
             case "seek":
@@ -196,6 +197,8 @@ class Dispatch:
             self._last[place.screen] = place
         self._host.page_stack.go(place)
         await self._host.show_place(place)
+        if SCREENS[place.screen].begins_anew:
+            self._host.pages.view.run_command("begin")
 
     async def _back(self) -> None:
         view, here = self._host.pages.view, self._host.page_stack.here
@@ -218,11 +221,6 @@ class Dispatch:
     async def _earlier(self, moment: str = "") -> None:
         await open_past(self._host.state, moment)
         self._host.leave_for_another()
-
-    async def _ask_for(self, place: Place) -> None:
-        await self.go(place)
-        if SCREENS[place.screen].begins_anew:
-            self._host.pages.view.run_command("begin")
 
     def _type(self, text: str) -> None:
         """Begin a command for the user, who types the rest."""
@@ -304,7 +302,8 @@ class Dispatch:
         view = self._host.pages.view
         if command.needs_topic and (topic := view.topic_here()) is not None:
             chosen = view.chosen()
-            return Selection(topics=(topic,)) if meant(command, chosen.thing) is command else chosen
+            is_own = meant(command, chosen.thing, chosen.listed) is command
+            return Selection(topics=(topic,)) if is_own else chosen
         return view.chosen_for(command.name) if command.is_local else Selection()
 
 

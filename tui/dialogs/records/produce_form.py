@@ -46,6 +46,7 @@ class ProduceForm(FormScreen):
         """Where it landed."""
         known = state.newest.topics.get(topic)
         partitions = known.partition_count if known is not None else None
+        again = f"To send a record again: esc, {state.key('tail-here')} lists them, {state.key('produce')} on that one."
         super().__init__(
             "Produce a record",
             _fields(key, partitions, self._schema_of(RecordPart.KEY), self._schema_of(RecordPart.VALUE)),
@@ -55,6 +56,7 @@ class ProduceForm(FormScreen):
             intro=(
                 where_line(topic, state.settings.name, state.settings.environment),
                 line(Run("Acknowledged by all in-sync replicas. It cannot be taken back.", Tone.MUTED)),
+                line(Run(again, Tone.MUTED)),
             ),
         )
 

@@ -325,7 +325,10 @@ class TailView(View):
 
     def chosen(self) -> Selection:
         record = self._asked_of or self._record_here()
-        return super().chosen() if record is None else Selection((record.topic,), thing=RecordHere(record))
+        if record is not None:
+            return Selection((record.topic,), thing=RecordHere(record))
+        is_read = self._tail is not None and self._tail.state in (TailState.WAITING, TailState.ENDED)
+        return replace(super().chosen(), listed="" if is_read else RecordHere.kind)
 
     def leads(self, command: str) -> Place | None:
         return schema_place(self._record_here(), self.decoder) if command == "schema-here" else None

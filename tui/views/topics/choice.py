@@ -11,7 +11,10 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.cells.rates import RATE
 from ktui.tui.console.state import ConsoleState
+from ktui.tui.kinds.records import tail_filter
+from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import counted, number
+from ktui.tui.text.sanitise import safe
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Go
 from ktui.tui.views.topics.view import TopicsView
@@ -24,20 +27,52 @@ class TopicChoice(TopicsView):
     ABOUT = HelpPage(
         "Which topic shall be read?",
         (("MSG/S", "records a second, the mean of half a minute: the busiest come first"),),
-        (("open", "its records, live"), ("filter", "by name"), ("internal", "those of Kafka itself too")),
+        (
+            ("open", "its records, live"),
+            ("filter", "by name; orders c42 finds the key c42 in orders"),
+            ("tail", "back to the one that was read last"),
+            ("internal", "those of Kafka itself too"),
+        ),
     )
 
+    FILTER_HINTS = (
+        ("TOPIC KEY", "finds a key, as in: orders c42"),
+        ("TOPIC", "narrows the list"),
+        ("esc", "clear"),
+    )
     KEYS: ClassVar[Mapping[str, str]] = {
         "open": "read",
-        "filter": "filter",
+        "filter": "topic and key",
         "sort": "sort",
         "internal": "internal",
+        "produce": "new record",
     }
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
         self._is_by_rate = False
         """Whether an order was shown that knew the rates."""
+        self._sought = ""
+        """What was typed behind the name, until a topic is chosen."""
+
+    def show_place(self, place: Place) -> None:
+        self._is_by_rate, self._sought = False, ""
+        super().show_place(place)
+
+    def build(self) -> Steps[RowModel]:
+        if self._is_by_rate:  # Rows keep their places while somebody chooses.
+            self._order.hold()
+        return super().build()
+
+    def try_filter(self, text: str) -> None:
+        self._sought = ""
+        super().set_filter(text.strip().partition(" ")[0])
+
+    def set_filter(self, text: str) -> None:
+        """With a key behind the name, that topic is searched at once."""
+        self.try_filter(text)
+        self._sought = tail_filter(text.strip().partition(" ")[2])
+        self.rebuild_from_start()
 
     def first_order(self, topics: TopicMap) -> str:
         """Also where not all can be shown: whoever reads a quiet one knows its name."""
@@ -49,7 +84,10 @@ class TopicChoice(TopicsView):
             return super().title()
         shown = number(self.table.model.count)
         return (
-            Run("Read which topic?", Tone.TITLE),
+            Run(
+                f"Find {safe(self._sought)} in which topic?" if self._sought else "Read which topic?",
+                Tone.TITLE,
+            ),
             Run(f"  {shown} of {counted(len(topics), 'topic')}", Tone.MUTED),
         )
 
@@ -60,6 +98,18 @@ class TopicChoice(TopicsView):
         if seeks:
             self.table.move_to_index(0)
         self._is_by_rate = bool(self._ordered_by[0].busiest(1))
+        if self._sought and self.is_shown:
+            self._search()
+
+    def _search(self) -> None:
+        """Only where the name leaves no doubt; else the key waits for `enter` on a row."""
+        topic = self.topic_here()
+        if topic is not None and (topic == self.filter_text or self.table.model.count == 1):
+            self._read(topic)
+
+    def _read(self, topic: str) -> None:
+        sought, self._sought = self._sought, ""
+        self.post_message(Go(Place(ScreenName.TAIL, topic, sought or None)))
 
     def offers(self) -> frozenset[str]:
         return super().offers() & {"open", "filter", "sort", "reverse", "internal", "copy"}
@@ -68,4 +118,4 @@ class TopicChoice(TopicsView):
     def _open(self, event: BigTable.Selected) -> None:
         event.stop()
         event.prevent_default()
-        self.post_message(Go(Place(ScreenName.TAIL, str(event.key))))
+        self._read(str(event.key))

@@ -65,8 +65,14 @@ async def test_on_its_page_it_is_the_neighbour_that_is_shown(
         await ui.until(lambda: "orders-1 @ 481" in ui.text and "Newer records of this key" in ui.text)
         assert "As it was" in ui.line_with("─ Send again")
         await ui.press("ctrl+n")
-        await ui.until(lambda: "Produce a record" in ui.text)
+        await ui.until(lambda: "Produce a record" in ui.text and "To send a record again" in ui.text)
         assert not sent
+
+
+async def test_no_empty_form_opens_before_the_first_record_is_read(tails: Tails) -> None:
+    async with tail_of(tails) as ui:
+        await ui.press("P")
+        await ui.until(lambda: "No record has been read yet" in ui.text)
 
 
 async def test_newer_records_count_only_on_its_own_partition(

@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.common.errors import ConnectFailed, ConnectStep
+from ktui.adapters.rates.view import EMPTY_VIEW
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_start import Back, Earliest, Since
 from ktui.adapters.records.tail_view import (
@@ -80,10 +81,28 @@ async def test_8_lists_the_topics_to_read_and_comes_back_to_the_one_that_was_rea
         assert tails.last.spec.topic == busiest
         await give(ui, tails.last, numbered(0, 3))
         await ui.press("1", "8")
+        assert "Read which topic?" in ui.text
+        await ui.press("8")
         assert "no 2;" in ui.text
         assert tails.count == 1
+
+
+async def test_a_topic_and_a_key_in_one_line_take_three_keys(tails: Tails) -> None:
+    async with console(small(), cluster=object()) as ui:
+        await ui.press("8", "slash")
+        await ui.type("ord c42")
+        await ui.press("enter")
+        await ui.until(lambda: tails.count == 1)
+        assert (tails.last.spec.topic, tails.last.spec.filter.exact_key) == ("orders", b"c42")
         await ui.press("8")
-        assert "Read which topic?" in ui.text
+        assert ui.app.pages.view.filter_text == ""
+        await ui.press("slash")
+        await ui.type("s c7")
+        await ui.press("enter")
+        await ui.until(lambda: "Find key=c7 in which topic?" in ui.text)
+        await ui.press("enter")
+        await ui.until(lambda: tails.count == 2)
+        assert tails.last.spec.filter.exact_key == b"c7"
 
 
 async def test_the_busiest_come_first_also_where_not_all_topics_can_be_listed(
@@ -109,6 +128,9 @@ async def test_a_topic_that_was_chosen_stays_chosen_when_the_busiest_is_known(ta
         await ui.pass_time(RESORT_S + 1)
         await ui.until(lambda: not ui.lines[4].strip().startswith(str(chosen)))
         assert ui.app.pages.view.topic_here() == chosen
+        await ui.move(replace(EMPTY_VIEW, revision=busy().revision + 1))
+        await ui.pass_time(RESORT_S + 1)
+        assert ui.lines[4].split()[0] in busy().busiest(1), "the rows keep their places"
 
 
 async def test_numbers_go_on_switching_screens_while_a_topic_is_chosen(tails: Tails) -> None:
@@ -130,14 +152,14 @@ async def test_t_on_a_topic(tails: Tails) -> None:
 async def test_t_begins_afresh_after_a_search(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         screen = ui.app.dispatch
-        await screen._ask_for(Place(ScreenName.TAIL, "orders"))
+        await screen.go(Place(ScreenName.TAIL, "orders"))
         await ui.until(lambda: tails.count == 2)
         assert (tails.last.spec.filter.text, tails.last.spec.start) == ("", Back(FIRST_BACK))
         screen_of(ui).set_filter("key=c7")
         assert tails.last.asked == ["key=c7", Back(SEARCH_BACK)]
-        await ui.press("1", "8")
+        await ui.press("1", "8", "8")
         assert (tails.count, screen_of(ui).filter_text) == (2, "key=c7")
-        await screen._ask_for(Place(ScreenName.TAIL, "orders"))
+        await screen.go(Place(ScreenName.TAIL, "orders"))
         await ui.until(lambda: tails.count == 3)
         assert tails.last.spec.filter.takes_all
 
