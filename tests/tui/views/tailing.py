@@ -4,18 +4,20 @@ from __future__ import annotations
 
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
+from types import SimpleNamespace
 from typing import Any
 
 from ktui.adapters.records.record import Record
 from ktui.tui.views.tail.view import TailView
 from tests.tui.builders import small
 from tests.tui.harness import Console, console
+from tests.tui.scripted_feed import SilentPool
 from tests.tui.scripted_tail import ScriptedTail, Tails
 
 
 @asynccontextmanager
 async def tail_of(tails: Tails, command: str = "tail orders", **settings: Any) -> AsyncIterator[Console]:
-    async with console(small(), cluster=object(), **settings) as ui:
+    async with console(small(), cluster=SimpleNamespace(pool=SilentPool()), **settings) as ui:
         await ui.press("colon")
         await ui.type(command)
         await ui.press("enter")
