@@ -34,7 +34,8 @@ _STEPS: Final = 12
 """Some four minutes, whose halves are compared: between two commits the lag goes up and down."""
 _LEAST_STEPS: Final = 4
 _GAINS: Final = 0.98
-"""Who has not that little less after two minutes needs hours to catch up."""
+"""A group that keeps more than this share of its lag after `_GAINS_S` needs hours to catch up."""
+_GAINS_S: Final = 120.0
 
 
 def settled(status: LagStatus | None, standing: Standing | None, behind_s: float | None) -> LagStatus | None:
@@ -133,7 +134,7 @@ def usual_pause_s(usual_s: float, paused_s: float) -> float:
 def catches_up(detail: GroupDetail) -> bool:
     steps = [lag for _, lag in detail.past[-_STEPS:]]
     if len(steps) < _LEAST_STEPS:
-        return detail.trend is not None and detail.trend < 0
+        return (detail.trend or 0.0) * _GAINS_S < (_GAINS - 1) * (detail.lag or 0)
     half = len(steps) // 2
     return min(steps[half:]) < _GAINS * min(steps[:half])
 

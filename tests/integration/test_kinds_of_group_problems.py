@@ -97,6 +97,20 @@ class GroupsIll:
 
         return Ill((f"amber group-behind:{name}",), since, heal, {"behind_s": late_s})
 
+    def creeps(self) -> Ill:
+        """It is an hour behind, and its lag gets less so slowly that it needs hours."""
+        groups = self._groups
+        name, since = groups.topic(), time.time() - HOUR_S
+        self._write(name, 20_000, since)
+        leave = groups.join(READER, name, Habit(pause_s=1.0))
+        groups.wait_for(name, 1)
+
+        def heal() -> None:
+            leave()
+            groups.join(READER, name, Habit(batch_s=1.0))
+
+        return Ill((f"amber group-behind:{name}",), since, heal, {"behind_s": HOUR_S})
+
     def left(self) -> Ill:
         """Nobody has read it for two hours."""
         groups = self._groups
@@ -182,7 +196,7 @@ def test_groups_go_wrong_and_get_well(
         groups.write(busy, {0: 5, 1: 5})
         deployments = deploying.submit(deployed_again_and_again, groups, busy, is_over)
         try:
-            ill = [makes.stuck(), makes.losing(), makes.behind(), makes.left(), makes.waits()]
+            ill = [makes.stuck(), makes.losing(), makes.behind(), makes.creeps(), makes.left(), makes.waits()]
             wanted, began = {row for one in ill for row in one.rows}, time.monotonic()
             rows = console.wait("all are ill", lambda rows: wanted <= rows.keys())
             report("groups in trouble are in the list", f"{time.monotonic() - began:.1f} s")

@@ -165,6 +165,14 @@ def test_a_group_an_hour_behind_is_amber_although_its_lag_dips(
     assert group.detail.behind_s == pytest.approx(3_600, abs=60)
 
 
+@pytest.mark.parametrize(("pace", "kinds"), [(1.01, [Kind.GROUP_BEHIND]), (2.0, [])])
+def test_half_a_minute_tells_whether_it_catches_up_or_only_gains_a_little(
+    monkeypatch: pytest.MonkeyPatch, pace: float, kinds: list[Kind]
+) -> None:
+    problems, is_known = WatchedGroup(monkeypatch, lambda at: end_at(pace * at - 3_600)).status(0.0)
+    assert ([one.kind for one in problems], is_known) == (kinds, True)
+
+
 def test_a_long_stall_does_not_excuse_the_next_one(monkeypatch: pytest.MonkeyPatch) -> None:
     """It stands still from 300 s on, skips one record at 1,500 s, and stands still again."""
     group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 300.0)) + (at >= 1_500))
