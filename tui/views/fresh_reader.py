@@ -47,6 +47,7 @@ class FreshReader(Generic[T]):
         self.value: T | None = None
         self.error: AdapterError | None = None
         self._failing_since = 0.0
+        self._heard_at: float | None = None
 
     def keep_fresh(self) -> None:
         """Ask again after a period or after a refresh, unless a request is under way."""
@@ -65,6 +66,10 @@ class FreshReader(Generic[T]):
         """The question has changed: ask at the next occasion."""
         self._asked_at = None
 
+    def age_s(self) -> float | None:
+        """Of `value`."""
+        return None if self._heard_at is None else self._state.monotonic() - self._heard_at
+
     def faults(self, what: str, where: str = "cluster") -> tuple[Fault, ...]:
         """Why `value` is an old one; without any, the empty place says why."""
         if self.error is None or self.value is None:
@@ -75,6 +80,7 @@ class FreshReader(Generic[T]):
         began = self._state.monotonic()
         try:
             self.value, self.error = await on_feed(self._state.feed, self._ask), None
+            self._heard_at = self._state.monotonic()
         except AdapterError as error:
             if self.error is None:
                 self._failing_since = self._state.now()

@@ -56,6 +56,11 @@ class TabbedView(View):
             self.tab = place.aspect
         super().show_place(place)
 
+    def update_view(self) -> None:
+        """Subclasses fill the table before."""
+        self.table.empty_text = self.unless_paused(self.table.empty_text)
+        super().update_view()
+
     def focus_content(self) -> None:
         self.table.focus()
 

@@ -79,10 +79,7 @@ class TableView(View):
         raise NotImplementedError
 
     def show_model(self, model: RowModel) -> None:
-        text = self.empty_text(model)
-        if self.state.is_paused and text.endswith("…"):  # It waits for an answer, and nothing is asked.
-            text = f"The console is paused: {self.state.key('pause')} resumes it."
-        self.table.empty_text = text
+        self.table.empty_text = self.unless_paused(self.empty_text(model))
         before = self.table.cursor_key
         self.table.show(model)
         if self._is_filtered_anew:

@@ -113,6 +113,12 @@ class View(Vertical):
         """Cells across: known also before the view has a size."""
         return self.app.size.width
 
+    def unless_paused(self, text: str) -> str:
+        """A text such as `Reading…` waits for an answer, and a console that is paused asks for none."""
+        if self.state.is_paused and text.endswith("…"):
+            return f"The console is paused: {self.state.key('pause')} resumes it."
+        return text
+
     # What a view answers
 
     def title(self) -> Line:

@@ -7,6 +7,7 @@ import pytest
 
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import NoAnswer
 from ktui.adapters.polling import topic_details, topic_producers
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducers
@@ -159,3 +160,15 @@ async def test_a_place_names_its_tab(cluster: Cluster) -> None:
         await ui.settle()
         assert ui.lines[2].startswith("payments")
         assert "[configuration]" in ui.text
+
+
+async def test_a_tab_without_an_answer_says_why(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
+    async def fail(*_: Any, **__: Any) -> TopicDetails:
+        raise NoAnswer("No broker answers.")
+
+    monkeypatch.setattr(topic_details, "fetch_topic_details", fail)
+    async with console(small(), cluster=cluster) as ui:
+        await ui.press("3", "p", "enter", "tab")
+        await ui.until(lambda: "The console is paused: p resumes it." in ui.text)
+        await ui.press("p")
+        await ui.until(lambda: "No broker answers." in ui.text)

@@ -122,7 +122,7 @@ class GroupHistoryView(View):
             self._facts.refresh(layout=True)
         self._facts.show(facts)
         self._show_curve(history)
-        self._table.empty_text = self._empty_text(history)
+        self._table.empty_text = self.unless_paused(self._empty_text(history))
         self._table.show(EMPTY_MODEL if history is None else TupleModel(rows.event_rows(history, times)))
         super().update_view()
 

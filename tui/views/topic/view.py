@@ -71,7 +71,7 @@ class TopicView(TabbedView):
     def update_view(self) -> None:
         self._end_used_marks()
         topic = self._topic
-        if topic is not None and not self.state.is_paused:
+        if topic is not None and self.is_shown:
             self._details.keep_fresh(topic)
         look = RateLook(self.state.rates, OF_CLUSTER.at(self.room))
         lines = facts(self.state.snapshot, topic, look) if topic is not None else ()

@@ -8,6 +8,7 @@ from ktui.adapters.cluster.model import Fault
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.actions.selected import Selection
 from ktui.tui.text import setting_rows as configuration
+from ktui.tui.text.sanitise import safe
 from ktui.tui.views.topic.tabs.tab import TopicTab, age_note
 from ktui.widgets.tables.rows import EMPTY_MODEL, TupleModel
 from ktui.widgets.text.cells import Line
@@ -33,6 +34,8 @@ class ConfigurationTab(TopicTab):
     def _why_unknown(self) -> str:
         if self.state.player is not None:
             return "The configuration is not recorded."
+        if (error := self.context.details.error) is not None:
+            return safe(str(error))
         return "Reading…" if self.context.details.details is None else "The configuration could not be read."
 
     def chosen(self) -> Selection:
