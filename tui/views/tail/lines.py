@@ -265,14 +265,16 @@ def _partition_words(view: TailSnapshot) -> Sequence[Run]:
     return (Run(words, Tone.MUTED),)
 
 
-def state_remark(view: TailSnapshot | None, *, is_following: bool, newer: int) -> Line:
-    """What it does now, at the right of the title."""
+def state_remark(view: TailSnapshot | None, *, is_following: bool, newer: int, key: str) -> Line:
+    """What it does now, at the right of the title. `key`: the one that follows."""
     if view is None:
         return (Run("starting", Tone.MUTED),)
     if view.state is TailState.ENDED:
         return (Run("ended", Tone.WARN),)
     if not is_following:
-        return (Run(f"Paused, {newer:,} new: f follows" if newer else "Paused: f follows", Tone.ACCENT),)
+        return (
+            Run(f"Paused, {newer:,} new: {key} follows" if newer else f"Paused: {key} follows", Tone.ACCENT),
+        )
     if view.state is TailState.SAMPLING:
         return (Run("learning the partitioner", Tone.MUTED),)
     if view.state is TailState.STARTING:
@@ -282,18 +284,18 @@ def state_remark(view: TailSnapshot | None, *, is_following: bool, newer: int) -
     return (Run(_SHOWN_FOLLOWING, Tone.GOOD),)
 
 
-def counts_line(view: TailSnapshot, *, width: int) -> tuple[StatusSegment, ...]:
-    """Exact numbers where they fit, else in thousands; the last ones go first when it is narrow."""
-    exact = _count_segments(view, number)
+def counts_line(view: TailSnapshot, *, width: int, key: str) -> tuple[StatusSegment, ...]:
+    """Exact numbers where they fit, else in thousands; the last go first when it is narrow. `key` looks back."""
+    exact = _count_segments(view, number, key)
     needed = sum(sum(text_width(run.text) for run in part.runs) + 2 for part in exact)
-    return exact if needed <= width else _count_segments(view, _shortly)
+    return exact if needed <= width else _count_segments(view, _shortly, key)
 
 
 def _shortly(value: int) -> str:
     return number(value) if value < _SHORT_FROM else rate(float(value))
 
 
-def _count_segments(view: TailSnapshot, written: Callable[[int], str]) -> tuple[StatusSegment, ...]:
+def _count_segments(view: TailSnapshot, written: Callable[[int], str], key: str) -> tuple[StatusSegment, ...]:
     """`97 records: the last 20 of each partition, then live`, and what else there is to say."""
     counts, is_filtered = view.counts, not view.spec.filter.takes_all
     found = f"{written(counts.seen)} record{'s' * (counts.seen != 1)}"
@@ -302,7 +304,7 @@ def _count_segments(view: TailSnapshot, written: Callable[[int], str]) -> tuple[
     then = ", then live" if view.spec.follows and view.state is not TailState.ENDED else ""
     parts = [StatusSegment((Run(found), Run(f": {safe(start_words(view.spec.start))}{then}", Tone.MUTED)))]
     if is_filtered and counts.matched and isinstance(view.spec.start, Back):
-        parts.append(StatusSegment((Run("b looks further back", Tone.WARN),), rank=4))
+        parts.append(StatusSegment((Run(f"{key} looks further back", Tone.WARN),), rank=4))
     if counts.dropped:
         parts.append(
             StatusSegment((Run(f"the newest {written(counts.shown)} are kept", Tone.MUTED),), rank=1)
@@ -375,8 +377,8 @@ def end_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line, ...
     return tuple(lines[:2])
 
 
-def nothing_yet(view: TailSnapshot) -> str:
-    """What stands where no line does."""
+def nothing_yet(view: TailSnapshot, key: str) -> str:
+    """What stands where no line does. `key` looks further back."""
     if view.state is TailState.ENDED:
         return ""
     if view.state is not TailState.WAITING or view.counts.behind:
@@ -388,4 +390,4 @@ def nothing_yet(view: TailSnapshot) -> str:
     found = f"Nothing matches among {counted(view.counts.seen, 'record')}"
     if isinstance(start, Earliest):
         return f"{found}, which are all. New ones appear here."
-    return f"{found}: {safe(start_words(start))}. b looks further back; new ones appear here."
+    return f"{found}: {safe(start_words(start))}. {key} looks further back; new ones appear here."

@@ -49,7 +49,7 @@ class RecordList:
         if isinstance(look, SearchLook):
             look.make_room_for(view)
         self._halves.show_heading(look.heading() if len(window) else ())
-        lines.empty_text = nothing_yet(view)
+        lines.empty_text = nothing_yet(view, self._state.key("from"))
         shown = lines.shown
         if self.revision != view.filter_revision:
             self._show_another(view, look)

@@ -195,7 +195,8 @@ class TailView(View):
 
     def _show_counts(self) -> None:
         view, run = self._tail, self._run
-        self._counts.show(tail_lines.counts_line(view, width=self.room) if view is not None else ())
+        key = self.state.key("from")
+        self._counts.show(tail_lines.counts_line(view, width=self.room, key=key) if view is not None else ())
         lines = tail_lines.end_lines(view, self.away or (run.failure if run is not None else None))
         lines = (*search_lines.outlook(view, self.state.key("stop-reading")), *lines)
         if self._ends.display != bool(lines):
@@ -241,7 +242,10 @@ class TailView(View):
         if self._filter_error:
             return ((Run(safe(self._filter_error), Tone.BAD),),)
         remark = tail_lines.state_remark(
-            self._tail, is_following=self.lines.is_following, newer=self.lines.newer
+            self._tail,
+            is_following=self.lines.is_following,
+            newer=self.lines.newer,
+            key=self.state.key("follow"),
         )
         return (remark,)
 
