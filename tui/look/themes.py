@@ -19,9 +19,10 @@ from ktui.tui.console.settings import ConsoleLook
 from ktui.tui.profiles.config import Config
 from ktui.tui.profiles.places import line_of
 from ktui.tui.tty.charset import charset_for
-from ktui.tui.tty.terminal import TERMINAL_THEME, has_few_colours, has_no_colour
+from ktui.tui.tty.terminal import TERMINAL_THEME, has_few_colours, has_no_colour, is_light
 
 DARK: Final = "ktui-dark"
+LIGHT: Final = "ktui-light"
 
 
 @frozen
@@ -156,7 +157,7 @@ OWN_THEMES: Final[Mapping[str, Theme]] = {
     theme.name: theme
     for theme in (
         theme_of(DARK, _DARK, dark=True),
-        theme_of("ktui-light", _LIGHT, dark=False),
+        theme_of(LIGHT, _LIGHT, dark=False),
         theme_of("ktui-high-contrast", _HIGH_CONTRAST, dark=True),
         theme_of(
             TERMINAL_THEME,
@@ -187,4 +188,6 @@ def look_of(config: Config) -> ConsoleLook:
         raise BadSettings(f"{config.file}: {where}theme: {name!r} is not one of {', '.join(OWN_THEMES)}")
     if has_few_colours():
         name = TERMINAL_THEME
+    elif name is None and is_light():
+        name = LIGHT
     return ConsoleLook(name, charset_for(config.wants_ascii), is_colourless=has_no_colour())

@@ -99,6 +99,12 @@ def has_few_colours(environ: Mapping[str, str] | None = None) -> bool:
     return env.get("TERM", "").lower() in _FEW_COLOURS
 
 
+def is_light(environ: Mapping[str, str] | None = None) -> bool:
+    """Whether the terminal says that its background is white. Asking it would hold up the start over a slow line."""
+    env = os.environ if environ is None else environ
+    return not is_served(env) and env.get("COLORFGBG", "").rpartition(";")[2] in ("7", "15")
+
+
 def is_lost() -> bool:
     """Whether the terminal is gone: then reading from it would spin, and a normal exit may block on writing.
 

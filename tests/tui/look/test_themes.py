@@ -144,3 +144,19 @@ def test_colours_have_one_home() -> None:
         for match in literal.finditer(path.read_text(encoding="utf-8").replace("ansi_color", ""))
     }
     assert found == set()
+
+
+@pytest.mark.parametrize(
+    ("colours", "configured", "worn"),
+    [
+        ("0;15", None, "ktui-light"),
+        ("0;default;7", None, "ktui-light"),
+        ("15;0", None, None),
+        ("0;15", "nord", "nord"),
+    ],
+)
+def test_a_light_terminal_gets_the_light_theme_unless_one_is_configured(
+    colours: str, configured: str | None, worn: str | None, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("COLORFGBG", colours)
+    assert look_of(Config(theme=configured)).theme == worn
