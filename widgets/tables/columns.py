@@ -8,6 +8,8 @@ from ktui.frozen import frozen
 from ktui.widgets.text.cells import ColumnSpec
 
 GAP = 1
+WIDEST = 200
+"""Beyond this width only the last column grows: the eye would lose the row between a name and its numbers."""
 
 
 @frozen
@@ -29,9 +31,11 @@ def lay_out(columns: Sequence[ColumnSpec], width: int) -> tuple[Placed, ...]:
         more = max(0, min(spare, columns[index].width - widths[index]))
         widths[index] += more
         spare -= more
+    beyond = max(0, min(spare, width - WIDEST))
+    spare -= beyond
     growing = [index for index in kept if columns[index].grow]
     for turn, index in enumerate(growing):
-        share = max(0, spare) // (len(growing) - turn)
+        share = max(0, spare) // (len(growing) - turn) + (beyond if index == kept[-1] else 0)
         if columns[index].max_width:
             share = min(share, max(0, columns[index].max_width - widths[index]))
         widths[index] += share

@@ -60,3 +60,10 @@ def test_places_follow_one_another_and_fit(width: int) -> None:
     for left, right in pairwise(placed):
         assert right.start == left.start + left.width + GAP
     assert placed[-1].start + placed[-1].width <= width
+
+
+def test_on_a_very_wide_screen_only_the_last_column_goes_on_growing() -> None:
+    assert widths(300) == widths(200)
+    columns = (NAME, RATE, ColumnSpec("note", "NOTE", 20, grow=True))
+    assert widths(200, columns) == {"name": 95, "rate": 8, "note": 95}
+    assert widths(300, columns) == {"name": 95, "rate": 8, "note": 195}
