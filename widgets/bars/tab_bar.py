@@ -37,6 +37,7 @@ class _Form:
 _FORMS = (
     _Form(1),
     _Form(0),
+    _Form(0, has_news=False),
     _Form(0, is_short=True),
     _Form(0, is_short=True, has_news=False),
     _Form(0, is_short=True, has_title=False),

@@ -22,7 +22,7 @@ def shown(width: int, current: str | None = "topics") -> str:
     [
         (80, " 2 Brokers ✕1   3 Topics   6 Groups 4"),
         (37, " 2 Brokers ✕1  3 Topics  6 Groups 4"),
-        (33, " 2 Brok ✕1  3 Topic  6 Group 4"),
+        (33, " 2✕Brokers 3 Topics 6!Groups"),
         (26, " 2✕Brok 3 Topic 6!Group"),
         (20, " 2 ✕1  3 Topic  6 4"),
         (10, " 2✕ 3 Topic 6!"),
@@ -30,6 +30,11 @@ def shown(width: int, current: str | None = "topics") -> str:
 )
 def test_the_widest_form_that_fits(width: int, text: str) -> None:
     assert shown(width) == text
+
+
+def test_short_titles_leave_room_for_the_counts() -> None:
+    tabs = (Tab("partitions", "4", "Partitions", "Part", Run("2", Tone.WARN)),)
+    assert [plain(runs) for _, runs in arrange(tabs, None, 12)] == [" 4 Part 2 "]
 
 
 def test_the_current_one_is_marked_and_moves_no_other() -> None:
