@@ -65,3 +65,12 @@ def test_a_name_has_no_less_room_in_a_wider_window(table: str) -> None:
         for width in WIDTHS
     ]
     assert widths == sorted(widths)
+
+
+def test_the_epoch_gives_way_to_the_name_of_a_topic() -> None:
+    def shown(longest: int) -> dict[str, int]:
+        placed = lay_out(partitions.columns(rates.OF_PARTITIONS.at(100), longest), 100 - GUTTER - SCROLLBAR)
+        return {each.spec.key: each.width for each in placed}
+
+    assert "epoch" in shown(16)
+    assert shown(len("__consumer_offsets"))["topic"] == len("__consumer_offsets")

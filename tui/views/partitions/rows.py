@@ -32,7 +32,7 @@ SIZE: Final = "size"
 
 
 def columns(spark_width: int, name_width: int = 60) -> tuple[ColumnSpec, ...]:
-    """Close together: names get the cells of the longest."""
+    """Close together: names get the cells of the longest, if need be those of the epoch."""
     return (
         ColumnSpec("topic", "TOPIC", name_width, min_width=min(16, name_width)),
         ColumnSpec("partition", "PART", 5, Align.RIGHT),
@@ -40,7 +40,7 @@ def columns(spark_width: int, name_width: int = 60) -> tuple[ColumnSpec, ...]:
         ColumnSpec("replicas", "REPLICAS", 16, min_width=9),
         ColumnSpec("isr", "ISR", 5, Align.RIGHT),
         ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=1),
-        ColumnSpec("epoch", "EPOCH", 6, Align.RIGHT, rank=1),
+        ColumnSpec("epoch", "EPOCH", 6, Align.RIGHT, rank=1, leaves=min(7, max(0, name_width - 16))),
         rates.column(spark_width),
         ColumnSpec(SIZE, "SIZE", 6, Align.RIGHT, min_width=5),
         ColumnSpec("health", "HEALTH", 16),
@@ -49,7 +49,7 @@ def columns(spark_width: int, name_width: int = 60) -> tuple[ColumnSpec, ...]:
 
 def of_one_topic(spark_width: int) -> tuple[ColumnSpec, ...]:
     """Without its name. Offsets may follow, which matter more there than sizes."""
-    return tuple(replace(one, rank=3) if one.key == SIZE else one for one in columns(spark_width)[1:])
+    return tuple(replace(one, rank=3) if one.key == SIZE else one for one in columns(spark_width, 0)[1:])
 
 
 COLUMNS: Final = columns(rates.OF_PARTITIONS.narrow)
