@@ -16,6 +16,7 @@ WORDS: Final = (
     "Messages a second are how fast the end offsets grow: records that all in-sync replicas have. "
     "Markers of transactions and records of aborted ones count too. Compaction, retention and "
     "deleting records take nothing away: a rate is never negative.",
+    "The rate of a broker and the chart of the cluster count internal topics too; the header does not.",
     "The number is the mean of the last five seconds and begins anew on a step of more than half.",
     "Bytes a second marked est. are messages times the mean size of a record on disk, compressed as it is, "
     "found from the growth of the leaders' logs. Without the mark they are the brokers' own counters.",

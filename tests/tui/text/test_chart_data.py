@@ -86,7 +86,7 @@ def test_what_is_not_there_is_said() -> None:
     assert "no topic nope" in chart_data(ChartQuestion("nope"), busy(), small(), NOW).empty_text
     assert "Broker 9 is not known" in chart_data(ChartQuestion(9), busy(), small(), NOW).empty_text
     kept = chart_data(ChartQuestion(None), busy(shortened="Only an hour is kept."), small(), NOW)
-    assert kept.note == "means of 10 s; Only an hour is kept."
+    assert kept.note == "means of 10 s; with internal topics; Only an hour is kept."
 
 
 def test_axes_and_times_as_text() -> None:
@@ -103,3 +103,8 @@ def test_file_names_every_system_takes() -> None:
     assert file_stem("../a b", NOW) == "ktui-.._a_b-20261123T140000Z"
     assert file_stem(None, NOW) == "ktui-cluster-20261123T140000Z"
     assert file_stem(3, NOW) == "ktui-broker-3-20261123T140000Z"
+
+
+def test_the_cluster_and_a_broker_say_that_they_count_more_than_the_header() -> None:
+    notes = [chart_data(ChartQuestion(subject), busy(), small(), NOW).note for subject in (None, 2, "orders")]
+    assert ["with internal topics" in note for note in notes] == [True, True, False]
