@@ -110,14 +110,17 @@ def pace_cells(detail: GroupDetail | None) -> tuple[Run, Run]:
 
 
 def catch_up_cell(detail: GroupDetail | None) -> Run:
-    """Until nothing is left at this pace; `never` while it grows, `-` while it stays."""
+    """Until nothing is left at this pace; `never` while it grows, `-` while it stays or the group keeps up."""
     if detail is None or not detail.lag:
         return Run("", Tone.MUTED)
     trend, seconds = detail.trend, detail.catch_up_s
     if trend is None:
         return Run(READING, Tone.MUTED)
     if abs(trend) < STANDS_STILL or seconds is None:
-        return Run("never", Tone.WARN) if trend >= STANDS_STILL else Run(NONE, Tone.MUTED)
+        keeps_up = detail.status is LagStatus.OK and not is_late(
+            detail
+        )  # Its lag goes up and down between commits.
+        return Run("never", Tone.WARN) if trend >= STANDS_STILL and not keeps_up else Run(NONE, Tone.MUTED)
     return Run(age(seconds), Tone.MUTED)
 
 
