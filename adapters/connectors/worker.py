@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import http.client
 import json
+import re
 import time
 import urllib.error
 from collections.abc import Callable
@@ -36,6 +37,8 @@ _NO_SUCH_METHOD: Final = 405
 NOT_IN_PATH: Final = "NOT_IN_PATH"
 """Of the name of a connector that the worker cannot be asked about."""
 _NOT_IN_PATHS: Final = frozenset("/%\\")
+_OF_WEB_SERVER: Final = re.compile(r"HTTP 400(\.$|: Ambiguous URI|: Suspicious Path)")
+"""It refuses an address without words, or with these; other words are the worker's, about what was asked."""
 _SINCE: Final = {
     ("PUT", "/stop"): "3.5",
     ("GET", "/offsets"): "3.5",
@@ -158,7 +161,7 @@ class Worker:
             if needed is not None and _is_no_such_path(refused):
                 text = f"{self.url} cannot do this: Kafka Connect {needed} or later is needed."
                 raise Refused(refused.code, "TOO_OLD", text) from None
-            if refused.code != BAD_REQUEST or not _NOT_IN_PATHS.intersection(name):
+            if not _NOT_IN_PATHS.intersection(name) or not _OF_WEB_SERVER.search(str(refused)):
                 raise
             text = f"{self.url} takes no / % or \\ in an address: {name} can only be seen in its list."
             raise Refused(BAD_REQUEST, NOT_IN_PATH, text) from None

@@ -242,3 +242,15 @@ async def test_what_an_older_worker_does_not_know_names_the_release(
     stub.refuses["PUT /connectors/orders-to-s3/stop"] = answer
     with pytest.raises(Refused, match=r"cannot do this: Kafka Connect 3\.5 or later is needed"):
         await client(stub.url).send("PUT", "orders-to-s3", "/stop")
+
+
+@pytest.mark.parametrize(
+    ("message", "said"),
+    [("It is not stopped", "It is not stopped"), ("Ambiguous URI path separator", "takes no /")],
+)
+async def test_a_refusal_about_a_name_with_a_slash_is_not_always_one_of_the_name(
+    stub: StubWorker, message: str, said: str
+) -> None:
+    stub.refuses["DELETE /connectors/team/orders/offsets"] = (400, {"message": message})
+    with pytest.raises(Refused, match=said):
+        await client(stub.url).send("DELETE", "team/orders", "/offsets")
