@@ -4,11 +4,16 @@ from __future__ import annotations
 
 import os
 from contextlib import suppress
+from hashlib import sha256
 from pathlib import Path
+from typing import Final
 from urllib.parse import quote
 
 from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.recordings.folders.files import files_in
+
+_LONGEST_NAME: Final = 255
+"""Bytes that file systems take; a list of servers may have more."""
 
 
 def folder_in(parent: Path, name: str) -> Path:
@@ -18,7 +23,10 @@ def folder_in(parent: Path, name: str) -> Path:
 
 def _as_file_name(name: str) -> str:
     quoted = quote(name, safe=":@+,[]")
-    return f"%2E{quoted[1:]}" if quoted.startswith(".") else quoted
+    quoted = f"%2E{quoted[1:]}" if quoted.startswith(".") else quoted
+    if len(quoted) <= _LONGEST_NAME:
+        return quoted
+    return f"{quoted[:200]}-{sha256(quoted.encode()).hexdigest()[:16]}"
 
 
 def _note_of(name: str) -> Path:

@@ -219,6 +219,14 @@ def test_a_name_leads_to_a_folder_within(tmp_path: Path, name: str) -> None:
     assert folder_in(tmp_path, name).resolve().parent == tmp_path.resolve()
 
 
+def test_long_names_get_folders_that_can_be_made_and_that_differ(tmp_path: Path) -> None:
+    servers = ",".join(f"zookeeper-{number}.kafka.example.org:2181" for number in range(9))
+    for name in (f"{servers}/prod", f"{servers}/staging", "x" * 255):
+        folder_in(tmp_path, name).mkdir()
+    assert len(list(tmp_path.iterdir())) == 3
+    assert (tmp_path / ("x" * 255)).is_dir()
+
+
 def test_a_console_finds_it_by_the_note_or_by_the_setting(tmp_path: Path) -> None:
     name = f"found-{tmp_path.name}"
     folder = folder_in(tmp_path, name)
