@@ -20,7 +20,7 @@ from ktui.adapters.connections.target import Target
 from ktui.tui.cli.partitions import changing as partition_changing
 from ktui.tui.cli.partitions.reading import document, throttle_notes
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.adapters.changes.little_cluster import LittleCluster, with_orders
+from tests.adapters.changes.little_cluster import LittleCluster, SlowCluster, with_orders
 from tests.tui.builders import NOW, kraft, partition, topic
 
 
@@ -127,6 +127,18 @@ def test_an_empty_word_names_no_topic(word: str) -> None:
 def test_a_partition_is_moved_once() -> None:
     with pytest.raises(BadSettings, match="orders-0 is moved twice"):
         parse_moves(("orders:0=1", "orders:1=1", "orders:0=2"))
+
+
+async def test_moves_that_are_not_waited_for_and_refused_in_part_do_not_end_as_done(
+    cluster: LittleCluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    slow = SlowCluster(cluster.admin, kept={("others", 0)})
+    slow.moving = {("others", 0): ((3,), (1,))}
+    wanted = WantedMoves(moves=("orders:0=3:1", "others:0=3:1"))
+    assert await partition_changing.reassign(Target(), wanted, throttle=None, is_real=True, waits=False) == 4
+    said = "".join(capsys.readouterr())
+    assert "1 partition is being moved." in said
+    assert "Not moved: others-0" in said
 
 
 async def test_a_file_without_moves_moves_nothing(
