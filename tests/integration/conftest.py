@@ -17,6 +17,7 @@ from confluent_kafka.admin import AdminClient
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
 from tests.integration.secured import Secured
+from tests.support.clients import independent
 from tests.support.clients.independent import Librdkafka
 from tests.support.programs.recorder import Recorder
 
@@ -132,6 +133,13 @@ def _leave_repetitions_to_test_all(items: list[pytest.Item]) -> None:
 
 def _function_of(item: pytest.Item) -> str:
     return item.nodeid.partition("[")[0]
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Before its fixtures, which ask the cluster too."""
+    is_marked = item.get_closest_marker(Mode.ZOOKEEPER) is not None
+    independent.is_on_zookeeper = is_marked or Mode.ZOOKEEPER in item.name
 
 
 @pytest.hookimpl(wrapper=True)

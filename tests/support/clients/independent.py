@@ -38,9 +38,11 @@ DYNAMIC_TOPIC_CONFIG: Final = 1
 """ConfigSource: set on the topic itself."""
 PASSING: Final = frozenset({
     KafkaError.NOT_CONTROLLER, KafkaError.INVALID_REPLICATION_FACTOR, KafkaError.INVALID_REPLICA_ASSIGNMENT,
-    KafkaError.REQUEST_TIMED_OUT, KafkaError._TIMED_OUT, KafkaError._TRANSPORT, KafkaError.UNKNOWN,
+    KafkaError.REQUEST_TIMED_OUT, KafkaError._TIMED_OUT, KafkaError._TRANSPORT,
 })  # fmt: skip
-"""The client takes another broker for the controller, a broker or ZooKeeper is away for a moment, or all are slow."""
+"""The client takes another broker for the controller, a broker is away for a moment, or all are slow."""
+is_on_zookeeper = False
+"""Set for each test. There an unknown error passes too: a broker answers with it until its session is back."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -194,7 +196,9 @@ def while_it_passes(ask: Callable[[], T]) -> T:
         try:
             return ask()
         except KafkaException as error:
-            if error.args[0].code() not in PASSING or time.monotonic() > until:
+            code = error.args[0].code()
+            passes = code in PASSING or (is_on_zookeeper and code == KafkaError.UNKNOWN)
+            if not passes or time.monotonic() > until:
                 raise
             time.sleep(0.2)
 
