@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
+from ktui import old_names_of
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
 from ktui.adapters.changes.spec import CreateTopic
 from ktui.adapters.cluster.model import ClusterSnapshot
@@ -38,3 +39,6 @@ def check(typed: Mapping[str, str], snapshot: ClusterSnapshot) -> dict[str, str]
 def _meant(typed: Mapping[str, str]) -> Mapping[str, str]:
     """The form offers both numbers; replicas by hand take their place."""
     return {**typed, "partitions": "", "replication_factor": ""} if typed["assignment"].strip() else typed
+
+
+__getattr__ = old_names_of(__name__)
