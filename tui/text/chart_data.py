@@ -117,11 +117,11 @@ def chart_data(
     )
     end = float(int(now))
     notes = [f"means of {MEAN_S:.0f} s"] if question.span is SPANS[0] else []
-    notes += [] if isinstance(question.subject, str) else ["with internal topics"]
     notes += [ESTIMATE] if is_bytes else []
     notes += [f"the {len(shown)} busiest"] if 0 < len(shown) < len(wholes) else []
     notes += [rates.shortened] if rates.shortened else []
     notes += [words] if (words := left_out_words(rates)) else []
+    notes += [] if isinstance(question.subject, str) else ["with internal topics"]
     return ChartData(
         f"{'Bytes' if is_bytes else 'Messages'} a second: {title_of(question.subject)}",
         series,

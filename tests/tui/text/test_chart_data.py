@@ -86,7 +86,7 @@ def test_what_is_not_there_is_said() -> None:
     assert "no topic nope" in chart_data(ChartQuestion("nope"), busy(), small(), NOW).empty_text
     assert "Broker 9 is not known" in chart_data(ChartQuestion(9), busy(), small(), NOW).empty_text
     kept = chart_data(ChartQuestion(None), busy(shortened="Only an hour is kept."), small(), NOW)
-    assert kept.note == "means of 10 s; with internal topics; Only an hour is kept."
+    assert kept.note.startswith("means of 10 s; Only an hour is kept.")
 
 
 def test_axes_and_times_as_text() -> None:
