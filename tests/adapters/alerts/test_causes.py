@@ -110,6 +110,20 @@ def test_a_stuck_group_is_not_well_because_its_consumers_died(committed: int, is
     assert is_seen_well(Kind.GROUP_STUCK, "g", empty, LONG_S) is is_well
 
 
+@pytest.mark.parametrize("is_partial", [False, True])
+def test_a_group_without_members_and_offsets_is_well_at_once_unless_they_are_hidden(is_partial: bool) -> None:
+    bare = replace(detail("g", members=()), is_partial=is_partial)
+    seen = picture(small(), view(listed("g"), details={"g": bare}))
+    assert is_seen_well(Kind.GROUP_BEHIND, "g", seen, 100) is not is_partial
+
+
+@pytest.mark.parametrize("behind_s", [None, 2.0])
+def test_a_group_whose_lag_dips_is_well_once_its_age_is_known(behind_s: float | None) -> None:
+    dips = detail("g", part(0, 5, 900, status=LagStatus.OK, behind_s=behind_s))
+    seen = picture(small(), view(listed("g"), details={"g": dips}))
+    assert is_seen_well(Kind.GROUP_BEHIND, "g", seen, LONG_S) is (behind_s is not None)
+
+
 def test_a_group_is_not_deleted_because_its_coordinator_is_silent() -> None:
     silent = picture(small(), view(stale_coordinators=frozenset({1})))
     assert not is_seen_well(Kind.GROUP_STUCK, "unlisted", silent, LONG_S)
