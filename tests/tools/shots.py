@@ -36,6 +36,8 @@ PATIENCE_S: Final = 120.0
 TRAFFIC_S: Final = 20.0
 """So long throughput is watched before the first picture, and the one of what a dead broker costs."""
 TAIL_S: Final = 5.0
+STUCK_S: Final = 85.0
+"""The list of clusters calls a group stuck only when it has seen it stand still for a minute."""
 IMAGES: Final = (60, 18, 9)
 """Records of half a megabyte in each partition."""
 FAILURES: Final = (
@@ -88,6 +90,7 @@ async def save(pilot: Pilot[Any], name: str, showing: str, after_s: float) -> No
         await pilot.pause(0.5)
     await pilot.pause(after_s)
     svg = re.sub(r"terminal-\d+-", "terminal-", pilot.app.export_screenshot(title="ktui"))
+    svg = svg.replace("<svg ", '<svg xml:space="preserve" ', 1)  # Or librsvg drops the leading blanks.
     (FOLDER / f"{name}.svg").write_text(svg, encoding="utf-8")
     print(f"screenshots/{name}.svg")
 
@@ -179,7 +182,7 @@ async def all_clusters(servers: str) -> None:
     known.follow(config)
     try:
         async with ClustersApp(known, ListPlace()).run_test(size=SIZE) as pilot:
-            await save(pilot, "all-clusters", "is missing", TRAFFIC_S)
+            await save(pilot, "all-clusters", "is missing", STUCK_S)
     finally:
         known.stop()
 
