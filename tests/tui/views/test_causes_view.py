@@ -92,7 +92,7 @@ async def test_the_record_is_still_known_after_a_look_at_another_group(
 ) -> None:
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
-        await ui.until(lambda: "stuck at one record" in ui.text)
+        await ui.until(lambda: "stuck at one record" in ui.text and "R skip it" in ui.keys)
         told[:] = [group(part(1, end=50, committed=7, owner=None))]
         for name in ("archiver", "billing"):
             await ui.app.dispatch.go(Place("why", name))

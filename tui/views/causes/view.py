@@ -195,6 +195,10 @@ class CausesView(DetailedTableView):
         on_cause = {"open"} if self.table.cursor_key is not None else set()
         return super().offers() | {"reset-offsets"} | on_cause
 
+    def first_keys(self) -> Mapping[str, str]:
+        group = self.chosen().one(GroupHere)
+        return {**self.KEYS, "reset-offsets": "skip it"} if group is not None and group.record else self.KEYS
+
     def chosen(self) -> Selection:
         found = self._stopped_at or self._selected
         if found is None or found.topic is None:
