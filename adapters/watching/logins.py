@@ -54,8 +54,14 @@ class RefusedLogin:
     def refused(self, login: Secret, reason: str, least_s: float, now: float) -> None:
         """`least_s`: what the connections would wait by themselves."""
         count, salt = 0 if (known := self.of(login)) is None else known.count, os.urandom(16)
-        wait_s = max(least_s, WAITS_S[count] if count < len(WAITS_S) else inf)
+        wait_s = max(least_s, _wait_after(count))
         self._keep(Refusals(count + 1, now + wait_s, reason, salt, _mark(login, salt)))
+
+    def tries_again(self, login: Secret, now: float) -> None:
+        """Store this try as refused beforehand: a watcher that is killed before the answer would not count it."""
+        if (known := self.of(login)) is not None:
+            next_one = replace(known, count=known.count + 1, next_at=now + _wait_after(known.count))
+            self._memory.write(self._file, _document(next_one))
 
     def accepted(self) -> None:
         if self._known is not None:
@@ -92,6 +98,11 @@ class WorkerLogin:
     def _refusal(self) -> Exception:
         status = HTTPStatus.UNAUTHORIZED
         return urllib.error.HTTPError(self._url, status.value, status.phrase, Message(), io.BytesIO())
+
+
+def _wait_after(count: int) -> float:
+    """`count`: the refusals before this one."""
+    return WAITS_S[count] if count < len(WAITS_S) else inf
 
 
 def login_of(*securities: Security) -> Secret:

@@ -125,6 +125,7 @@ class Sight:
         self.limits = cluster.target.limits
         refusals = self._login.of(_login_of(cluster))
         if refusals is None or not refusals.wait_s(time.time()):
+            self._login.tries_again(_login_of(cluster), time.time())
             await self._watch(cluster)
             refusals = self._login.of(_login_of(cluster))
         wait_s = 0.0 if refusals is None else refusals.wait_s(time.time())

@@ -53,6 +53,17 @@ def test_three_tries_in_all_however_many_processes_make_them(memory: Memory) -> 
     assert RefusedLogin(memory).of(WRONG) is None
 
 
+def test_a_try_counts_although_the_watcher_is_killed_before_the_answer(memory: Memory) -> None:
+    RefusedLogin(memory).refused(WRONG, "no", 30, 0)
+    for is_answered in (False, True):
+        login = RefusedLogin(memory)
+        login.tries_again(WRONG, 100)
+        if is_answered:
+            login.refused(WRONG, "no", 30, 100)
+        refusals = RefusedLogin(memory).of(WRONG)
+        assert (refusals.count, refusals.wait_s(100)) == ((3, inf) if is_answered else (2, 600))
+
+
 def test_a_worker_is_not_sent_the_refused_login_again(
     memory: Memory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
