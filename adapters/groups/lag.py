@@ -110,7 +110,8 @@ class Series:
     """
 
     __slots__ = (
-        "_asked", "_moved_ms", "_numbers", "_paused_s", "_read", "_still_ms", "_was_at_end", "first_unread",
+        "_asked", "_moved_ms", "_numbers", "_paused_s", "_read", "_still_ms", "_was_at_end", "_watched_at",
+        "first_unread",
     )  # fmt: skip
 
     def __init__(self) -> None:
@@ -123,6 +124,8 @@ class Series:
         """When its newest offset was committed; only the log tells it."""
         self._paused_s: float = _NOT_KNOWN
         self._was_at_end = False
+        self._watched_at: float | None = None
+        """When the record that was asked for was seen to come: a producer may give it any time."""
         self.first_unread = _NOT_KNOWN
         """Its offset; that of the end where only ends of transactions follow."""
 
@@ -259,6 +262,7 @@ class Series:
         if (is_known or (is_precise and moves)) and not self.waits:
             return None
         self._asked = offset
+        self._watched_at = written.at if written is not None and is_precise and not self.waits else None
         return offset
 
     @property
@@ -270,6 +274,8 @@ class Series:
         """The answer to what was asked."""
         now, before = time.monotonic(), self._read
         age_s = None if record.written_ms is None else time.time() - record.written_ms / 1000
+        if self._watched_at is not None and age_s is not None and record.offset == self._asked:
+            age_s = now - self._watched_at
         # Asked for from where the last answer ended, it is the first one from there on, too.
         goes_on = before is not None and before.record.offset == self._asked
         asked = before.asked if before is not None and goes_on else self._asked

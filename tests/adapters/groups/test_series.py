@@ -65,6 +65,19 @@ def test_who_stands_still_is_looked_at_although_the_age_is_known(monkeypatch: py
     assert asked == [None, None, 5]
 
 
+@pytest.mark.parametrize("stamp_s", [-86_400, 3_600], ids=["of yesterday", "in the future"])
+def test_a_producer_does_not_change_the_age_that_was_watched(
+    monkeypatch: pytest.MonkeyPatch, stamp_s: int
+) -> None:
+    monkeypatch.setattr(lag.time, "monotonic", lambda: 40.0)
+    series = Series()
+    for at in (0, 10, 40):
+        series.add(Sample(at, 5, 9, 4, 0))
+    assert series.ask(Written(0.0, 5.0)) == 5
+    series.take(FirstRecord(5, round(1000 * (lag.time.time() + stamp_s)), 9))
+    assert series.part(("t", 0), None, Ranges(), is_held=True).behind_s == 40
+
+
 @pytest.mark.parametrize(
     ("first_end", "end", "status"),
     [(6, 6, LagStatus.OK), (5, 6, LagStatus.STALLED), (7, 7, LagStatus.STALLED)],
