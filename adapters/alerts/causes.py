@@ -184,6 +184,6 @@ def _is_group_seen(name: str, groups: GroupsView, watched_s: float) -> bool:
         return detail.behind_s is not None or not detail.lag  # Otherwise it may still be an hour behind.
     if (listed.state if detail.seen is None else detail.seen.state) in EMPTY_STATES:
         # Its consumers are gone: it is not listed as stuck any more, but records wait unless its topics are gone too.
-        return not detail.parts and not detail.is_partial
+        return not detail.parts and not detail.is_partial and detail.reason is None
     is_read = not detail.is_partial and all(part.end is not None for part in detail.parts)
     return is_read and watched_s >= UNKNOWN_PATIENCE_S + _SPARE_S

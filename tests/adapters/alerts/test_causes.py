@@ -117,6 +117,12 @@ def test_a_group_without_members_and_offsets_is_well_at_once_unless_they_are_hid
     assert is_seen_well(Kind.GROUP_BEHIND, "g", seen, 100) is not is_partial
 
 
+def test_a_group_without_members_is_not_well_because_its_offsets_could_not_be_read() -> None:
+    unread = replace(detail("g", members=()), reason="the coordinator is loading")
+    seen = picture(small(), view(listed("g"), details={"g": unread}))
+    assert not is_seen_well(Kind.GROUP_BEHIND, "g", seen, 100)
+
+
 @pytest.mark.parametrize("behind_s", [None, 2.0])
 def test_a_group_whose_lag_dips_is_well_once_its_age_is_known(behind_s: float | None) -> None:
     dips = detail("g", part(0, 5, 900, status=LagStatus.OK, behind_s=behind_s))
