@@ -126,8 +126,10 @@ def _patience_s(standing: Standing, status: LagStatus | None) -> float:
     return max(PATIENCE_S, _PAUSES * standing.paused_s)
 
 
-def usual_pause_s(usual_s: float, paused_s: float) -> float:
+def usual_pause_s(usual_s: float | None, paused_s: float) -> float:
     """What counts as usual after one more pause. A group that was stuck once must not get that much time again."""
+    if usual_s is None:
+        return min(paused_s, UNKNOWN_PATIENCE_S)
     return max(min(paused_s, max(PATIENCE_S, _PAUSES * usual_s)), _FADES * usual_s)
 
 

@@ -161,7 +161,7 @@ class Series:
             if usual_s == _NOT_KNOWN:
                 self._paused_s = _BEGINS  # This pause began before anybody watched.
             else:
-                self._paused_s = paused_s if usual_s == _BEGINS else usual_pause_s(usual_s, paused_s)
+                self._paused_s = usual_pause_s(None if usual_s == _BEGINS else usual_s, paused_s)
         elif committed == end or (committed < end and not self.has_unread):
             self._still_ms = now_ms
             if self._paused_s == _NOT_KNOWN:

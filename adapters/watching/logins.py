@@ -45,6 +45,7 @@ class RefusedLogin:
         self._memory = memory
         self._file = file
         self._known = memory.read(file, _refusals_of)
+        self._is_counted_ahead = False
 
     def of(self, login: Secret) -> Refusals | None:
         """None: this one was not refused since it was accepted last."""
@@ -62,6 +63,12 @@ class RefusedLogin:
         if (known := self.of(login)) is not None:
             next_one = replace(known, count=known.count + 1, next_at=now + _wait_after(known.count))
             self._memory.write(self._file, _document(next_one))
+            self._is_counted_ahead = True
+
+    def reached_nobody(self) -> None:
+        """Take back what `tries_again` stored: no server saw the login."""
+        if self._is_counted_ahead:
+            self._keep(self._known)
 
     def accepted(self) -> None:
         if self._known is not None:
@@ -72,7 +79,7 @@ class RefusedLogin:
         self._known = self._known and replace(self._known, next_at=0.0)
 
     def _keep(self, known: Refusals | None) -> None:
-        self._known = known
+        self._known, self._is_counted_ahead = known, False
         self._memory.write(self._file, known and _document(known))
 
 

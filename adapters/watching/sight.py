@@ -166,6 +166,8 @@ class Sight:
             self._login.refused(_login_of(cluster), str(error or "it was refused"), wait_s, time.time())
         elif not wait_s and error is None and cluster.poll.state.brokers:
             self._login.accepted()
+        elif isinstance(error, ConnectFailed) and error.step is not ConnectStep.SASL:
+            self._login.reached_nobody()
         return wait_s
 
 

@@ -180,6 +180,12 @@ def test_a_long_stall_does_not_excuse_the_next_one(monkeypatch: pytest.MonkeyPat
     assert {tuple(one.kind for one in problems) for problems in late} == {(Kind.GROUP_STUCK,)}
 
 
+def test_a_long_stall_that_is_the_first_pause_excuses_ten_minutes(monkeypatch: pytest.MonkeyPatch) -> None:
+    group = WatchedGroup(monkeypatch, lambda at: end_at(0) + (at >= 1_500))
+    late = [problems for at, problems in group.watch(2_400.0) if at > 1_500 + 630]
+    assert {tuple(one.kind for one in problems) for problems in late} == {(Kind.GROUP_STUCK,)}
+
+
 def test_a_late_group_that_catches_up_is_no_problem(monkeypatch: pytest.MonkeyPatch) -> None:
     group = WatchedGroup(
         monkeypatch, lambda at: min(end_at(at), end_at(-1_800) + round(2 * PER_S * (at // 5 * 5)))

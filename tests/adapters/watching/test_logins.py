@@ -64,6 +64,15 @@ def test_a_try_counts_although_the_watcher_is_killed_before_the_answer(memory: M
         assert (refusals.count, refusals.wait_s(100)) == ((3, inf) if is_answered else (2, 600))
 
 
+def test_a_try_that_reaches_no_broker_does_not_count(memory: Memory) -> None:
+    login = RefusedLogin(memory)
+    login.refused(WRONG, "no", 30, 0)
+    login.tries_again(WRONG, 100)
+    login.reached_nobody()
+    refusals = RefusedLogin(memory).of(WRONG)
+    assert (refusals.count, refusals.wait_s(100)) == (1, 0)
+
+
 def test_a_worker_is_not_sent_the_refused_login_again(
     memory: Memory, monkeypatch: pytest.MonkeyPatch
 ) -> None:
