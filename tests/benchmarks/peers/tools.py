@@ -140,5 +140,5 @@ def _run(command: Sequence[str], **environment: str) -> None:
     except (OSError, subprocess.TimeoutExpired) as error:
         raise Missing(f"it could not be installed: {error}") from error
     if done.returncode:
-        last = (done.stderr.strip().splitlines() or ["no reason was given"])[-1].strip(" .")
+        last = (done.stderr.strip().splitlines() or ["no reason was given"])[-1].strip(" \t.")
         raise Missing(f"it could not be installed: {last}")
