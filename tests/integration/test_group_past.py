@@ -247,6 +247,10 @@ def test_every_record_that_kafka_wrote_for_itself_is_read(real: Real, mode: Mode
     consumer = consumer_of(real, f"{topic}-txn", **{"enable.auto.commit": "false"})
     commit_in_transaction(real, consumer, topic)
     if mode is Mode.KRAFT:
+        newer = consumer_of(real, f"{topic}-new", **{"group.protocol": "consumer"})
+        newer.subscribe([topic])
+        wait_until(lambda: newer.poll(0.1) is None and newer.assignment(), WITHIN_S, "it has partitions")
+        newer.close()
         for member in (
             ShareMember(port, f"{topic}-share", topic),
             StreamsMember(port, f"{topic}-app", topic),

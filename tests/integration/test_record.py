@@ -227,7 +227,9 @@ def test_a_running_feed_records_groups_and_connectors_into_a_folder(cluster: San
         def is_recorded() -> bool:
             shown = end_of(tmp_path).shown
             detail, wrong = shown.groups().details.get(name), shown.problems() or NOT_LOOKED
-            is_read = detail is not None and detail.lag == 13 and bool(detail.seen and detail.seen.members)
+            # The member may meet its record before or after it has read the other partition.
+            lags = {part.index: part.lag for part in (detail and detail.parts) or ()}
+            is_read = lags.get(1) == 13 and bool(detail.seen and detail.seen.members)
             return is_read and "task-failed:leaky" in wrong.by_key
 
         with Live(of) as live:
