@@ -43,7 +43,7 @@ GROUP: Final = Argument("GROUP", "a group's name", about=lambda name: Selection(
 
 def _why(view: Shown) -> Place | None:
     group = view.chosen().one(GroupHere)
-    return None if group is None else Place(ScreenName.WHY, group.name)
+    return view.leads("why-here") if group is None else Place(ScreenName.WHY, group.name)
 
 
 def _at(name: str, picture: ClusterPicture) -> GroupHere:

@@ -11,13 +11,15 @@ from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, NoAnswer
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.groups.causes.facts import BrokerTrouble, BusyKey, GroupFacts
+from ktui.adapters.groups.model import LagStatus
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.kinds.groups import GroupHere
 from ktui.tui.views.causes import view as causes_view
 from tests.adapters.groups.causes.made_facts import NOW, commits, group, member, part, unread, written
-from tests.tui.builders import small
+from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
-from tests.tui.made_up_groups import view
+from tests.tui.made_up_groups import detail, listed, view
+from tests.tui.made_up_groups import part as lagging
 
 CLUSTER = SimpleNamespace(pool=None, pictures=SimpleNamespace(snapshot=None))
 STUCK = group(part(1, end=50, committed=7, unread=unread(7, 60), seen_from=NOW - 60))
@@ -73,6 +75,18 @@ async def test_a_stuck_record_and_the_way_there(told: list[GroupFacts | AdapterE
         await ui.until(lambda: "orders:1" in ui.text)
         assert "skip one record" in ui.line_with("To  ")
         assert "billing, at orders-1 @ 7" in ui.text
+
+
+async def test_the_overview_leads_to_the_group_in_trouble_below_something_worse(
+    told: list[GroupFacts | AdapterError],
+) -> None:
+    late = detail("billing", lagging(0, 5, 900, status=LagStatus.WARNING, behind_s=900.0))
+    late = replace(late, manned_at=late.read_at)
+    async with console(small(), cluster=CLUSTER) as ui:
+        ui.feed.give(without_broker_2(small()), groups=view(listed("billing"), details={"billing": late}))
+        await ui.until(lambda: "group billing falls behind" in ui.text)
+        await ui.press("W")
+        await ui.until(lambda: "Why is billing behind?" in ui.text)
 
 
 async def test_the_cause_of_an_earlier_visit_is_not_shown(told: list[GroupFacts | AdapterError]) -> None:

@@ -147,6 +147,9 @@ class OverviewView(View):
     def leads(self, command: str) -> Place | None:
         if command == "schema-here":
             return Place(ScreenName.SCHEMAS)
+        if command == "why-here":  # Its key stands beside a group in trouble, whatever is selected.
+            groups = (problem.about.group for problem in self.state.problems.wrong)
+            return next((Place(ScreenName.WHY, group) for group in groups if group is not None), None)
         place = self._place
         has_rate = place is not None and place.screen in (ScreenName.TOPIC, ScreenName.BROKER)
         return Place(ScreenName.CHART, place.subject) if command == "chart" and place and has_rate else None
@@ -171,7 +174,10 @@ class OverviewView(View):
 
     def offers(self) -> frozenset[str]:
         schemas = {"schema-here"} if self.state.settings.schema_registry else set()
-        return frozenset({"open", "next-tab", "copy", "elect", *schemas}) | helps_at(self.chosen().thing)
+        why = {"why-here"} if self.leads("why-here") else set()
+        return frozenset({"open", "next-tab", "copy", "elect", *schemas, *why}) | helps_at(
+            self.chosen().thing
+        )
 
     def run_command(self, name: str) -> None:
         if name == "next-tab":
