@@ -101,6 +101,7 @@ class Dispatch:
 
     async def run(self, name: str) -> None:
         """A command by its key, or from the palette."""
+        self._host.pages.view.select_for(name)
         reason = why_not(self._host, BY_NAME[name])
         if reason is not None:
             self._host.refuse(reason)

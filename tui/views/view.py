@@ -155,6 +155,9 @@ class View(Vertical):
         """The topic under the cursor or shown."""
         return None
 
+    def select_for(self, command: str) -> None:
+        """Select the row that advises this command, if the selected one has no use for it."""
+
     def leads(self, command: str) -> Place | None:
         """Where a command leads from the row here, if the view knows it better than the kind of that command."""
         return None

@@ -72,7 +72,7 @@ class PanelBoard(Widget, can_focus=True):
         before, number = self.selected, self._at
         self._placed = tuple(placed)
         self._selectables = tuple(_selectables(self._placed))
-        keys = [each.key for each in self._selectables]
+        keys = self.keys
         self._at = keys.index(before) if before in keys else max(0, min(number, len(keys) - 1))
         self._at = self._at if self._has_chosen else 0
         self._redraw_changed()
@@ -84,6 +84,14 @@ class PanelBoard(Widget, can_focus=True):
     @property
     def selected(self) -> Hashable:
         return self._selectables[self._at].key if self._selectables else None
+
+    @property
+    def keys(self) -> Sequence[Hashable]:
+        """Of all that can be selected, in its order."""
+        return [each.key for each in self._selectables]
+
+    def select(self, key: Hashable) -> None:
+        self._select(self.keys.index(key))
 
     def text(self) -> str:
         """As it is shown, without colours."""

@@ -42,7 +42,7 @@ def _told(facts: OverviewFacts, most: int) -> Iterator[_Told]:
         then = ", ".join(part for part in (consequences(story), outcome(story, facts.now)) if part)
         what = Run(title(story), story_tone(story))
         yield _Told(story.started_at, what, then, Opens(EVENTS, story.id))
-    for which, word in (("stopped", "stopped"), ("began", "began to move")):
+    for which, word in (("stopped", "stopped"), ("began", "gets messages")):
         for change in changes_of_late(facts.rates, which, facts.now)[:most]:
             if is_internal(facts.snapshot.topics, change.topic):
                 continue

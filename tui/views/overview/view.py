@@ -18,11 +18,13 @@ from ktui.tui.lists.damage import NO_DAMAGE, Damage, DamageSearch
 from ktui.tui.lists.ordering import NameAndBytes
 from ktui.tui.lists.rebuild import Rebuild
 from ktui.tui.lists.slices import Steps
+from ktui.tui.problems.places import place_of
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Go
 from ktui.tui.views.overview.arrangement import arranged
 from ktui.tui.views.overview.facts import Opens, OverviewFacts, is_internal
 from ktui.tui.views.overview.group_panel import wanted
+from ktui.tui.views.overview.health_panel import OTHERS
 from ktui.tui.views.overview.largest_topics import largest
 from ktui.tui.views.overview.traffic import curve_of
 from ktui.tui.views.view import View
@@ -144,12 +146,22 @@ class OverviewView(View):
         selected = self._board.selected
         return selected.place if isinstance(selected, Opens) else None
 
+    def _advised(self) -> Mapping[str, Opens]:
+        """The commands whose keys stand beside a problem, each with the first such row."""
+        wrong = {place_of(problem) for problem in self.state.problems.wrong[: 1 + OTHERS]}
+        rows = [row for row in self._board.keys if isinstance(row, Opens) and row.place in wrong]
+        return {name: row for row in reversed(rows) for name in helps_at(thing_at(row.place, self.picture))}
+
+    def select_for(self, command: str) -> None:
+        row = self._advised().get(command)
+        if row is not None and command not in helps_at(self.chosen().thing):
+            self._board.select(row)
+
     def leads(self, command: str) -> Place | None:
         if command == "schema-here":
             return Place(ScreenName.SCHEMAS)
-        if command == "why-here":  # Its key stands beside a group in trouble, whatever is selected.
-            groups = (problem.about.group for problem in self.state.problems.wrong)
-            return next((Place(ScreenName.WHY, group) for group in groups if group is not None), None)
+        if command == "why-here" and (row := self._advised().get(command)) is not None:
+            return Place(ScreenName.WHY, row.place.subject)
         place = self._place
         has_rate = place is not None and place.screen in (ScreenName.TOPIC, ScreenName.BROKER)
         return Place(ScreenName.CHART, place.subject) if command == "chart" and place and has_rate else None
@@ -174,8 +186,7 @@ class OverviewView(View):
 
     def offers(self) -> frozenset[str]:
         schemas = {"schema-here"} if self.state.settings.schema_registry else set()
-        why = {"why-here"} if self.leads("why-here") else set()
-        return frozenset({"open", "next-tab", "copy", "elect", *schemas, *why}) | helps_at(
+        return frozenset({"open", "next-tab", "copy", "elect", *schemas, *self._advised()}) | helps_at(
             self.chosen().thing
         )
 

@@ -292,7 +292,7 @@ def test_what_stopped_and_began_stands_among_what_happened() -> None:
         began=(ActivityChange("payments", NOW - 5, 0.0), ActivityChange("__consumer_offsets", NOW - 5, 0.0)),
     )
     assert lines(event_panel(facts(small(), rates=changed), 70, 6)) == [
-        "13:59:55 payments began to move",
+        "13:59:55 payments gets messages",
         "13:59:30 orders stopped 402 msg/s before",
     ]
 
