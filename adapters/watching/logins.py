@@ -13,6 +13,7 @@ from math import inf, isinf
 from typing import Any, Final
 
 from ktui.adapters.authentication.security import OAuthLogin, PasswordLogin, Security
+from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NobodyReached
 from ktui.adapters.common.login_tries import WAITS_S
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress
@@ -105,6 +106,14 @@ class WorkerLogin:
     def _refusal(self) -> Exception:
         status = HTTPStatus.UNAUTHORIZED
         return urllib.error.HTTPError(self._url, status.value, status.phrase, Message(), io.BytesIO())
+
+
+def ended_before_login(error: Exception | None) -> bool:
+    """At every address. Not so at the step PROTOCOL: a login that is not answered in time may be told as that."""
+    if isinstance(error, NobodyReached):
+        return all(map(ended_before_login, error.failures))
+    early = (ConnectStep.NAME, ConnectStep.CONNECT, ConnectStep.TLS)
+    return isinstance(error, ConnectFailed) and error.step in early
 
 
 def _wait_after(count: int) -> float:

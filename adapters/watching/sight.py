@@ -18,7 +18,7 @@ from ktui.adapters.live.connect import Cluster, make_cluster
 from ktui.adapters.live.picture import ClusterPicture, PictureMaker
 from ktui.adapters.problems.book import NEWEST
 from ktui.adapters.problems.limits import NO_LIMITS
-from ktui.adapters.watching.logins import RefusedLogin, WorkerLogin, login_of
+from ktui.adapters.watching.logins import RefusedLogin, WorkerLogin, ended_before_login, login_of
 from ktui.adapters.watching.memory import Memory
 
 SILENT_S: Final = 30.0
@@ -166,7 +166,7 @@ class Sight:
             self._login.refused(_login_of(cluster), str(error or "it was refused"), wait_s, time.time())
         elif not wait_s and error is None and cluster.poll.state.brokers:
             self._login.accepted()
-        elif isinstance(error, ConnectFailed) and error.step is not ConnectStep.SASL:
+        elif ended_before_login(error):
             self._login.reached_nobody()
         return wait_s
 

@@ -14,6 +14,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.alerts.model import Alert
+from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NobodyReached
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.connections.target import Target
@@ -21,7 +22,7 @@ from ktui.adapters.routes import login_turns
 from ktui.adapters.routes.web_server import WebServer
 from ktui.adapters.watching import sight
 from ktui.adapters.watching.day import State, read_day
-from ktui.adapters.watching.logins import RefusedLogin, WorkerLogin
+from ktui.adapters.watching.logins import RefusedLogin, WorkerLogin, ended_before_login
 from ktui.adapters.watching.memory import Memory
 from ktui.adapters.watching.watcher import Orders, Watcher
 from tests.adapters.connections.stub import running
@@ -71,6 +72,12 @@ def test_a_try_that_reaches_no_broker_does_not_count(memory: Memory) -> None:
     login.reached_nobody()
     refusals = RefusedLogin(memory).of(WRONG)
     assert (refusals.count, refusals.wait_s(100)) == (1, 0)
+
+
+@pytest.mark.parametrize("step", [ConnectStep.TLS, ConnectStep.PROTOCOL, ConnectStep.SASL])
+def test_a_try_counts_if_any_broker_may_have_seen_it(step: ConnectStep) -> None:
+    failures = [ConnectFailed("a:1", ConnectStep.CONNECT, "refused"), ConnectFailed("b:1", step, "no answer")]
+    assert ended_before_login(NobodyReached(failures)) is (step is ConnectStep.TLS)
 
 
 def test_a_worker_is_not_sent_the_refused_login_again(
