@@ -13,7 +13,7 @@ from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.watch import Patience
 from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.connections.target import Target
-from ktui.adapters.connectors import watch
+from ktui.adapters.connectors import problems, watch
 from ktui.adapters.connectors.clusters import workers_of
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.application.sentences import KEPT_S
@@ -179,6 +179,19 @@ async def test_the_key_beside_it_restarts_it_below_something_worse(stub: StubWor
     await ui.press("A")
     await ui.until(lambda: "bad is restarted and runs." in ui.text)
     assert stub.changes == ["POST /connectors/bad/restart?includeTasks=true&onlyFailed=true"]
+
+
+async def test_the_key_is_not_for_one_that_it_does_not_stand_beside(
+    stub: StubWorker, ui: Console, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    await ui.until(lambda: "press A to restart" in ui.text)
+    await ui.press("tab")
+    assert "restart-connector" in ui.app.pages.view.offers()
+    monkeypatch.setattr(problems.Connector, "has_failed", property(lambda one: one.name == "bad"))
+    monkeypatch.setattr(problems.Connector, "can_restart", property(lambda one: False))
+    stub.put("bad", "RUNNING", "RUNNING", "FAILED", "FAILED")
+    await ui.until(lambda: "press A" not in ui.text and "connector bad" in ui.text)
+    assert "restart-connector" not in ui.app.pages.view.offers()
 
 
 async def test_the_tabs_of_one_connector(stub: StubWorker, ui: Console) -> None:

@@ -19,6 +19,7 @@ from ktui.tui.lists.ordering import NameAndBytes
 from ktui.tui.lists.rebuild import Rebuild
 from ktui.tui.lists.slices import Steps
 from ktui.tui.problems.places import place_of
+from ktui.tui.problems.words import next_step
 from ktui.tui.views.help_page import HelpPage
 from ktui.tui.views.messages import Go
 from ktui.tui.views.overview.arrangement import arranged
@@ -148,9 +149,14 @@ class OverviewView(View):
 
     def _advised(self) -> Mapping[str, Opens]:
         """The commands whose keys stand beside a problem, each with the first such row."""
-        wrong = {place_of(problem) for problem in self.state.problems.wrong[: 1 + OTHERS]}
+        wrong = {place_of(one): next_step(one).command for one in self.state.problems.wrong[OTHERS::-1]}
         rows = [row for row in self._board.keys if isinstance(row, Opens) and row.place in wrong]
-        return {name: row for row in reversed(rows) for name in helps_at(thing_at(row.place, self.picture))}
+        return {
+            name: row
+            for row in reversed(rows)
+            for name in helps_at(thing_at(row.place, self.picture))
+            if name == wrong[row.place]
+        }
 
     def select_for(self, command: str) -> None:
         row = self._advised().get(command)
