@@ -103,6 +103,7 @@ def _why_not_here(shown: Shown, command: Command, offers: frozenset[str]) -> str
 def _leads_away(shown: Shown, command: Command) -> bool:
     """To another screen than this one, to another order of a list, or within a screen that has a choice."""
     place, here = leads_to(shown, command), shown.page_stack.here
-    if place is not None and command.name in SCREENS and SCREENS[command.name].choice:
+    is_choosing = here.subject is None and SCREENS[here.screen].choice
+    if place is not None and (is_choosing or (command.name in SCREENS and SCREENS[command.name].choice)):
         return place != here
     return place is not None and (command.starts_over or place.screen != here.screen)

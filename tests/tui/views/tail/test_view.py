@@ -87,6 +87,16 @@ async def test_8_lists_the_topics_to_read_and_comes_back_to_the_one_that_was_rea
         assert tails.count == 1
 
 
+async def test_t_reads_the_topic_in_the_list_as_everywhere(tails: Tails) -> None:
+    async with console(small(), cluster=object()) as ui:
+        await ui.press("8")
+        await ui.until(lambda: ui.app.pages.view.topic_here() is not None)
+        chosen = ui.app.pages.view.topic_here()
+        await ui.press("t")
+        await ui.until(lambda: tails.count == 1)
+        assert tails.last.spec.topic == chosen
+
+
 async def test_a_topic_and_a_key_in_one_line_take_three_keys(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8", "slash")
