@@ -31,7 +31,6 @@ class TabbedView(View):
         self.tables = tables
         self.tab = next(iter(tables))
         self.name_filter = NameFilter()
-        self._wraps_facts = wraps_facts
         self._facts = LinesPanel(wrap=wraps_facts, classes="facts")
         self._tab_line = StatusLine(classes="tabs")
 
@@ -65,11 +64,8 @@ class TabbedView(View):
         self.table.focus()
 
     def show_facts(self, lines: Sequence[Line]) -> None:
-        is_resized = self._wraps_facts or len(lines) != len(self._facts.lines)
         if tuple(lines) != tuple(self._facts.lines):
             self._facts.show(lines)
-            if is_resized:
-                self._facts.refresh(layout=True)
 
     def show_tabs(self, note: Line = ()) -> None:
         """`note` stands at the right of their names."""

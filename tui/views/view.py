@@ -31,7 +31,7 @@ from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.output.keys_in_order import KeysInOrder
 from ktui.widgets.text.cells import Line, Run, Tone
-from ktui.widgets.text.fitting import cell_width, wrap_line
+from ktui.widgets.text.fitting import cell_width
 
 OF_CONTROLLER: Final = frozenset({"reassignments"})
 """Faults that follow from having no controller."""
@@ -240,10 +240,7 @@ class View(Vertical):
         if self.fault_panel.display != bool(lines):
             self.fault_panel.display = bool(lines)
         if lines != self.fault_panel.lines:
-            is_resized = self._height(lines) != self._height(self.fault_panel.lines)
             self.fault_panel.show(lines)
-            if is_resized:
-                self.fault_panel.refresh(layout=True)
 
     def _outlook(self) -> str:
         """What is waited for."""
@@ -254,9 +251,6 @@ class View(Vertical):
         if isinf(wait_s):
             return f"The login is not tried again by itself: accounts are locked after a few. {now}"
         return f"The login is tried again in {age(wait_s)}; {now}"
-
-    def _height(self, lines: Sequence[Line]) -> int:
-        return sum(len(wrap_line(line, self.size.width)) for line in lines)
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
         if event.state is WorkerState.ERROR and event.worker.error is not None:

@@ -57,8 +57,14 @@ class LinesPanel(ScrollView, can_focus=False, inherit_bindings=False):
         return self._lines
 
     def show(self, lines: Sequence[Line]) -> None:
-        self._lines = tuple(lines)
+        """A panel whose height is `auto` grows and shrinks with them."""
+        self._lines, count = tuple(lines), len(self._shown)
         self._arrange(self._view.width)
+        may_wrap_anew = self._wrap and not self._view.width
+        if (len(self._shown) != count or may_wrap_anew) and self.styles.is_auto_height:
+            # Textual keeps a height that it measured while an earlier layout was still asked for.
+            self._box_model_cache.clear()
+            self.refresh(layout=True)
         self._repaint_changed()
 
     def on_mount(self) -> None:

@@ -82,3 +82,16 @@ async def test_what_cannot_be_focused_does_not_take_keys() -> None:
     async with WidgetApp(panel).run_test(size=SIZE) as pilot:
         await pilot.press("tab")
         assert not panel.has_focus
+
+
+async def test_it_grows_also_when_it_was_measured_while_a_layout_was_asked_for() -> None:
+    panel = LinesPanel(numbered(1))
+    panel.styles.height = "auto"
+    async with WidgetApp(panel).run_test(size=SIZE) as pilot:
+        await pilot.pause()
+        panel.show(())
+        pilot.app.screen._clear_arrangement_cache()
+        pilot.app.screen._refresh_layout()
+        panel.show(numbered(3))
+        await pilot.pause()
+        assert panel.size.height == 3

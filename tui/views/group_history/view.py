@@ -118,8 +118,6 @@ class GroupHistoryView(View):
         times = self.state.times
         since = self.state.problems.group_since(self._group)
         facts = () if history is None else rows.facts(history, times, since)
-        if len(facts) != len(self._facts.lines):
-            self._facts.refresh(layout=True)
         self._facts.show(facts)
         self._show_curve(history)
         self._table.empty_text = self.unless_paused(self._empty_text(history))
@@ -136,8 +134,6 @@ class GroupHistoryView(View):
         elif history is not None and detail is not None:
             lines = rows.watched_curve(detail.past, self.state.times, size)
         self._curve.display = bool(lines)
-        if len(lines) != len(self._curve.lines):
-            self._curve.refresh(layout=True)
         self._curve.show(lines)
 
     def on_resize(self) -> None:

@@ -72,8 +72,6 @@ class QuorumView(TableView):
         if not has_table and not is_told:
             lines = (*lines, (), (Run(quorum.no_rows_sentence(snapshot)),))
         self.table.display = has_table
-        if len(lines) != len(self._facts.lines):
-            self._facts.refresh(layout=True)
         self._facts.show(lines)
         self._tell_past()
         super().update_view()
