@@ -131,6 +131,8 @@ class Round:
     began_at: float = 0.0
     is_over: bool = False
     """All were done once: the next broker that goes begins another round."""
+    asked_about: int | None = None
+    """Whom somebody wants to stop: it goes before the others, unless it is the active controller."""
 
     def after(self, nodes: Iterable[Node], wrong: Collection[str], now: float) -> Round:
         """The next look. `wrong`: keys of what is broken and not explained by anybody who is away."""
@@ -143,7 +145,7 @@ class Round:
         # A restart hides what was broken before; it is not new when it shows again.
         is_hidden = any(turn.stage in _WAITED_FOR for turn in (*self.turns.values(), *turns.values()))
         known = self.known if is_hidden else self.known & frozenset(wrong)
-        fresh = Round(turns, frozenset(wrong) - known, known, self.began_at)
+        fresh = replace(self, turns=turns, troubles=frozenset(wrong) - known, known=known, is_over=False)
         if self.is_over and any(map(_is_restarted_broker, fresh.waits_for)):
             again = {turn.node.id: Turn(turn.node, Stage.TO_GO, now) for turn in fresh.at(Stage.DONE)}
             return replace(fresh, turns=turns | again)
@@ -183,7 +185,13 @@ class Round:
         """The first that may go; where none may, the first that is left."""
         left = self.at(Stage.TO_GO)
         others = [turn for turn in left if not turn.node.is_active] or left
+        others = sorted(others, key=lambda turn: turn.node.id != self.asked_about)
         return next((turn for turn in others if turn.node.may_stop), next(iter(others), None))
+
+    @property
+    def holds_all(self) -> bool:
+        """Whether nobody should be stopped now, whatever is said of a node by itself."""
+        return bool(self.troubles or self.waits_for)
 
     @property
     def advice(self) -> Advice:

@@ -188,3 +188,13 @@ def test_the_time_until_all_is_in_sync_follows_from_the_pace(behind: int, left_s
     looks.look(replace(ONE, behind=28))
     looks.look(replace(ONE, behind=behind), later_s=10)
     assert looks.round.turns[1].left_s(looks.now) == (None if left_s is None else pytest.approx(left_s))
+
+
+@pytest.mark.parametrize(("asked_about", "first"), [(3, 3), (102, 1), (None, 1)])
+def test_who_was_asked_about_goes_first_unless_it_is_the_active_controller(
+    asked_about: int | None, first: int
+) -> None:
+    looks = Looks(*VOTERS, ONE, TWO, THREE)
+    looks.round = replace(looks.round, asked_about=asked_about)
+    looks.look()
+    assert looks.next == first

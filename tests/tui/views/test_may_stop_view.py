@@ -95,9 +95,20 @@ async def test_the_broker_under_the_cursor_is_the_one_that_is_asked_about(broker
     async with opened(small(), "down") as ui:
         await ui.until(lambda: "─ Broker 2: yes" in ui.text)
         assert "nothing is down" in ui.line_with("● 2 ")
-        assert "Next: broker 1." in ui.text
+        assert "Next: broker 2." in ui.text
         await ui.press("escape")
         assert "Brokers  3 known" in ui.text
+
+
+async def test_nobody_gets_a_yes_while_the_round_waits(brokers: Brokers) -> None:
+    away = without_broker_2(small())
+    async with opened(away, "g") as ui:
+        await ui.until(lambda: "Broker 2 is away" in ui.text)
+        await look(ui, back(away, NOW + 3))
+        await ui.until(lambda: "looks in sync" in ui.text and "─ Broker 1: wait" in ui.text)
+        assert "yes" not in ui.text
+        await look(ui, later_s=SETTLED_S)
+        await ui.until(lambda: "─ Broker 1: yes" in ui.text)
 
 
 async def test_a_no_names_what_would_suffer_and_for_whom_to_wait(brokers: Brokers) -> None:

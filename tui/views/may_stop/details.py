@@ -27,9 +27,8 @@ MOST_LISTED: Final = 200
 """Partitions that are looked at for the list, of the worst reasons: more than any window shows."""
 
 
-def of_one(verdict: Verdict, looked: Looked, move_key: str, width: int) -> Iterator[Line]:
+def of_one(verdict: Verdict, word: str, looked: Looked, move_key: str, width: int) -> Iterator[Line]:
     what = "Controller" if verdict.role is Role.CONTROLLER else "Broker"
-    word = answer(verdict, is_sure=looked.is_sure)
     yield heading((Run(f"{what} {verdict.id}: ", Tone.TITLE), Run(word, ANSWER_TONE[word])), width)
     if verdict.is_away:
         yield from said("●", Tone.GOOD, "it is away already: start it whenever you like", width)

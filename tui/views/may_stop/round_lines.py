@@ -42,7 +42,7 @@ def _advice(
         case Advice.NOT_YET if following is not None:
             yield "▲", Tone.WARN, f"Stop nobody now: {name_of(following)} is next, and has to wait."
         case Advice.LOOKING:
-            yield "○", Tone.MUTED, "Looking at the cluster…"
+            yield "○", Tone.MUTED, "Stop nobody yet: every broker is asked twice, which takes some seconds."
         case Advice.DONE:
             yield "✓", Tone.GOOD, "All have been restarted."
     for turn in turns.waits_for:

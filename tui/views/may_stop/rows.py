@@ -32,6 +32,7 @@ ANSWER_TONE: Final = {
     "yes": Tone.GOOD,
     "yes, but": Tone.WARN,
     "no": Tone.BAD,
+    "wait": Tone.WARN,
     "away": Tone.WARN,
     "asking": Tone.MUTED,
 }
@@ -43,15 +44,17 @@ _SHORT: Final = {
     ReasonKind.NO_MAJORITY: "too few controllers would be left",
 }
 _NO_COUNTS: Final = (Run(""),) * 4
-_SIGN: Final = {"yes": "●", "yes, but": "▲", "no": "✕", "away": "○", "asking": "○"}
+_SIGN: Final = {"yes": "●", "yes, but": "▲", "no": "✕", "wait": "○", "away": "○", "asking": "○"}
 
 
-def answer(verdict: Verdict, *, is_sure: bool) -> str:
-    """In a word or two; a yes takes two looks at every broker."""
+def answer(verdict: Verdict, *, is_sure: bool, is_held: bool = False) -> str:
+    """In a word or two; a yes takes two looks at every broker. `is_held`: the round says to stop nobody."""
     if verdict.is_away:
         return "away"
     if verdict.blocks:
         return "no"
+    if is_held:
+        return "wait"
     if not is_sure:
         return "asking"
     return "yes, but" if verdict.warnings else "yes"
@@ -65,6 +68,7 @@ def rows(looked: Looked, turns: Round, now: float, marks: Collection[Hashable]) 
         _row(
             verdict,
             looked,
+            answer(verdict, is_sure=looked.is_sure, is_held=turns.holds_all),
             stage_cell(turns, turns.turns.get(verdict.id), now),
             is_marked=verdict.id in marks,
         )
@@ -72,10 +76,8 @@ def rows(looked: Looked, turns: Round, now: float, marks: Collection[Hashable]) 
     ]
 
 
-def _row(verdict: Verdict, looked: Looked, stage: Run, *, is_marked: bool) -> Row:
-    snapshot = looked.snapshot
-    broker, word = snapshot.broker(verdict.id), answer(verdict, is_sure=looked.is_sure)
-    tone = ANSWER_TONE[word]
+def _row(verdict: Verdict, looked: Looked, word: str, stage: Run, *, is_marked: bool) -> Row:
+    broker, tone = looked.snapshot.broker(verdict.id), ANSWER_TONE[word]
     cells = (
         Run(f"{verdict.id} {CONTROLLER_SIGN if verdict.is_active else ''}".rstrip()),
         Run(safe(broker.rack) if broker is not None and broker.rack else "-", Tone.MUTED),

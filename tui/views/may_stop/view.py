@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Mapping, Sequence
+from dataclasses import replace
 from typing import ClassVar, Final
 
 from textual import on
@@ -41,7 +42,7 @@ class MayStopView(DetailedTableView):
     ABOUT = HelpPage(
         "May this broker be stopped now, and who goes next?",
         (
-            ("STOP IT?", "yes, but: that happens at each restart, wait or not"),
+            ("STOP IT?", "yes, but: so it is at each restart; wait: see the round"),
             ("DOWN", "partitions that could be neither read nor written"),
             ("NO WRITES", "they refuse acks=all, and readers get nothing new"),
             ("NO SPARE", "one more loss, and they refuse writes or are down"),
@@ -131,6 +132,7 @@ class MayStopView(DetailedTableView):
             self._seeks = min(nodes, default=None)
         else:
             self._seeks = subject
+        self._round = replace(self._round, asked_about=self._seeks)
         self._looks.begin()
         self._looks.mark(self._marked)
         super().show_place(place)
@@ -145,8 +147,6 @@ class MayStopView(DetailedTableView):
         keys = {name: self.state.key(name) for name in ("elect", "put-off", "problems")}
         problems = self.state.problems.by_key
         lines = round_lines(self._round_of_rows, problems, keys, self.state.now(), self.size.width)
-        if len(lines) != len(self._round_panel.lines):
-            self._round_panel.refresh(layout=True)
         self._round_panel.show(lines if self._round_of_rows.turns else ())
 
     def build(self) -> Steps[RowModel]:
@@ -172,7 +172,8 @@ class MayStopView(DetailedTableView):
         if together is not None and looked.verdicts.marks == self._marked:
             about, told = together, tuple(details.of_several(together, looked, width))
         else:
-            about, told = here, tuple(details.of_one(here, looked, self.state.key("move"), width))
+            word = rows.answer(here, is_sure=looked.is_sure, is_held=self._round_of_rows.holds_all)
+            about, told = here, tuple(details.of_one(here, word, looked, self.state.key("move"), width))
         return (*told, *details.partitions_hit(about, looked.snapshot, width, self.detail_height - len(told)))
 
     @property
