@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from dataclasses import replace
+from math import inf
 from typing import Final
 
 from ktui.adapters.groups.causes.facts import GroupFacts, PartFacts
@@ -25,6 +27,7 @@ from ktui.adapters.groups.causes.standing import (
     stands_still,
     works_elsewhere,
 )
+from ktui.adapters.groups.model import GroupDetail, LagStatus
 
 LONGEST_S: Final = 55.0
 """Watching longer than this decides nothing more: the sessions of dead members are over by then."""
@@ -32,6 +35,16 @@ _PACE_S: Final = 35.0
 """The commits of this period tell whether a member falls behind."""
 _MEMBERS_S: Final = 8.0
 """Members that come and go are seen to do so within this time, or seldom do."""
+
+
+def with_watched(facts: GroupFacts, watched: GroupDetail | None) -> GroupFacts:
+    """A partition that the list of groups saw stuck at the same offset need not be watched once more."""
+    seen = () if watched is None else watched.parts or ()
+    stuck = {((part.topic, part.index), part.committed) for part in seen if part.status is LagStatus.STALLED}
+    parts = (
+        replace(part, watched_s=inf) if (part.key, part.committed) in stuck else part for part in facts.parts
+    )
+    return replace(facts, parts=tuple(parts)) if stuck else facts
 
 
 def is_unsettled(facts: GroupFacts) -> bool:

@@ -147,7 +147,7 @@ async def test_no_cause_after_a_while(told: list[GroupFacts | AdapterError]) -> 
     told[:] = [moving, group(part(end=5, committed=5))]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
-        await ui.until(lambda: "Looking longer…" in ui.text)
+        await ui.until(lambda: "Stay here: the answer comes within" in ui.text)
         await ui.pass_time(3)
         await ui.until(lambda: "It is not behind." in ui.text)
 
@@ -169,3 +169,17 @@ async def test_a_hot_key_is_told_unless_it_is_masked(told: list[GroupFacts | Ada
     async with console(small(), cluster=CLUSTER, mask_rules=(masked,)) as ui:
         await open_causes(ui)
         await ui.until(lambda: "80% of them have the same key." in " ".join(ui.text.split()))
+
+
+@pytest.mark.parametrize(("seen_at", "said"), [(7, "stuck at one record"), (6, "43 records wait. Stay here")])
+async def test_what_the_list_saw_stuck_is_not_watched_again(
+    told: list[GroupFacts | AdapterError], seen_at: int, said: str
+) -> None:
+    told[:] = [replace(STUCK, parts=(replace(STUCK.parts[0], watched_s=0.0),))]
+    stalled = detail("billing", lagging(1, seen_at, 50, status=LagStatus.STALLED))
+    async with console(small(), cluster=CLUSTER) as ui:
+        await ui.press("6")
+        ui.feed.give(groups=view(listed("billing"), details={"billing": stalled}))
+        await ui.until(lambda: "STUCK" in ui.text)
+        await ui.press("W")
+        await ui.until(lambda: said in ui.text)

@@ -15,7 +15,8 @@ from ktui.adapters.groups.causes.facts import GroupFacts
 from ktui.adapters.groups.causes.finding import Finding, LagCause
 from ktui.adapters.groups.causes.inspection import Inspection
 from ktui.adapters.groups.causes.rules import judge
-from ktui.adapters.groups.causes.unsettled import is_unsettled
+from ktui.adapters.groups.causes.unsettled import is_unsettled, with_watched
+from ktui.adapters.groups.model import GroupDetail
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState
@@ -24,7 +25,7 @@ from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import age
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.causes import rows
-from ktui.tui.views.causes.words import all_is_well, began_at, without_masked_keys
+from ktui.tui.views.causes.words import all_is_well, began_at, so_far, without_masked_keys
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.fresh_reader import FreshReader
 from ktui.tui.views.help_page import HelpPage
@@ -97,10 +98,12 @@ class CausesView(DetailedTableView):
         if self._inspection is None or self._inspection.group != self._group:
             snapshot = cluster.pictures.snapshot
             self._inspection = Inspection(cluster.pool, snapshot, self._group, timeout_s=ANSWER_S)
-        return await asyncio.to_thread(self._judged, await self._inspection.look())
+        facts = await self._inspection.look()
+        return await asyncio.to_thread(self._judged, facts, self.state.groups.details.get(facts.name))
 
-    def _judged(self, facts: GroupFacts) -> Judged:
+    def _judged(self, facts: GroupFacts, watched: GroupDetail | None) -> Judged:
         """Of a group with thousands of partitions it takes a while."""
+        facts = with_watched(facts, watched)
         return Judged(facts, without_masked_keys(judge(facts), self._masks), is_unsettled(facts))
 
     def _took(self) -> None:
@@ -189,7 +192,7 @@ class CausesView(DetailedTableView):
         if self._seen is None:
             error = self._reader.error
             return "Looking at the group…" if error is None else f"It could not be read: {safe(str(error))}."
-        return "Looking longer…" if self._seen.is_unsettled else all_is_well(self._seen.facts)
+        return (so_far if self._seen.is_unsettled else all_is_well)(self._seen.facts)
 
     def offers(self) -> frozenset[str]:
         on_cause = {"open"} if self.table.cursor_key is not None else set()

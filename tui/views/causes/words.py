@@ -23,7 +23,7 @@ from ktui.adapters.groups.causes.finding import (
     StandsStill,
 )
 from ktui.adapters.groups.causes.standing import has_paused
-from ktui.adapters.groups.causes.unsettled import is_unsettled
+from ktui.adapters.groups.causes.unsettled import LONGEST_S, is_unsettled
 from ktui.adapters.groups.model import PartKey
 from ktui.tui.text.formats import age, counted, number, rate
 from ktui.tui.text.sanitise import safe
@@ -203,6 +203,13 @@ def began_at(facts: GroupFacts, findings: Sequence[Finding]) -> float | None:
         part.unread.at for part in facts.parts if part.unread is not None and part.unread.at is not None
     ]
     return min(known or unread, default=None) if findings else None
+
+
+def so_far(facts: GroupFacts) -> str:
+    """What stands while watching longer may tell a cause."""
+    lag = sum(part.lag for part in facts.parts)
+    waits = f"{counted(lag, 'record')} {_wait(lag)}. " if lag else ""
+    return f"{waits}Stay here: the answer comes within {age(max(1.0, LONGEST_S - facts.watched_s))}."
 
 
 def all_is_well(facts: GroupFacts) -> str:
