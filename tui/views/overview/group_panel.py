@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from functools import lru_cache
 from typing import Final
 
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.view import GroupsView, Wanted
 from ktui.tui.actions.page_stack import Place, ScreenName
-from ktui.tui.cells.lag_cells import behind_cell, is_behind
+from ktui.tui.cells.lag_cells import CATCHES_UP, behind_cell, is_behind
 from ktui.tui.text.formats import counted, number, rate
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.overview.facts import Opens, OverviewFacts
@@ -23,7 +24,7 @@ _BEHIND: Final = 5
 _WORDS: Final = 24
 _LEAST_NAME: Final = 8
 GROUPS: Final = Place(ScreenName.GROUPS)
-_TROUBLE: Final = {
+_TROUBLE: Final[Mapping[LagStatus | None, tuple[str, Tone]]] = {
     LagStatus.BEYOND_END: ("read beyond the end", Tone.BAD),
     LagStatus.STOPPED: ("nobody reads", Tone.BAD),
     LagStatus.STALLED: ("stuck: commits nothing", Tone.BAD),
@@ -31,7 +32,6 @@ _TROUBLE: Final = {
     LagStatus.REWIND: ("went back", Tone.WARN),
     LagStatus.WARNING: ("too slow", Tone.WARN),
 }
-_CATCHES_UP: Final = ("catches up", Tone.NORMAL)
 
 
 @lru_cache(maxsize=1)
@@ -96,9 +96,8 @@ def _keeps_up(detail: GroupDetail | None) -> bool:
 
 
 def _late(detail: GroupDetail, width: int) -> Line:
-    words, tone = (
-        ("behind", Tone.NORMAL) if detail.status is None else _TROUBLE.get(detail.status, _CATCHES_UP)
-    )
+    is_gaining = detail.status is LagStatus.OK and (detail.trend or 0) < 0
+    words, tone = _TROUBLE.get(detail.status, (CATCHES_UP if is_gaining else "behind", Tone.NORMAL))
     if detail.status is LagStatus.WARNING and detail.trend and detail.trend > 0:
         words += f", +{rate(detail.trend)}/s"
     lag, time = number(detail.lag), fit(behind_cell(detail).text, _BEHIND, Align.RIGHT)

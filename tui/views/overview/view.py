@@ -149,13 +149,14 @@ class OverviewView(View):
 
     def _advised(self) -> Mapping[str, Opens]:
         """The commands whose keys stand beside a problem, each with the first such row."""
-        wrong = {place_of(one): next_step(one).command for one in self.state.problems.wrong[OTHERS::-1]}
-        rows = [row for row in self._board.keys if isinstance(row, Opens) and row.place in wrong]
+        wrong = {(place_of(one), next_step(one).command) for one in self.state.problems.wrong[: OTHERS + 1]}
+        places = {place for place, _ in wrong}
+        rows = [row for row in self._board.keys if isinstance(row, Opens) and row.place in places]
         return {
             name: row
             for row in reversed(rows)
             for name in helps_at(thing_at(row.place, self.picture))
-            if name == wrong[row.place]
+            if (row.place, name) in wrong
         }
 
     def select_for(self, command: str) -> None:

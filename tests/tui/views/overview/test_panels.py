@@ -227,6 +227,13 @@ def test_disks_one_may_not_ask_for() -> None:
     assert shown[0].endswith("no right")
 
 
+@pytest.mark.parametrize(("trend", "said"), [(0.9, "behind"), (-0.9, "catches up")])
+def test_a_late_group_catches_up_only_while_its_lag_shrinks(trend: float, said: str) -> None:
+    late = detail("billing", part(0, 0, 50, status=LagStatus.OK, trend=trend, behind_s=90))
+    groups = view(listed("billing"), details={"billing": late})
+    assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == [f"billing {said} 50 1m"]
+
+
 def test_groups_that_are_behind_come_first_then_the_names_of_those_that_keep_up() -> None:
     groups = view(
         listed("billing"), listed("calm"), listed("report", "Empty"), listed("unread"),
