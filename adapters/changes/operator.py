@@ -100,6 +100,12 @@ class Operator:
         lacking = await missing_rights(self.admin, needs, operation.undone(draft.change))
         return self._completed(draft, identity, lacking)
 
+    async def refusals(self, change: Change) -> tuple[Refusal, ...]:
+        """What guards and missing rights hold against a change for which no plan can be made yet."""
+        operation, identity = operation_of(change), await self.admin.identity()
+        lacking = await missing_rights(self.admin, operation.needs(change), operation.undone(change))
+        return (*self._guard.standing(_asked(change, identity.cluster_id, is_internal=False)), *lacking)
+
     def _completed(self, draft: Draft, identity: Identity, lacking: Sequence[Refusal]) -> Plan:
         change, operation = draft.change, operation_of(draft.change)
         is_internal = draft.impact is not None and draft.impact.is_internal

@@ -101,19 +101,26 @@ class ChangeDialog(ConfirmName):
         self.run_worker(self._show_plan(self._planning), exit_on_error=False)
 
     async def _plan_when_possible(self) -> Plan:
-        """Members of a group are waited for: whoever stops them need not ask again."""
-        settings = self._state.settings
+        """Members of a group are waited for: whoever stops them need not ask again, and stops none in vain."""
+        settings, is_allowed = self._state.settings, False
         while True:
             try:
                 return await on_feed(self._state.feed, self._plan)
             except Refused as refused:
                 if refused.code != Code.NON_EMPTY_GROUP:
                     raise
+                if not is_allowed:
+                    await on_feed(self._state.feed, self._check_allowed)
+                    is_allowed = True
                 where = where_line(self._subject, settings.name, settings.environment)
                 self.wait((where, line(Run(f"▲ {safe(str(refused))}", Tone.WARN)), _WAITING))
                 await asyncio.sleep(AGAIN_S)
                 if not self.is_open:
                     raise
+
+    async def _check_allowed(self, cluster: Cluster) -> None:
+        if refusals := await cluster.operator.refusals(self._change):
+            raise refusals[0].as_error()
 
     async def _plan(self, cluster: Cluster) -> Plan:
         """With the cluster's own word, where it can be tried without being done."""

@@ -13,9 +13,11 @@ from typing import Any
 import pytest
 
 from ktui.adapters.acls.model import AclEntry
+from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.watch import Patience
 from ktui.adapters.connections.target import Target
+from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.tui.dialogs import change_dialog
 from ktui.tui.text.times import Times
 from ktui.tui.views.acls import view as access
@@ -96,6 +98,16 @@ async def test_the_plan_waits_until_the_members_are_gone(
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: list(stage.groups.offsets["billing"].values()) == [0, 0])
+
+
+async def test_nobody_is_told_to_stop_members_for_a_change_that_is_not_permitted(stage: Stage) -> None:
+    stage.groups.members["billing"] = [MEMBER]
+    stage.cluster.operator.admin.granted[SubjectKind.GROUP, "billing"] = frozenset({AclOperation.DESCRIBE})
+    async with on_billing(stage) as ui:
+        await opened(ui, "R")
+        await ui.press("left", "ctrl+s")
+        await ui.until(lambda: "Not permitted" in ui.text)
+        assert "Leave this open" not in ui.text
 
 
 async def test_what_the_form_opens_on_rewinds_nothing(stage: Stage) -> None:
