@@ -70,7 +70,8 @@ def moves_off(
     """So that the broker has nothing of these topics (None: of any) any more."""
     if snapshot.broker(broker) is None:
         raise BadSettings(f"There is no broker {broker} in this cluster.")
-    return off_broker(_as_they_will_be(rows_of(snapshot, topics), running), broker, takers(snapshot))
+    rows = _as_they_will_be(rows_of(snapshot, topics), running)
+    return off_broker(rows, broker, takers(snapshot), snapshot.sizes.replicas.get(broker))
 
 
 def _as_they_will_be(
@@ -85,6 +86,9 @@ def _as_they_will_be(
 
 
 def takers(snapshot: ClusterSnapshot) -> Brokers:
-    """The brokers that are up, with how many replicas they have."""
+    """The brokers that are up, with how many replicas and bytes they have."""
     racks = {broker.id: broker.rack for broker in snapshot.brokers if broker.state is BrokerState.UP}
-    return Brokers(racks, Counter({broker: share.replicas for broker, share in snapshot.shares.items()}))
+    load = Counter({broker: share.replicas for broker, share in snapshot.shares.items()})
+    told = snapshot.sizes.by_broker
+    are_all_told = all(broker in told or not load[broker] for broker in racks)
+    return Brokers(racks, load, Counter(told if are_all_told else {}))

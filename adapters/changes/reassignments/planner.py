@@ -1,21 +1,25 @@
 """Which brokers partitions should be on: another replication factor, or none of them on one broker. Pure.
 
 Racks first, then load: a new replica goes to the rack that the partition uses least, there to the broker with the
-fewest replicas; the lowest id decides what is left. Replicas that stay, stay in their order, so that no leader moves
-without need.
+fewest replicas; the lowest id decides what is left. A large replica that leaves a broker goes to the one with the
+fewest bytes instead. Replicas that stay, stay in their order, so that no leader moves without need.
 """
 
 from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from typing import Final
 
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import BadSettings
 
 PartitionKey = tuple[str, int]
 Replicas = tuple[int, ...]
+_LARGE_SHARE: Final = 0.01
+"""Of its broker's bytes. Many smaller ones are spread by their number, or all would go to one broker."""
+_LEAST_LARGE: Final = 1 << 20
 
 
 @dataclass
@@ -24,14 +28,15 @@ class Brokers:
 
     racks: Mapping[int, str | None]
     load: Counter[int] = field(default_factory=Counter)
+    stored: Counter[int] = field(default_factory=Counter)
+    """Their bytes; empty unless each of them told its own."""
 
-    def best(self, replicas: Replicas) -> int | None:
+    def best(self, replicas: Replicas, *, is_large: bool = False) -> int | None:
         """For one more replica; None when each has one already."""
+        load = self.stored if is_large and self.stored else self.load
         used = Counter(self.racks.get(broker) for broker in replicas)
         free = [broker for broker in self.racks if broker not in replicas]
-        return min(
-            free, key=lambda broker: (used[self.racks[broker]], self.load[broker], broker), default=None
-        )
+        return min(free, key=lambda broker: (used[self.racks[broker]], load[broker], broker), default=None)
 
     def worst(self, row: Partition, replicas: Replicas) -> int:
         """The replica to take away first: one that is not in sync, of a broker that is down, of a rack that has more.
@@ -76,10 +81,17 @@ def with_factor(
 
 
 def off_broker(
-    rows: Iterable[tuple[PartitionKey, Partition]], broker: int, brokers: Brokers
+    rows: Iterable[tuple[PartitionKey, Partition]],
+    broker: int,
+    brokers: Brokers,
+    sizes: Mapping[str, Mapping[int, int]] | None = None,
 ) -> dict[PartitionKey, Replicas]:
-    """Moves after which the broker has no replica; BadSettings when nobody can take one."""
-    others = Brokers({id_: rack for id_, rack in brokers.racks.items() if id_ != broker}, brokers.load)
+    """Moves after which the broker has no replica; BadSettings when nobody can take one.
+
+    `sizes`: the bytes of its replicas, by topic and index.
+    """
+    others = replace(brokers, racks={id_: rack for id_, rack in brokers.racks.items() if id_ != broker})
+    large = max(_LEAST_LARGE, _LARGE_SHARE * brokers.stored[broker])
     held = [(key, row.replicas) for key, row in rows if broker in row.replicas]
     stuck = {key[0]: len(replicas) for key, replicas in held if others.racks.keys() <= set(replicas)}
     if stuck:
@@ -87,7 +99,10 @@ def off_broker(
     moves: dict[PartitionKey, Replicas] = {}
     for key, replicas in held:
         staying = tuple(other for other in replicas if other != broker)
-        new = _taken(others, key, staying)
+        size = (sizes or {}).get(key[0], {}).get(key[1], 0)
+        new = _taken(others, key, staying, is_large=size >= large)
+        if others.stored:
+            others.stored[new] += size
         moves[key] = tuple(new if other == broker else other for other in replicas)
         others.load[broker] -= 1
     return moves
@@ -103,8 +118,8 @@ def _too_few(stuck: Mapping[str, int], broker: int, left: int) -> str:
     )
 
 
-def _taken(brokers: Brokers, key: PartitionKey, replicas: Replicas) -> int:
-    best = brokers.best(replicas)
+def _taken(brokers: Brokers, key: PartitionKey, replicas: Replicas, *, is_large: bool = False) -> int:
+    best = brokers.best(replicas, is_large=is_large)
     if best is None:
         raise BadSettings(f"No broker is left that could take a replica of {key[0]}-{key[1]}.")
     brokers.load[best] += 1

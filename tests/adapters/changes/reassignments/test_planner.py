@@ -90,3 +90,19 @@ def test_every_plan_is_a_valid_assignment() -> None:
             assert set(new) <= set(RACKS)
     threes = with_factor(many, 3, brokers())
     assert all(len({RACKS[broker] for broker in new}) == 3 for key, new in threes.items())
+
+
+def test_large_replicas_go_where_the_fewest_bytes_are_and_small_ones_by_number() -> None:
+    mib = 1 << 20
+    stored = Counter({1: 500 * mib, 2: 30 * mib, 3: 90 * mib})
+    takers = Brokers(dict.fromkeys((1, 2, 3)), Counter({1: 3, 2: 40, 3: 5}), stored)
+    moves = off_broker(
+        rows(row(1), row(1), row(1)), 1, takers, {"t": {0: 200 * mib, 1: 290 * mib, 2: 4 * mib}}
+    )
+    assert list(moves.values()) == [(2,), (3,), (3,)]
+
+
+def test_without_the_bytes_of_all_brokers_replicas_are_counted() -> None:
+    takers = Brokers(dict.fromkeys((1, 2, 3)), Counter({1: 2, 2: 40, 3: 5}))
+    moves = off_broker(rows(row(1), row(1)), 1, takers, {"t": {0: 1 << 30, 1: 1 << 30}})
+    assert list(moves.values()) == [(3,), (3,)]
