@@ -174,7 +174,7 @@ class SendAgainForm(FormScreen):
         groups = [reader.name for reader in readers.of(edited.topic)]
         lines = [
             *words.differences(self._draft, edited),
-            *words.readers(self._draft, edited.topic, groups, is_complete=readers.is_complete),
+            *words.readers(self._draft, edited, groups, is_complete=readers.is_complete),
         ]
         stays = edited.record is None or (edited.record.key, edited.record.partition) == (
             old.key,

@@ -36,9 +36,9 @@ def differences(draft: Draft, edited: Edited) -> Iterator[Line]:
         yield (Run("▲ The schema does not reproduce the original: more than this may differ.", Tone.WARN),)
 
 
-def readers(draft: Draft, topic: str, groups: Sequence[str], *, is_complete: bool) -> Iterator[Line]:
+def readers(draft: Draft, edited: Edited, groups: Sequence[str], *, is_complete: bool) -> Iterator[Line]:
     """`groups`: those that are known to read the topic that it goes to."""
-    record, where = draft.original, safe(topic)
+    record, where = draft.original, safe(edited.topic)
     others = "" if is_complete else " Not all groups are known."
     if groups:
         names = safe(first_few(groups, _NAMED))
@@ -47,8 +47,13 @@ def readers(draft: Draft, topic: str, groups: Sequence[str], *, is_complete: boo
             if len(groups) == 1
             else f"The groups {names} read {where}: they"
         )
-        twice = " twice" if topic == record.topic else ""
-        yield (Run(f"▲ {who} will see this record{twice}.{others}", Tone.WARN),)
+        twice = " and the original" if edited.differences else " twice"
+        yield (
+            Run(
+                f"▲ {who} will see this record{twice if edited.topic == record.topic else ''}.{others}",
+                Tone.WARN,
+            ),
+        )
     elif is_complete:
         yield (Run(f"No group reads {where}; readers without a group are not seen.", Tone.MUTED),)
     else:

@@ -80,7 +80,7 @@ class TailView(View):
         """`_is_changed_since`: another filter was typed since, or it was stopped."""
         self._is_changed_since = False
         self._filter_error = ""
-        self._record_shown: tuple[str, int, int] | None = None
+        self._record_shown: Record | None = None
         self._asked_of: Record | None = None
         """What a key on the page of a record is about, which may be a neighbour that is not in the list."""
         self._stopping: Timer | None = None
@@ -187,8 +187,8 @@ class TailView(View):
 
     def _show_record(self) -> None:
         """The one under the cursor; of those that are followed the newest, once a second."""
-        record, window = self._record_here(), getattr(self.lines.shown, "window", EMPTY_WINDOW)
-        self._record_shown = None if record is None else identity(record)
+        record, window = self._list.record_here, getattr(self.lines.shown, "window", EMPTY_WINDOW)
+        self._record_shown = record
         place = place_of((self.lines.cursor or 0) - window.first + 1, len(window))
         self._halves.show_record(record, place, RecordLook(self.decoder, self.state.times), self.state.now())
         self.state.schemas_met.update(schemas_met(record, self.decoder) if record is not None else ())
@@ -203,7 +203,6 @@ class TailView(View):
             self._ends.display = bool(lines)
         if lines != self._ends.lines:
             self._ends.show(lines)
-            self._ends.refresh(layout=True)
 
     def update_view(self) -> None:
         if self.state.is_paused:
@@ -227,8 +226,9 @@ class TailView(View):
             self.update_view()
         else:
             super().update_view()
-        here = self._record_here() if self.lines.is_following else None
-        if here is not None and identity(here) != self._record_shown:
+        here = self._list.record_here if self.lines.is_following else None
+        shown = self._record_shown
+        if here is not None and (shown is None or identity(here) != identity(shown)):
             self._show_record()  # Else its age would be another text, though nothing has happened.
 
     # What a view answers
@@ -357,7 +357,9 @@ class TailView(View):
     # Records
 
     def _record_here(self) -> Record | None:
-        return self._list.record_here
+        """While lines are followed, keys are about the record that is shown in full, and not about a newer one."""
+        is_held = self.lines.is_following and self._halves.shows_record
+        return (self._record_shown if is_held else None) or self._list.record_here
 
     @on(TailLines.Moved)
     def _moved(self, event: TailLines.Moved) -> None:

@@ -111,6 +111,11 @@ class TopicChoice(TopicsView):
         sought, self._sought = self._sought, ""
         self.post_message(Go(Place(ScreenName.TAIL, topic, sought or None)))
 
+    def leads(self, command: str) -> Place | None:
+        if command == "tail-here" and self._sought:
+            return Place(ScreenName.TAIL, self.topic_here(), self._sought)
+        return super().leads(command)
+
     def offers(self) -> frozenset[str]:
         return super().offers() & {"open", "filter", "sort", "reverse", "internal", "copy"}
 

@@ -45,9 +45,10 @@ async def test_it_is_whole_marked_and_says_who_sees_it_twice(
         assert '~ "amount": 1945' in ui.text
         assert '  "order": 1562,' in ui.text
         said = " ".join(ui.text.replace("│", "").split())
-        assert "The groups archiver, billing read orders: they will see this record twice." in said
+        assert "The groups archiver, billing read orders: they will see this record and the original." in said
         await ui.press("ctrl+t")
         await ui.until(lambda: "The same key, value and headers" in ui.text)
+        assert "they will see this record twice." in " ".join(ui.text.replace("│", "").split())
         await ui.press("down", "down", "end", "0", "ctrl+s")
         await ui.until(lambda: bool(sent))
         assert sent == [NewRecord(b'{"order":1562,"amount":1940}', b"c42", PAID.headers, 1, number=0)]
@@ -120,3 +121,16 @@ async def test_the_palette_keeps_its_record_while_newer_ones_arrive(
         await give(ui, tails.last, [PAID, PAID._replace(offset=999)])
         await start()
         await ui.until(lambda: f"orders-1 @ {PAID.offset}" in ui.text)
+
+
+async def test_while_lines_are_followed_it_is_the_record_that_is_shown(
+    tails: Tails, sent: list[NewRecord | None]
+) -> None:
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, [PAID])
+        ui.app.pages.view.tick = lambda: None  # The record below the list changes once a second.
+        await give(ui, tails.last, [PAID, PAID._replace(offset=481)])
+        assert "offset 480" in ui.text
+        assert "481" in ui.text
+        await ui.press("P")
+        await ui.until(lambda: "orders-1 @ 480" in ui.text)

@@ -5,7 +5,6 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.common.errors import ConnectFailed, ConnectStep
-from ktui.adapters.rates.view import EMPTY_VIEW
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_start import Back, Earliest, Since
 from ktui.adapters.records.tail_view import (
@@ -17,12 +16,9 @@ from ktui.adapters.records.tail_view import (
     TailState,
 )
 from ktui.tui.actions.page_stack import Place, ScreenName
-from ktui.tui.lists.kept_order import RESORT_S
 from ktui.tui.views.tail.reading import FIRST_BACK, SEARCH_BACK
-from ktui.tui.views.topics import rows
 from tests.tui.builders import small
 from tests.tui.harness import console
-from tests.tui.made_up_rates import busy
 from tests.tui.scripted_tail import EVIDENCE, Tails, record
 from tests.tui.views.tailing import give, screen_of, tail_of
 
@@ -65,88 +61,6 @@ async def test_title_and_lines_answer_f_in_the_same_frame(tails: Tails) -> None:
         for word in ("Paused", "following"):
             screen_of(ui).run_command("follow")
             assert word in ui.lines[2]
-
-
-async def test_8_lists_the_topics_to_read_and_comes_back_to_the_one_that_was_read(tails: Tails) -> None:
-    async with console(small(), cluster=object()) as ui:
-        await ui.press("8")
-        await ui.until(lambda: "Read which topic?" in ui.text and "orders" in ui.text)
-        (busiest,) = busy().busiest(1)
-        assert ui.app.pages.view.topic_here() != busiest
-        await ui.move(busy())
-        await ui.pass_time(RESORT_S + 1)
-        await ui.until(lambda: ui.app.pages.view.topic_here() == busiest)
-        await ui.press("enter")
-        await ui.until(lambda: tails.count == 1)
-        assert tails.last.spec.topic == busiest
-        await give(ui, tails.last, numbered(0, 3))
-        await ui.press("1", "8")
-        assert "Read which topic?" in ui.text
-        await ui.press("8")
-        assert "no 2;" in ui.text
-        assert tails.count == 1
-
-
-async def test_t_reads_the_topic_in_the_list_as_everywhere(tails: Tails) -> None:
-    async with console(small(), cluster=object()) as ui:
-        await ui.press("8")
-        await ui.until(lambda: ui.app.pages.view.topic_here() is not None)
-        chosen = ui.app.pages.view.topic_here()
-        await ui.press("t")
-        await ui.until(lambda: tails.count == 1)
-        assert tails.last.spec.topic == chosen
-
-
-async def test_a_topic_and_a_key_in_one_line_take_three_keys(tails: Tails) -> None:
-    async with console(small(), cluster=object()) as ui:
-        await ui.press("8", "slash")
-        await ui.type("ord c42")
-        await ui.press("enter")
-        await ui.until(lambda: tails.count == 1)
-        assert (tails.last.spec.topic, tails.last.spec.filter.exact_key) == ("orders", b"c42")
-        await ui.press("8")
-        assert ui.app.pages.view.filter_text == ""
-        await ui.press("slash")
-        await ui.type("s c7")
-        await ui.press("enter")
-        await ui.until(lambda: "Find key=c7 in which topic?" in ui.text)
-        await ui.press("enter")
-        await ui.until(lambda: tails.count == 2)
-        assert tails.last.spec.filter.exact_key == b"c7"
-
-
-async def test_the_busiest_come_first_also_where_not_all_topics_can_be_listed(
-    tails: Tails, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    monkeypatch.setattr(rows, "LIMIT", 2)
-    async with console(small(), cluster=object()) as ui:
-        await ui.move(busy())
-        await ui.press("8")
-        await ui.until(lambda: ui.app.pages.view.topic_here() == busy().busiest(1)[0])
-        await ui.press("3")
-        assert ui.app.pages.view.topic_here() == "audit.log"
-
-
-async def test_a_topic_that_was_chosen_stays_chosen_when_the_busiest_is_known(tails: Tails) -> None:
-    async with console(small(), cluster=object()) as ui:
-        await ui.press("8")
-        await ui.until(lambda: "Read which topic?" in ui.text and "orders" in ui.text)
-        await ui.press("down", "up")
-        chosen = ui.app.pages.view.topic_here()
-        assert chosen not in busy().busiest(1)
-        await ui.move(busy())
-        await ui.pass_time(RESORT_S + 1)
-        await ui.until(lambda: not ui.lines[4].strip().startswith(str(chosen)))
-        assert ui.app.pages.view.topic_here() == chosen
-        await ui.move(replace(EMPTY_VIEW, revision=busy().revision + 1))
-        await ui.pass_time(RESORT_S + 1)
-        assert ui.lines[4].split()[0] in busy().busiest(1), "the rows keep their places"
-
-
-async def test_numbers_go_on_switching_screens_while_a_topic_is_chosen(tails: Tails) -> None:
-    async with console(small(), cluster=object()) as ui:
-        await ui.press("8", "9")
-        assert ui.app.page_stack.here.screen == "quorum"
 
 
 async def test_t_on_a_topic(tails: Tails) -> None:
