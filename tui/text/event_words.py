@@ -305,7 +305,7 @@ def short_outcome(story: Story, now: float) -> str:
 
 
 def _seconds(seconds: float) -> str:
-    return f"{seconds:.1f} s" if seconds < 10 else f"{seconds:.0f} s" if seconds < 100 else age(seconds)
+    return f"{seconds:.1f} s" if seconds < 10 else f"{int(seconds)} s" if seconds < 100 else age(seconds)
 
 
 def folded(story: Story) -> str:
