@@ -7,8 +7,8 @@ from typing import Final
 
 from ktui.widgets.tables.columns import GAP, Placed
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import SELECTED_MARK, Align, Cell, Line, Run, Tone, as_line
-from ktui.widgets.text.fitting import fit, fit_line
+from ktui.widgets.text.cells import SELECTED_MARK, Align, Cell, ColumnSpec, Line, Run, Tone, as_line
+from ktui.widgets.text.fitting import cut_middle, fit, fit_line
 
 GUTTER: Final = 3
 """The mark of the selected row, the sign of any, and a blank."""
@@ -36,7 +36,7 @@ def row_runs(row: Row, columns: Sequence[Placed], width: int, *, is_selected: bo
     for placed in columns:
         room = min(placed.width, width - used)
         cell: Cell = row.cells[placed.index] if placed.index < len(row.cells) else ()
-        yield from _fitted(cell, room, placed.spec.align)
+        yield from _fitted(cell, room, placed.spec)
         used += room
         gap = min(GAP, width - used)
         yield Run(" " * gap)
@@ -50,6 +50,8 @@ def _sign(row: Row) -> Run:
     return row.sign if isinstance(row.sign, Run) else Run(row.sign)
 
 
-def _fitted(cell: Cell, width: int, align: Align) -> Line:
+def _fitted(cell: Cell, width: int, spec: ColumnSpec) -> Line:
     whole = as_line(cell)
-    return fit_line(whole[0] if len(whole) == 1 else whole, width, align)
+    if spec.holds_names and len(whole) == 1:
+        whole = (Run(cut_middle(whole[0].text, width), whole[0].tone),)
+    return fit_line(whole[0] if len(whole) == 1 else whole, width, spec.align)

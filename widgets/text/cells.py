@@ -66,7 +66,8 @@ class ColumnSpec:
 
     `min_width` is the least it may shrink to (0: its width), `max_width` the most it may grow to (0: any).
     Of columns that do not fit the highest rank is left out first; rank 0 always stays. One with `leaves` is shown only
-    where the others have this many cells more than their least.
+    where the others have this many cells more than their least. One that `holds_names` loses the middle of what is too
+    long: names differ at either end.
     """
 
     key: str
@@ -79,6 +80,7 @@ class ColumnSpec:
     max_width: int = 0
     rank: int = 0
     leaves: int = 0
+    holds_names: bool = False
 
     @property
     def least(self) -> int:

@@ -48,6 +48,14 @@ def cut_start(text: str, width: int) -> str:
     return ELLIPSIS + text[at:] if width > 0 else ""
 
 
+def cut_middle(text: str, width: int) -> str:
+    """The same with both of its ends kept."""
+    if text_width(text) <= width:
+        return text
+    start = head(text, (width - 1) // 2)
+    return start + cut_start(text[len(start) :], width - text_width(start))
+
+
 def fit(text: str, width: int, align: Align = Align.LEFT) -> str:
     """The text in exactly `width` cells."""
     shown = cut(text, width)

@@ -3,7 +3,17 @@ from __future__ import annotations
 import pytest
 
 from ktui.widgets.text.cells import Align, Run, Tone, line, plain
-from ktui.widgets.text.fitting import cell_width, cut, cut_line, fit, fit_line, head, text_width, wrap_line
+from ktui.widgets.text.fitting import (
+    cell_width,
+    cut,
+    cut_line,
+    cut_middle,
+    fit,
+    fit_line,
+    head,
+    text_width,
+    wrap_line,
+)
 
 
 @pytest.mark.parametrize(
@@ -82,3 +92,9 @@ def test_a_spare_run_is_left_out_whole() -> None:
     assert plain(cut_line(whole, 26)) == "__consumer_offsets"
     assert plain(cut_line(whole, 18)) == "__consumer_offsets"
     assert plain(cut_line(whole, 10)) == "__consume…"
+
+
+def test_names_keep_both_of_their_ends() -> None:
+    names = ("connect-shipments-to-file", "connect-shipments-to-warehouse", "short")
+    assert [cut_middle(name, 17) for name in names] == ["connect-…-to-file", "connect-…arehouse", "short"]
+    assert all(text_width(cut_middle("注文と支払いの記録", width)) <= width for width in range(20))

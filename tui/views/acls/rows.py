@@ -27,7 +27,7 @@ ACL_COLUMNS: Final = (
     ColumnSpec("permission", "RULE", 6),
     ColumnSpec("operation", "OPERATION", 16, min_width=13),
     ColumnSpec("kind", "ON", 15, min_width=8),
-    ColumnSpec("name", "NAME", 20, grow=True, min_width=12),
+    ColumnSpec("name", "NAME", 20, grow=True, min_width=12, holds_names=True),
     ColumnSpec("host", "FROM HOST", 16, min_width=9, rank=1),
 )
 ACL_SORTS: Final = ("principal", "name")

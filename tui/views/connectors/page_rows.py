@@ -31,7 +31,7 @@ TASK_COLUMNS: Final = (
 )
 TRACE_COLUMNS: Final = (ColumnSpec("line", "TRACE", 60, grow=True, min_width=20),)
 TOPIC_COLUMNS: Final = (
-    ColumnSpec("topic", "TOPIC", 36, grow=True, min_width=20),
+    ColumnSpec("topic", "TOPIC", 36, grow=True, min_width=20, holds_names=True),
     ColumnSpec("use", "WHAT FOR", 14),
     ColumnSpec("partitions", "PARTITIONS", 10, Align.RIGHT),
 )

@@ -18,7 +18,7 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
 
 COLUMNS: Final = (
-    ColumnSpec("name", "CONNECTOR", 24, grow=True, min_width=16),
+    ColumnSpec("name", "CONNECTOR", 24, grow=True, min_width=16, holds_names=True),
     ColumnSpec("state", "STATE", 14),
     ColumnSpec("since", "SINCE", 8),
     ColumnSpec("tasks", "TASKS", 14, min_width=12),

@@ -27,7 +27,7 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone
 
 PARTITION_COLUMNS: Final = (
-    ColumnSpec("topic", "TOPIC", 20, grow=True, min_width=12),
+    ColumnSpec("topic", "TOPIC", 20, grow=True, min_width=12, holds_names=True),
     ColumnSpec("partition", "PART", 5, Align.RIGHT),
     ColumnSpec("committed", "COMMITTED", 13, Align.RIGHT, min_width=9),
     ColumnSpec("end", "END", 13, Align.RIGHT, min_width=9),

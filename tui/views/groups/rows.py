@@ -31,7 +31,7 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
 
 def columns(spark_width: int) -> tuple[ColumnSpec, ...]:
     return (
-        ColumnSpec("name", "GROUP", 28, grow=True, min_width=16),
+        ColumnSpec("name", "GROUP", 28, grow=True, min_width=16, holds_names=True),
         ColumnSpec("state", "STATE", 19, min_width=12),
         ColumnSpec("behind", "BEHIND", 7, Align.RIGHT),
         ColumnSpec("lag", "LAG", 12, Align.RIGHT, min_width=9),

@@ -34,7 +34,7 @@ SIZE: Final = "size"
 def columns(spark_width: int, name_width: int = 60) -> tuple[ColumnSpec, ...]:
     """Close together: names get the cells of the longest, if need be those of the epoch."""
     return (
-        ColumnSpec("topic", "TOPIC", name_width, min_width=min(16, name_width)),
+        ColumnSpec("topic", "TOPIC", name_width, min_width=min(16, name_width), holds_names=True),
         ColumnSpec("partition", "PART", 5, Align.RIGHT),
         ColumnSpec("leader", "LEADER", 6, Align.RIGHT),
         ColumnSpec("replicas", "REPLICAS", 16, min_width=9),

@@ -26,7 +26,7 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
 
 COLUMNS: Final = (
-    ColumnSpec("topic", "TOPIC", 22, grow=True, min_width=18, max_width=40),
+    ColumnSpec("topic", "TOPIC", 22, grow=True, min_width=18, max_width=40, holds_names=True),
     ColumnSpec("class", "STATE", 16),
     ColumnSpec("partitions", "PARTITIONS", 13, Align.RIGHT, min_width=10),
     ColumnSpec("isr", "IN SYNC", 7, Align.RIGHT, rank=3),

@@ -27,7 +27,7 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
 
 COLUMNS: Final = (
     ColumnSpec("class", "PROBLEM", 16),
-    ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=18),
+    ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=18, holds_names=True),
     ColumnSpec("partition", "PART", 4, Align.RIGHT),
     ColumnSpec("replicas", "REPLICAS", 16, min_width=8, rank=1),
     ColumnSpec("isr", "ISR", 4, Align.RIGHT),

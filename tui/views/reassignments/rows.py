@@ -13,7 +13,7 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone
 
 COLUMNS: Final = (
-    ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=14),
+    ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=14, holds_names=True),
     ColumnSpec("partition", "PART", 5, Align.RIGHT),
     ColumnSpec("removing", "FROM", 9, min_width=6),
     ColumnSpec("adding", "TO", 9, min_width=6),

@@ -17,11 +17,11 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
 
 COLUMNS: Final = (
-    ColumnSpec("subject", "SUBJECT", 36, grow=True, min_width=20),
+    ColumnSpec("subject", "SUBJECT", 36, grow=True, min_width=20, holds_names=True),
     ColumnSpec("type", "TYPE", 8),
     ColumnSpec("versions", "VERSIONS", 10),
     ColumnSpec("rule", "COMPATIBILITY", 19, min_width=13),
-    ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=12, rank=1),
+    ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=12, rank=1, holds_names=True),
 )
 MOST_LINES: Final = 1_000
 """Of a schema; `ktui schema show` has all."""

@@ -16,7 +16,7 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
 
 COLUMNS: Final = (
-    ColumnSpec("name", "GROUP", 28, grow=True, min_width=16),
+    ColumnSpec("name", "GROUP", 28, grow=True, min_width=16, holds_names=True),
     ColumnSpec("state", "STATE", 19, min_width=10),
     ColumnSpec("members", "READ BY", 7, Align.RIGHT),
     ColumnSpec("behind", "BEHIND", 6, Align.RIGHT),

@@ -68,7 +68,7 @@ ANYTHING: Final = Held()
 def columns(spark_width: int, held: Held = ANYTHING) -> tuple[ColumnSpec, ...]:
     """Close together: none is wider than what it holds."""
     return (
-        ColumnSpec("name", "NAME", held.name, min_width=min(NAME_LEAST, held.name)),
+        ColumnSpec("name", "NAME", held.name, min_width=min(NAME_LEAST, held.name), holds_names=True),
         ColumnSpec("partitions", "PART", 6, Align.RIGHT, min_width=5),
         ColumnSpec("rf", "COPIES", 7, Align.RIGHT, min_width=6),
         ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=4),
