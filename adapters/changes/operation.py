@@ -201,6 +201,10 @@ class Operation(ABC, Generic[C]):
     def parameters(self, plan: Plan, change: C) -> Mapping[str, object]:
         """What the audit says of it; never a secret."""
 
+    async def foreseen(self, admin: AdminClient, change: C) -> C:
+        """The change with all that it will be about, while no plan can be made yet."""
+        return change
+
     async def recheck(self, admin: AdminClient, change: C) -> None:
         """The last look before it is sent; Refused when it has become impossible."""
 

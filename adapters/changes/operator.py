@@ -103,6 +103,7 @@ class Operator:
     async def refusals(self, change: Change) -> tuple[Refusal, ...]:
         """What guards and missing rights hold against a change for which no plan can be made yet."""
         operation, identity = operation_of(change), await self.admin.identity()
+        change = await operation.foreseen(self.admin, change)
         lacking = await missing_rights(self.admin, operation.needs(change), operation.undone(change))
         return (*self._guard.standing(_asked(change, identity.cluster_id, is_internal=False)), *lacking)
 

@@ -171,6 +171,12 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
             "moves": [asdict(move) for move in change.moves],
         }
 
+    async def foreseen(self, admin: AdminClient, change: ResetOffsets) -> ResetOffsets:
+        if change.only:
+            return change
+        topics = sorted({topic for topic, _ in (await _group(admin, change)).offsets})
+        return replace(change, only=tuple((topic, None) for topic in topics))
+
     async def recheck(self, admin: AdminClient, change: ResetOffsets) -> None:
         refuse_live(await _group(admin, change), f"{change.group} was not changed")
 

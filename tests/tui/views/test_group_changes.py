@@ -100,9 +100,12 @@ async def test_the_plan_waits_until_the_members_are_gone(
         await ui.until(lambda: list(stage.groups.offsets["billing"].values()) == [0, 0])
 
 
-async def test_nobody_is_told_to_stop_members_for_a_change_that_is_not_permitted(stage: Stage) -> None:
+@pytest.mark.parametrize("denied", [(SubjectKind.GROUP, "billing"), (SubjectKind.TOPIC, "orders")])
+async def test_nobody_is_told_to_stop_members_for_a_change_that_is_not_permitted(
+    stage: Stage, denied: tuple[SubjectKind, str]
+) -> None:
     stage.groups.members["billing"] = [MEMBER]
-    stage.cluster.operator.admin.granted[SubjectKind.GROUP, "billing"] = frozenset({AclOperation.DESCRIBE})
+    stage.cluster.operator.admin.granted[denied] = frozenset({AclOperation.DESCRIBE})
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         await ui.press("left", "ctrl+s")
