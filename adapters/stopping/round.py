@@ -188,10 +188,12 @@ class Round:
         others = sorted(others, key=lambda turn: turn.node.id != self.asked_about)
         return next((turn for turn in others if turn.node.may_stop), next(iter(others), None))
 
-    @property
-    def holds_all(self) -> bool:
-        """Whether nobody should be stopped now, whatever is said of a node by itself."""
-        return bool(self.troubles or self.waits_for)
+    def holds(self, nodes: Collection[int]) -> bool:
+        """Whether these should wait, whatever is said of them by themselves. Some of them may have gone already."""
+        others = (
+            turn for turn in self.waits_for if turn.stage is not Stage.AWAY or turn.node.id not in nodes
+        )
+        return self.advice in (Advice.TROUBLE, Advice.NOT_YET) or any(others)
 
     @property
     def advice(self) -> Advice:

@@ -198,3 +198,15 @@ def test_who_was_asked_about_goes_first_unless_it_is_the_active_controller(
     looks.round = replace(looks.round, asked_about=asked_about)
     looks.look()
     assert looks.next == first
+
+
+def test_nodes_wait_for_any_other_one_but_not_for_those_that_go_with_them() -> None:
+    looks = Looks(ONE, TWO, THREE)
+    assert not looks.round.holds({1, 3})
+    away = looks.look(replace(ONE, is_up=False))
+    assert (away.holds({3}), away.holds({2, 3}), away.holds({1, 3})) == (True, True, False)
+    assert looks.look(ONE).holds({1, 3})
+
+
+def test_the_active_controller_waits_while_those_before_it_may_not_go() -> None:
+    assert Looks(replace(ONE, may_stop=False), replace(THREE, is_active=True)).round.holds({3})

@@ -14,7 +14,7 @@ from ktui.tui.text.formats import counted
 from ktui.tui.text.stopping_words import harm, nodes
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.may_stop.looks import Looked
-from ktui.tui.views.may_stop.rows import ANSWER_TONE, answer, hit
+from ktui.tui.views.may_stop.rows import ANSWER_TONE, hit
 from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import wrap_line
 
@@ -65,8 +65,7 @@ def partitions_hit(verdict: Verdict, snapshot: ClusterSnapshot, width: int, heig
     return ((), *partition_lines(found, states, width, height - 1, of, means=means))
 
 
-def of_several(together: Verdict, looked: Looked, width: int) -> Iterator[Line]:
-    word = answer(together, is_sure=looked.is_sure_together)
+def of_several(together: Verdict, word: str, looked: Looked, width: int) -> Iterator[Line]:
     who = nodes(sorted(looked.verdicts.marks), "Node")
     yield heading((Run(f"{who} together: ", Tone.TITLE), Run(word, ANSWER_TONE[word])), width)
     yield from _reasons(together, width)

@@ -68,7 +68,7 @@ def rows(looked: Looked, turns: Round, now: float, marks: Collection[Hashable]) 
         _row(
             verdict,
             looked,
-            answer(verdict, is_sure=looked.is_sure, is_held=turns.holds_all),
+            answer(verdict, is_sure=looked.is_sure, is_held=turns.holds({verdict.id})),
             stage_cell(turns, turns.turns.get(verdict.id), now),
             is_marked=verdict.id in marks,
         )

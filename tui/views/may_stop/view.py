@@ -168,11 +168,13 @@ class MayStopView(DetailedTableView):
         looked, here, width = self._looks.value, self._here, self.size.width
         if looked is None or here is None:
             return ()
-        together = looked.verdicts.together
+        together, turns = looked.verdicts.together, self._round_of_rows
         if together is not None and looked.verdicts.marks == self._marked:
-            about, told = together, tuple(details.of_several(together, looked, width))
+            is_held = turns.holds(self._marked)
+            word = rows.answer(together, is_sure=looked.is_sure_together, is_held=is_held)
+            about, told = together, tuple(details.of_several(together, word, looked, width))
         else:
-            word = rows.answer(here, is_sure=looked.is_sure, is_held=self._round_of_rows.holds_all)
+            word = rows.answer(here, is_sure=looked.is_sure, is_held=turns.holds({here.id}))
             about, told = here, tuple(details.of_one(here, word, looked, self.state.key("move"), width))
         return (*told, *details.partitions_hit(about, looked.snapshot, width, self.detail_height - len(told)))
 
