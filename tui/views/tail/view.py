@@ -31,15 +31,15 @@ from ktui.tui.views.messages import Say
 from ktui.tui.views.pacing import Pacing
 from ktui.tui.views.tail import lines as tail_lines
 from ktui.tui.views.tail import search_lines
-from ktui.tui.views.tail.by_schema import schema_place, schemas_met
+from ktui.tui.views.tail.by_schema import schema_place
 from ktui.tui.views.tail.elsewhere import ask_where_else
 from ktui.tui.views.tail.export import export
-from ktui.tui.views.tail.list_and_record import ListAndRecord, place_of
+from ktui.tui.views.tail.list_and_record import ListAndRecord
 from ktui.tui.views.tail.reading import budget_of, decoder_of, filtered_anew, first_start, paced_budget
 from ktui.tui.views.tail.record_list import RecordList
 from ktui.tui.views.tail.record_text import MOST_COPIED, RecordLook, copied_value, for_clipboard
 from ktui.tui.views.tail.record_view import RecordCommand, RecordScreen
-from ktui.tui.views.tail.run import EMPTY_WINDOW, OUT_OF_SIGHT_S, TailRun, identity, resumed, shows_newest
+from ktui.tui.views.tail.run import OUT_OF_SIGHT_S, TailRun, resumed, shows_newest
 from ktui.tui.views.view import View
 from ktui.widgets.bars.status_line import StatusLine
 from ktui.widgets.lines.lines_panel import LinesPanel
@@ -80,7 +80,6 @@ class TailView(View):
         """`_is_changed_since`: another filter was typed since, or it was stopped."""
         self._is_changed_since = False
         self._filter_error = ""
-        self._record_shown: Record | None = None
         self._asked_of: Record | None = None
         """What a key on the page of a record is about, which may be a neighbour that is not in the list."""
         self._stopping: Timer | None = None
@@ -143,7 +142,7 @@ class TailView(View):
         if self._run is not None:
             self._run.stop()
         self.away = None
-        self._tail = self._list.revision = self._record_shown = None
+        self._tail = self._list.revision = self._list.in_full = None
         self.lines.empty_text = "Reading…"
         self._run = TailRun(self.state.feed, spec, lambda run: self.post_message(self.Arrived(run)))
         self._show_counts()
@@ -166,7 +165,7 @@ class TailView(View):
             self._pacing.ask()
 
     def _schema_came(self) -> None:
-        self._list.look = self._list.revision = self._record_shown = None
+        self._list.look = self._list.revision = self._list.in_full = None
         if self.is_shown:
             self._pacing.ask()
 
@@ -177,21 +176,14 @@ class TailView(View):
         if view is not None:
             self._tail = view
             if view.filter_revision != self._list.revision:
-                self._record_shown = None
+                self._list.in_full = None
             self._list.show(view)
         super().update_view()
         self._show_counts()
-        if not (self.lines.is_following and self._record_shown):
-            self._show_record()
+        has_ended = view is not None and view.state is TailState.ENDED
+        if has_ended or not (self.lines.is_following and self._list.in_full):  # Else once a second is enough.
+            self._list.show_in_full()
         return self.lines.is_racing
-
-    def _show_record(self) -> None:
-        """The one under the cursor; of those that are followed the newest, once a second."""
-        record, window = self._list.record_here, getattr(self.lines.shown, "window", EMPTY_WINDOW)
-        self._record_shown = record
-        place = place_of((self.lines.cursor or 0) - window.first + 1, len(window))
-        self._halves.show_record(record, place, RecordLook(self.decoder, self.state.times), self.state.now())
-        self.state.schemas_met.update(schemas_met(record, self.decoder) if record is not None else ())
 
     def _show_counts(self) -> None:
         view, run = self._tail, self._run
@@ -226,10 +218,8 @@ class TailView(View):
             self.update_view()
         else:
             super().update_view()
-        here = self._list.record_here if self.lines.is_following else None
-        shown = self._record_shown
-        if here is not None and (shown is None or identity(here) != identity(shown)):
-            self._show_record()  # Else its age would be another text, though nothing has happened.
+        if self._list.has_newer:
+            self._list.show_in_full()  # Else its age would be another text, though nothing has happened.
 
     # What a view answers
 
@@ -272,7 +262,7 @@ class TailView(View):
                 self._run.stop()
                 self._is_changed_since = True
             case "find-elsewhere" if (here := self.chosen().one(RecordHere)) is not None:
-                self.lines.follow(False)
+                self._list.stand_still(self._tail)
                 ask_where_else(self, self.state, self.decoder, here.record)
             case "begin" if self._is_changed_since:
                 self._begin(self._begun_at)
@@ -314,8 +304,10 @@ class TailView(View):
         if self.away is not None and view is not None and run is not None:
             self._start(replace(run.spec, start=resumed(view)))
             self.lines.follow()
+        elif self.lines.is_following:
+            self._list.stand_still(view)
         else:
-            self.lines.follow(not self.lines.is_following)
+            self.lines.follow()
         super().update_view()  # Else the title would say so one frame later than the lines.
 
     def looked_at(self) -> Collection[str]:
@@ -357,22 +349,20 @@ class TailView(View):
     # Records
 
     def _record_here(self) -> Record | None:
-        """While lines are followed, keys are about the record that is shown in full, and not about a newer one."""
-        is_held = self.lines.is_following and self._halves.shows_record
-        return (self._record_shown if is_held else None) or self._list.record_here
+        return self._list.record_meant
 
     @on(TailLines.Moved)
     def _moved(self, event: TailLines.Moved) -> None:
         event.stop()
         super().update_view()
-        self._show_record()
+        self._list.show_in_full()
 
     @on(TailLines.Opened)
     def _opened(self, event: TailLines.Opened) -> None:
         event.stop()
         record, run = self._record_here(), self._run
         if record is not None and run is not None:
-            self.lines.follow(False)
+            self._list.stand_still(self._tail)
             self.app.push_screen(RecordScreen(self.state, self.decoder, run, record, self._tail), self._left)
 
     async def _left(self, asked: RecordCommand | None) -> None:

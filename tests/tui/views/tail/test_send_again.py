@@ -134,3 +134,5 @@ async def test_while_lines_are_followed_it_is_the_record_that_is_shown(
         assert "481" in ui.text
         await ui.press("P")
         await ui.until(lambda: "orders-1 @ 480" in ui.text)
+        await ui.press("escape", "enter", "escape", "P")
+        await ui.until(lambda: "orders-1 @ 480" in ui.text)
