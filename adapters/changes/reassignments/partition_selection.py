@@ -16,6 +16,7 @@ from ktui.adapters.changes.reassignments.planner import (
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partitions
+from ktui.adapters.cluster.problems.storage import AMBER_FROM
 from ktui.adapters.common.errors import BadSettings, Refused
 from ktui.adapters.requests.reassignments import Reassignment
 
@@ -91,4 +92,11 @@ def takers(snapshot: ClusterSnapshot) -> Brokers:
     load = Counter({broker: share.replicas for broker, share in snapshot.shares.items()})
     told = snapshot.sizes.by_broker
     are_all_told = all(broker in told or not load[broker] for broker in racks)
-    return Brokers(racks, load, Counter(told if are_all_told else {}))
+    return Brokers(racks, load, Counter(told if are_all_told else {}), dict(_room(snapshot)))
+
+
+def _room(snapshot: ClusterSnapshot) -> Iterator[tuple[int, float]]:
+    """Only of brokers with one directory: several may share a volume, and the broker chooses among them."""
+    for broker, disks in snapshot.sizes.directories.items():
+        if len(disks) == 1 and disks[0].total_bytes is not None and disks[0].usable_bytes is not None:
+            yield broker, disks[0].usable_bytes - (1 - AMBER_FROM) * disks[0].total_bytes

@@ -2,7 +2,8 @@
 
 Racks first, then load: a new replica goes to the rack that the partition uses least, there to the broker with the
 fewest replicas; the lowest id decides what is left. A large replica that leaves a broker goes to the one with the
-fewest bytes instead. Replicas that stay, stay in their order, so that no leader moves without need.
+fewest bytes instead, of those that have room for it. Replicas that stay, stay in their order, so that no leader moves
+without need.
 """
 
 from __future__ import annotations
@@ -30,13 +31,20 @@ class Brokers:
     load: Counter[int] = field(default_factory=Counter)
     stored: Counter[int] = field(default_factory=Counter)
     """Their bytes; empty unless each of them told its own."""
+    room: dict[int, float] = field(default_factory=dict)
+    """Bytes that they can take before their disks count as full, where that is known."""
 
-    def best(self, replicas: Replicas, *, is_large: bool = False) -> int | None:
-        """For one more replica; None when each has one already."""
-        load = self.stored if is_large and self.stored else self.load
+    def best(self, replicas: Replicas, large: int = 0) -> int | None:
+        """For one more replica, whose bytes are given if it is `large`; None when each has one already."""
+        load = self.stored if large and self.stored else self.load
+        tight = {broker for broker, room in self.room.items() if large and room < large}
         used = Counter(self.racks.get(broker) for broker in replicas)
         free = [broker for broker in self.racks if broker not in replicas]
-        return min(free, key=lambda broker: (used[self.racks[broker]], load[broker], broker), default=None)
+        return min(
+            free,
+            key=lambda broker: (used[self.racks[broker]], broker in tight, load[broker], broker),
+            default=None,
+        )
 
     def worst(self, row: Partition, replicas: Replicas) -> int:
         """The replica to take away first: one that is not in sync, of a broker that is down, of a rack that has more.
@@ -100,9 +108,11 @@ def off_broker(
     for key, replicas in held:
         staying = tuple(other for other in replicas if other != broker)
         size = (sizes or {}).get(key[0], {}).get(key[1], 0)
-        new = _taken(others, key, staying, is_large=size >= large)
+        new = _taken(others, key, staying, size if size >= large else 0)
         if others.stored:
             others.stored[new] += size
+        if new in others.room:
+            others.room[new] -= size
         moves[key] = tuple(new if other == broker else other for other in replicas)
         others.load[broker] -= 1
     return moves
@@ -118,8 +128,8 @@ def _too_few(stuck: Mapping[str, int], broker: int, left: int) -> str:
     )
 
 
-def _taken(brokers: Brokers, key: PartitionKey, replicas: Replicas, *, is_large: bool = False) -> int:
-    best = brokers.best(replicas, is_large=is_large)
+def _taken(brokers: Brokers, key: PartitionKey, replicas: Replicas, large: int = 0) -> int:
+    best = brokers.best(replicas, large)
     if best is None:
         raise BadSettings(f"No broker is left that could take a replica of {key[0]}-{key[1]}.")
     brokers.load[best] += 1

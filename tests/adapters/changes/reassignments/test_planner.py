@@ -106,3 +106,11 @@ def test_without_the_bytes_of_all_brokers_replicas_are_counted() -> None:
     takers = Brokers(dict.fromkeys((1, 2, 3)), Counter({1: 2, 2: 40, 3: 5}))
     moves = off_broker(rows(row(1), row(1)), 1, takers, {"t": {0: 1 << 30, 1: 1 << 30}})
     assert list(moves.values()) == [(3,), (3,)]
+
+
+def test_a_large_replica_passes_over_a_small_disk() -> None:
+    gib = 1 << 30
+    stored = Counter({1: 500 * gib, 2: 80 * gib, 3: 400 * gib})
+    takers = Brokers(dict.fromkeys((1, 2, 3)), Counter(), stored, {2: 15 * gib, 3: 900 * gib})
+    moves = off_broker(rows(row(1), row(1)), 1, takers, {"t": {0: 10 * gib, 1: 10 * gib}})
+    assert list(moves.values()) == [(2,), (3,)]
