@@ -126,6 +126,7 @@ async def test_what_happens_at_every_restart_is_no_refusal(brokers: Brokers) -> 
         await ui.until(lambda: "─ Broker 1: yes, but" in ui.text)
         assert "audit-0 would be offline" in ui.line_with("▲ 1 ")
         assert "M second copy" in ui.keys
+        await ui.until(lambda: "▲ Next: broker 1, but audit-0 would be offline." in ui.text)
         view = ui.app.pages.view
         assert view.chosen_for("move").topics == ("audit",)
         assert view.chosen_for("delete") == view.chosen() == Selection(thing=BrokerHere(1))

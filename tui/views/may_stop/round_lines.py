@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
 
 from ktui.adapters.problems.model import Problem
-from ktui.adapters.stopping.round import SETTLED_S, Advice, Round, Stage, Turn
+from ktui.adapters.stopping.round import Advice, Round, Stage, Turn
 from ktui.tui.problems.words import what
 from ktui.tui.text.formats import age, counted, ids, number
 from ktui.tui.views.detailed_table import heading
@@ -15,18 +15,23 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 
 def round_lines(
-    turns: Round, problems: Mapping[str, Problem], keys: Mapping[str, str], now: float, width: int
+    turns: Round,
+    problems: Mapping[str, Problem],
+    keys: Mapping[str, str],
+    now: float,
+    width: int,
+    harm: str = "",
 ) -> Sequence[Line]:
-    """`keys`: those of commands, by name."""
+    """`keys`: those of commands, by name. `harm`: what suffers when the next one stops."""
     done = len(turns.at(Stage.DONE))
     of = len(turns.turns) - len(turns.at(Stage.LEFT_OUT))
     title = (Run("Round of restarts", Tone.TITLE), Run(f"  {done} of {of} done", Tone.MUTED))
-    points = (said(*point, width) for point in _advice(turns, problems, keys, now))
+    points = (said(*point, width) for point in _advice(turns, problems, keys, now, harm))
     return [heading(title, width), *chain.from_iterable(points)]
 
 
 def _advice(
-    turns: Round, problems: Mapping[str, Problem], keys: Mapping[str, str], now: float
+    turns: Round, problems: Mapping[str, Problem], keys: Mapping[str, str], now: float, harm: str
 ) -> Iterator[tuple[str, Tone, str]]:
     following = turns.next
     match turns.advice:
@@ -38,7 +43,8 @@ def _advice(
                 f"To go on all the same, put it off: {keys['problems']}, then {keys['put-off']}.",
             )
         case Advice.STOP if following is not None:
-            yield "●", Tone.GOOD, f"Next: {name_of(following)}. Stop it yourself; {_then(following, keys)}."
+            sign, tone, but = ("▲", Tone.WARN, f", but {harm}") if harm else ("●", Tone.GOOD, "")
+            yield sign, tone, f"Next: {name_of(following)}{but}. Stop it yourself; {_then(following, keys)}."
         case Advice.NOT_YET if following is not None:
             yield "▲", Tone.WARN, f"Stop nobody now: {name_of(following)} is next, and has to wait."
         case Advice.LOOKING:
@@ -85,7 +91,7 @@ def _waiting(turn: Turn, keys: Mapping[str, str], now: float) -> str:
         )
     back = age(now - (turn.back_at or now))
     if not node.behind:
-        return f"{who} is back for {back} and looks in sync. Wait: that counts after {SETTLED_S:.0f}s."
+        return f"{who} is back for {back} and looks in sync. Wait a few seconds until that is sure."
     left_s = turn.left_s(now)
     left = "" if left_s is None else f", about {age(left_s)} at this pace"
     behind = f"{number(node.behind)} of {counted(node.copies, 'copy', 'copies')}"

@@ -146,7 +146,10 @@ class MayStopView(DetailedTableView):
     def _show_round(self) -> None:
         keys = {name: self.state.key(name) for name in ("elect", "put-off", "problems")}
         problems = self.state.problems.by_key
-        lines = round_lines(self._round_of_rows, problems, keys, self.state.now(), self.size.width)
+        looked, following = self._looks.value, self._round_of_rows.next
+        verdict = None if looked is None or following is None else looked.verdicts.each.of(following.node.id)
+        harm = rows.in_short(verdict) if verdict is not None and verdict.warnings else ""
+        lines = round_lines(self._round_of_rows, problems, keys, self.state.now(), self.size.width, harm)
         self._round_panel.show(lines if self._round_of_rows.turns else ())
 
     def build(self) -> Steps[RowModel]:
