@@ -10,6 +10,7 @@ from textual.binding import Binding, BindingType
 from textual.message import Message
 
 from ktui.adapters.changes.change import Change, ConfirmKind
+from ktui.adapters.changes.groups.reset_change import ResetOffsets
 from ktui.adapters.changes.plan import ChangeProgress, Plan
 from ktui.adapters.changes.registry import operation_of
 from ktui.adapters.changes.topics.several import MOST
@@ -40,6 +41,7 @@ UNREAD_S: Final = 60.0
 AGAIN_S: Final = 2.0
 """Between two looks whether the members of a group are gone."""
 _WAITING: Final = line(Run("Leave this open: the plan comes when the group has no members.", Tone.ACCENT))
+_START_AGAIN: Final = (line("Start its members again."),)
 
 
 class ChangeDialog(ConfirmName):
@@ -91,6 +93,8 @@ class ChangeDialog(ConfirmName):
         self._typed_text = asked.expected
         self.is_done = False
         self._planning: asyncio.Task[Plan] | None = None
+        self._has_waited = False
+        """For the members of a group to be stopped."""
         self._command = ""
         self._refused: tuple[Line, ...] = ()
 
@@ -102,16 +106,16 @@ class ChangeDialog(ConfirmName):
 
     async def _plan_when_possible(self) -> Plan:
         """Members of a group are waited for: whoever stops them need not ask again, and stops none in vain."""
-        settings, is_allowed = self._state.settings, False
+        settings = self._state.settings
         while True:
             try:
                 return await on_feed(self._state.feed, self._plan)
             except Refused as refused:
                 if refused.code != Code.NON_EMPTY_GROUP:
                     raise
-                if not is_allowed:
+                if not self._has_waited:
                     await on_feed(self._state.feed, self._check_allowed)
-                    is_allowed = True
+                    self._has_waited = True
                 where = where_line(self._subject, settings.name, settings.environment)
                 self.wait((where, line(Run(f"▲ {safe(str(refused))}", Tone.WARN)), _WAITING))
                 await asyncio.sleep(AGAIN_S)
@@ -174,7 +178,10 @@ class ChangeDialog(ConfirmName):
             )
             self.is_done = outcome.is_done
             self._state.changes_done += outcome.is_done
-            self._end(outcome_lines(outcome), went_well=went_well(outcome))
+            may_start = outcome.is_done and self._has_waited and isinstance(self._change, ResetOffsets)
+            self._end(
+                (*outcome_lines(outcome), *(_START_AGAIN if may_start else ())), went_well=went_well(outcome)
+            )
         except AdapterError as error:
             self._end(((Run(safe(str(error)), Tone.BAD),),), went_well=False)
 

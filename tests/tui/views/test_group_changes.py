@@ -98,6 +98,7 @@ async def test_the_plan_waits_until_the_members_are_gone(
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: list(stage.groups.offsets["billing"].values()) == [0, 0])
+        await ui.until(lambda: "Start its members again." in ui.text)
 
 
 @pytest.mark.parametrize("denied", [(SubjectKind.GROUP, "billing"), (SubjectKind.TOPIC, "orders")])
