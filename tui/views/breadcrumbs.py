@@ -23,6 +23,8 @@ def breadcrumb_line(places: Sequence[Place]) -> Line:
     if len(places) < 2:
         return ()
     words = [_words(place) for place in places[-MOST:]]
+    if words[-1].lower() == words[-2].lower() and places[-1].subject is not None:  # Not `Records › records`.
+        words[-1] = cut_start(safe(str(places[-1].subject)), NAME)
     return (Run(" › ".join(["…", *words] if len(places) > MOST else words), Tone.MUTED),)
 
 

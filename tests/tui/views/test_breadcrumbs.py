@@ -20,6 +20,7 @@ from tests.tui.harness import console
             [Place("brokers"), Place("broker", 3), Place("broker-settings", 3)],
             "Brokers › broker 3 › settings",
         ),
+        ([Place("tail"), Place("tail", "orders")], "Records › orders"),
         ([Place("topics"), *(Place("topic", name) for name in "abcd")], "… › a › b › c › d"),
     ],
 )
