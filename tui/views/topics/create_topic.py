@@ -56,6 +56,8 @@ class Model:
 
 MOST_SHOWN: Final = 120
 """Characters of the command, two lines: the fields need room too, and ctrl+y copies all of it."""
+_TALL: Final = 36
+"""Rows of a terminal that has room for three times as much."""
 
 
 class CreateTopicForm(FormScreen):
@@ -105,8 +107,9 @@ class CreateTopicForm(FormScreen):
         command = self._command(values)
         if command is None:
             return ""
-        if len(command) > MOST_SHOWN:
-            command = f"{command[:MOST_SHOWN]}…"
+        most = MOST_SHOWN * (3 if self.app.size.height >= _TALL else 1)
+        if len(command) > most:
+            command = f"{command[:most]}…"
         snapshot = self._state.newest
         states = BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded)
         if states.up is None:
