@@ -8,6 +8,7 @@ from typing import Final
 
 from ktui import old_names_of
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
 from ktui.frozen import frozen
 from ktui.tui.actions.command_kinds import NOTHING, NotUnderstood
 from ktui.tui.actions.commands import BY_WORD, Command
@@ -23,14 +24,20 @@ class ParsedCommand:
     argument: str = ""
 
 
-def parse(text: str) -> ParsedCommand:
-    """NotUnderstood when there is no such command, or an argument is missing or too much."""
+def parse(text: str, topics: TopicMap | None = None) -> ParsedCommand:
+    """NotUnderstood when there is no such command, or an argument is missing or too much.
+
+    The name of one of the `topics` that is no command leads to that topic, and with more behind it to its records.
+    """
     word, _, rest = text.strip().partition(" ")
     argument = rest.strip()
     command = BY_WORD.get(word.lower())
     if command is None:
         near = [known for known in BY_WORD if word and known.startswith(word.lower())]
-        if len({BY_WORD[known].name for known in near}) > 1:
+        meant = {BY_WORD[known].name for known in near}
+        if len(meant) != 1 and topics is not None and topics.get(word) is not None:
+            return parse(f"{'tail' if argument else 'topic'} {text}")
+        if len(meant) > 1:
             raise NotUnderstood(f"{word} may be {' or '.join(near)}; tab completes.")
         if not near:
             raise NotUnderstood(f"There is no command {word!r}; tab completes, ? lists them.")

@@ -68,3 +68,8 @@ def test_completion_among_many_topics_looks_at_few() -> None:
 def test_names_that_cannot_be_typed_are_not_offered() -> None:
     snapshot = kraft([topic("a\x1b"), topic("ab")])
     assert completions("topic a", snapshot, may_change=True) == ["topic ab"]
+
+
+@pytest.mark.parametrize(("text", "same"), [("orders", "topic orders"), ("orders c42", "tail orders c42")])
+def test_the_name_of_a_topic_leads_there(text: str, same: str) -> None:
+    assert parse(text, small().topics) == parse(same)
