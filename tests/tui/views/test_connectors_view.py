@@ -19,6 +19,7 @@ from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.application.sentences import KEPT_S
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.connectors.stub_worker import StubWorker
+from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
 from tests.tui.made_up_groups import detail, listed, part
@@ -282,3 +283,12 @@ async def test_a_new_connector_asks_for_what_it_needs(stub: StubWorker, ui: Cons
     await ui.type("yes")
     await ui.press("enter")
     await ui.until(lambda: "new" in stub.connectors)
+
+
+async def test_v_leads_to_the_schemas_where_a_registry_was_named() -> None:
+    with StubRegistry() as registry:
+        async with console(small(), schema_registry=registry.url) as ui:
+            await ui.press("0")
+            assert "v schemas" in ui.keys
+            await ui.press("v")
+            assert ui.app.page_stack.here == Place(ScreenName.SCHEMAS)

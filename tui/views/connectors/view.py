@@ -68,6 +68,7 @@ class ConnectorListView(DetailedTableView):
         "restart-connector": "restart what failed",
         "open": "open",
         "connected": "its group",
+        "schema-here": "schemas",
     }
     COLUMNS = rows.COLUMNS
     SORTS = rows.SORTS
@@ -131,12 +132,16 @@ class ConnectorListView(DetailedTableView):
     def offers(self) -> frozenset[str]:
         found = self._here()
         create = {"create-connector"} if self.state.connectors.connectors is not None else set()
-        if found is None:
-            return super().offers() | create
-        return super().offers() | create | ON_CONNECTOR | {"open"}
+        offered = (
+            super().offers() | create | ({"schema-here"} if self.state.settings.schema_registry else set())
+        )
+        return offered if found is None else offered | ON_CONNECTOR | {"open"}
 
     def first_keys(self) -> Mapping[str, str]:
         return keys_on(self._here(), self.KEYS)
+
+    def leads(self, command: str) -> Place | None:
+        return Place(ScreenName.SCHEMAS) if command == "schema-here" else super().leads(command)
 
     def chosen(self) -> Selection:
         found = self._here()
