@@ -375,7 +375,10 @@ def _moving(samples: Samples) -> LagStatus:
         return LagStatus.OK
     if any(map(gt, committed, committed[1:])):
         return LagStatus.REWIND
-    if any(map(gt, lags, lags[1:])):
+    # A lag that dips at each commit may still grow from one commit to the next.
+    third = len(lags) // 3
+    grows = third > 1 and min(lags[-third:]) > max(lags[:third])
+    if any(map(gt, lags, lags[1:])) and not grows:
         return LagStatus.OK
     return LagStatus.STALLED if committed[0] == committed[-1] else LagStatus.WARNING
 
