@@ -165,7 +165,13 @@ class ReassignOperation(Operation[Reassign]):
             facts=tuple(_facts(change, now)),
             warnings=(
                 *(() if hidden is None else (hidden.sentence,)),
-                *await copy_warnings(context.admin, now, change.moves, context.identity.brokers),
+                *await copy_warnings(
+                    context.admin,
+                    now,
+                    change.moves,
+                    context.identity.brokers,
+                    context.snapshot.sizes.by_broker,
+                ),
                 *_warnings(change, now, running),
                 *_down_warnings(change, down),
                 *_throttle_warnings(change, _involved(change, now), throttled, busy),

@@ -20,7 +20,7 @@ Placement = Mapping[PartitionKey, Replicas]
 
 
 async def copy_warnings(
-    admin: AdminClient, now: Placement, moves: Placement, up: Collection[int]
+    admin: AdminClient, now: Placement, moves: Placement, up: Collection[int], stored: Mapping[int, int]
 ) -> tuple[str, ...]:
     """Asks the brokers that hold these partitions or will; nothing where no replica is copied."""
     copied = {key: new for key, new in moves.items() if set(new) - set(now[key])}
@@ -33,12 +33,14 @@ async def copy_warnings(
         *(best_effort(admin.at_broker(broker, ask, Lane.BULK)) for broker in brokers)
     )
     disks = {broker: told for broker, told in zip(brokers, answers, strict=True) if told is not UNKNOWN}
-    return copy_sentences(now, copied, disks) if copied else ()
+    return copy_sentences(now, copied, disks, stored) if copied else ()
 
 
-def copy_sentences(now: Placement, moves: Placement, disks: Mapping[int, LogDirs]) -> tuple[str, ...]:
-    """A partition counts with its largest replica: the others may lag behind."""
-    gets = Counter[int]()
+def copy_sentences(
+    now: Placement, moves: Placement, disks: Mapping[int, LogDirs], stored: Mapping[int, int] | None = None
+) -> tuple[str, ...]:
+    """A partition counts with its largest replica: the others may lag behind. `stored`: bytes by broker."""
+    gets, loses = Counter[int](), Counter[int]()
     for (topic, index), new in moves.items():
         held = (disks[broker].replica_bytes.get(topic, {}) for broker in now[topic, index] if broker in disks)
         size = max((sizes[index] for sizes in held if index in sizes), default=None)
@@ -47,6 +49,7 @@ def copy_sentences(now: Placement, moves: Placement, disks: Mapping[int, LogDirs
                 f"How many bytes will be copied is not known: no broker tells the size of {topic}-{index}.",
             )
         gets.update(dict.fromkeys(sorted(set(new) - set(now[topic, index])), size))
+        loses.update(dict.fromkeys(set(now[topic, index]) - set(new), size))
     if not gets.total():
         return ()
     free = {broker: room for broker in gets if (room := _free(disks.get(broker))) is not None}
@@ -63,7 +66,17 @@ def copy_sentences(now: Placement, moves: Placement, disks: Mapping[int, LogDirs
             for broker, room in free.items()
             if gets[broker] > room
         ),
+        *_new_fullest(stored or {}, gets, loses),
     )
+
+
+def _new_fullest(stored: Mapping[int, int], gets: Counter[int], loses: Counter[int]) -> tuple[str, ...]:
+    """Whoever makes room on the fullest broker should know if that only shifts the load."""
+    then = {broker: held + gets[broker] - loses[broker] for broker, held in stored.items()}
+    before, after = (max(each, key=each.__getitem__, default=-1) for each in (stored, then))
+    if before == after or not loses[before] or then[after] <= stored[before]:
+        return ()
+    return (f"Broker {after} will then hold {_size(then[after])}, more than broker {before} does now.",)
 
 
 def _free(disks: LogDirs | None) -> int | None:

@@ -32,3 +32,10 @@ def test_a_size_that_nobody_tells_is_not_zero() -> None:
     assert copy_sentences(NOW, {("orders", 1): (3, 2)}, {1: disk(None, 2048), 3: disk(GIB)}) == (
         "How many bytes will be copied is not known: no broker tells the size of orders-1.",
     )
+
+
+def test_it_says_when_room_on_the_fullest_broker_makes_another_one_fuller() -> None:
+    moves, disks = {("orders", 0): (3, 2)}, {1: disk(None, 2048)}
+    told = copy_sentences(NOW, moves, disks, {1: 3_000, 2: 2_048, 3: 1_024})
+    assert told[1:] == ("Broker 3 will then hold 3.0 KiB, more than broker 1 does now.",)
+    assert copy_sentences(NOW, moves, disks, {1: 9_000, 2: 2_048, 3: 1_024})[1:] == ()
