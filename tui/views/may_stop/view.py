@@ -80,7 +80,8 @@ class MayStopView(DetailedTableView):
         self._looks = Looks(state, self, self._took)
 
     def content(self) -> Sequence[Widget]:
-        return (self.table, self.detail_panel, self._round_panel)
+        """What to do next stands high up, where no message covers it."""
+        return (self.table, self._round_panel, self.detail_panel)
 
     def on_mount(self) -> None:
         self.set_interval(FOLLOW_S, self._follow_unseen)
