@@ -117,7 +117,8 @@ class ChangeDialog(ConfirmName):
                     await on_feed(self._state.feed, self._check_allowed)
                     self._has_waited = True
                 where = where_line(self._subject, settings.name, settings.environment)
-                self.wait((where, line(Run(f"▲ {safe(str(refused))}", Tone.WARN)), _WAITING))
+                why = str(refused).replace(" was not changed: it has ", " has ", 1)  # Nothing was tried yet.
+                self.wait((where, line(Run(f"▲ {safe(why)}", Tone.WARN)), _WAITING))
                 await asyncio.sleep(AGAIN_S)
                 if not self.is_open:
                     raise

@@ -92,6 +92,7 @@ async def test_the_plan_waits_until_the_members_are_gone(
         await opened(ui, "R")
         await ui.press("left", "ctrl+s")
         await ui.until(lambda: "Leave this open" in ui.text)
+        assert "▲ billing has 1 member now" in ui.text
         assert "Type yes" not in ui.text
         del stage.groups.members["billing"]
         await ui.until(lambda: "orders 0   3 → 0" in ui.text)
