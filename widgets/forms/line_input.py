@@ -28,7 +28,7 @@ class LineInput(Input):
         background: $surface;
         background-tint: transparent;
     }
-    LineInput:ansi > .input--cursor, LineInput:nocolor > .input--cursor {
+    LineInput:ansi > .input--cursor, LineInput:nocolor > .input--cursor, LineInput:nocolor > .input--selection {
         background: transparent;
         color: $foreground;
         text-style: reverse;
