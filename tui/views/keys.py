@@ -29,7 +29,7 @@ WHILE_FILTERING: Final[tuple[KeyEntry, ...]] = (
     ("enter", "keep"), ("esc", "clear"), ("!part", "all others"), ("~expr", "regular expression"),
 )  # fmt: skip
 WHILE_FILTERING_RECORDS: Final[tuple[KeyEntry, ...]] = (
-    ("word", "contains"), ("key=K", "exact key"), (".field > 1", "JSON"), ("partition=0", "and more: ?"),
+    ("key=K", "exact key"), ("word", "contains"), (".field > 1", "JSON"), ("partition=0", "and more: ?"),
     ("esc", "clear"),
 )  # fmt: skip
 WHILE_COMMANDING: Final[tuple[KeyEntry, ...]] = (

@@ -33,9 +33,9 @@ def past_lines(mode: Mode, *, is_recorded: bool) -> Sequence[Line]:
         return (Run(words, Tone.MUTED), Run(command, Tone.KEY))
 
     if is_recorded:
-        return (way("What came before is recorded: ", ":earlier 02:14"),)
+        return (way("What came before is recorded: ", ":earlier TIME"),)
     record = way("What came before is not recorded here. From now on: ", "ktui watch --record FOLDER")
-    replay = way("A KRaft controller has it: ", "ktui replay --metadata-log DIR --from 02:14")
+    replay = way("A KRaft controller has it: ", "ktui replay --metadata-log DIR --from TIME")
     return (record,) if mode is Mode.ZOOKEEPER else (record, replay)
 
 

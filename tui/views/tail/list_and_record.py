@@ -87,7 +87,11 @@ class ListAndRecord(Container):
         else:
             look = replace(look, width=self._room.width - _MARGINS)
             self._text.show(lines_below(record, look, now, self._height_below - 1))
-        title = "" if record is None else f" {safe(look.key_of(record).text)[:40] or 'record'}  {place} "
+        title = (
+            ""
+            if record is None
+            else f" {safe(look.key_of(record).text)[:40] or 'record'}  {place}".rstrip() + " "
+        )
         if self._record.border_title != title:
             self._record.border_title = Content(title)
 

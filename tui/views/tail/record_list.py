@@ -57,6 +57,7 @@ class RecordList:
         record, window = self.record_here, getattr(self._lines.shown, "window", EMPTY_WINDOW)
         self.in_full, state = record, self._state
         place = place_of((self._lines.cursor or 0) - window.first + 1, len(window))
+        place = "" if self._lines.is_following else place  # The list grows faster than this is written.
         self._halves.show_record(record, place, RecordLook(self._decoder, state.times), state.now())
         state.schemas_met.update(schemas_met(record, self._decoder) if record is not None else ())
 
