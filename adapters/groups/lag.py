@@ -375,10 +375,7 @@ def _moving(samples: Samples) -> LagStatus:
         return LagStatus.OK
     if any(map(gt, committed, committed[1:])):
         return LagStatus.REWIND
-    # A lag that dips at each commit may still grow from one commit to the next.
-    third = len(lags) // 3
-    grows = third > 1 and min(lags[-third:]) > max(lags[:third])
-    if any(map(gt, lags, lags[1:])) and not grows:
+    if any(map(gt, lags, lags[1:])):
         return LagStatus.OK
     return LagStatus.STALLED if committed[0] == committed[-1] else LagStatus.WARNING
 

@@ -35,8 +35,6 @@ STANDING = samples((5, 10), (5, 11), (5, 12), (5, 13))
         (samples((5, 10), (6, 12), (7, 14), (8, 16)), True, LagStatus.WARNING),
         (samples((5, 10), (6, 11), (7, 12), (8, 13)), True, LagStatus.WARNING),
         (samples((5, 10), (6, 12), (9, 14), (9, 16)), True, LagStatus.OK),
-        (samples((0, 10), (0, 14), (5, 18), (5, 22), (10, 26), (10, 30)), True, LagStatus.WARNING),
-        (samples((0, 10), (0, 14), (8, 18), (8, 22), (16, 26), (16, 30)), True, LagStatus.OK),
         ([], True, None),
     ],
 )

@@ -57,7 +57,7 @@ _OF_GROUPS: Final = (
     "this pace. Groups in sight are asked for their members and offsets every five seconds, the others once a minute.",
     "A group has the worst state of its partitions; in brackets the word of the command line's JSON:",
     "keeps up (OK): no lag, or less than 30 seconds behind.   catches up (OK): further behind, and the lag gets less.",
-    "TOO SLOW (WARNING): it is read, and the lag keeps growing.   WENT BACK (REWIND): the committed offset did.",
+    "TOO SLOW (WARNING): it is read, and the lag never got less.   WENT BACK (REWIND): the committed offset did.",
     "STUCK (STALLED): a member has the partition, and the committed offset has not moved for far longer than usual.   "
     "late: it may be stuck or slow; that is not known yet.",
     "NOBODY READS (STOPPED): no member has the partition, and the committed offset stands still.",
