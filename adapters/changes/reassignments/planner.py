@@ -37,12 +37,12 @@ class Brokers:
     def best(self, replicas: Replicas, large: int = 0) -> int | None:
         """For one more replica, whose bytes are given if it is `large`; None when each has one already."""
         load = self.stored if large and self.stored else self.load
-        tight = {broker for broker, room in self.room.items() if large and room < large}
+        lacks = {broker: large - room for broker, room in self.room.items() if large and room < large}
         used = Counter(self.racks.get(broker) for broker in replicas)
         free = [broker for broker in self.racks if broker not in replicas]
         return min(
             free,
-            key=lambda broker: (used[self.racks[broker]], broker in tight, load[broker], broker),
+            key=lambda broker: (used[self.racks[broker]], lacks.get(broker, 0), load[broker], broker),
             default=None,
         )
 

@@ -114,3 +114,5 @@ def test_a_large_replica_passes_over_a_small_disk() -> None:
     takers = Brokers(dict.fromkeys((1, 2, 3)), Counter(), stored, {2: 15 * gib, 3: 900 * gib})
     moves = off_broker(rows(row(1), row(1)), 1, takers, {"t": {0: 10 * gib, 1: 10 * gib}})
     assert list(moves.values()) == [(2,), (3,)]
+    tight = Brokers(takers.racks, Counter(), stored, {2: -10 * gib, 3: 40 * gib})
+    assert off_broker(rows(row(1)), 1, tight, {"t": {0: 50 * gib}}) == {("t", 0): (3,)}
