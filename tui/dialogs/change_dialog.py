@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import re
 from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual.binding import Binding, BindingType
@@ -117,7 +118,9 @@ class ChangeDialog(ConfirmName):
                     await on_feed(self._state.feed, self._check_allowed)
                     self._has_waited = True
                 where = where_line(self._subject, settings.name, settings.environment)
-                why = str(refused).replace(" was not changed: it has ", " has ", 1)  # Nothing was tried yet.
+                why = re.sub(
+                    r" was not \w+: it has ", " has ", str(refused), count=1
+                )  # Nothing was tried yet.
                 self.wait((where, line(Run(f"▲ {safe(why)}", Tone.WARN)), _WAITING))
                 await asyncio.sleep(AGAIN_S)
                 if not self.is_open:
