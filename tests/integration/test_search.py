@@ -121,7 +121,7 @@ def test_from_the_search_to_the_record_that_is_sent_again(
         terminal.wait_for(f"Found in 2 of 3 topics; not in {gap}.", PATIENCE_S)
         terminal.press("P")
         terminal.wait_for("Its partition has no newer record of this key.", PATIENCE_S)
-        terminal.press("down", "down", "end", "0")
+        terminal.press("down", "0")
         terminal.wait_for("~ amount: 194 → 1940", PATIENCE_S)
         terminal.press("ctrl+s")
         terminal.wait_for(f"Written to {first}", PATIENCE_S)

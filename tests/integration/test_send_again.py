@@ -43,7 +43,7 @@ def test_a_changed_value_is_written_by_its_schema(
             terminal.wait_for("für alle", PATIENCE_S)
             terminal.press("P")
             terminal.wait_for("Its partition has no newer record", PATIENCE_S)
-            terminal.press("down", "end", "left", "1")
+            terminal.press("1")
             terminal.wait_for("~ id: 7 → 71", PATIENCE_S)
             terminal.press("ctrl+s")
             terminal.wait_for(f"Written to {topic}: partition 0, offset 1.", PATIENCE_S)

@@ -127,6 +127,6 @@ FIELDS: Final = (
     )),
     Field("only", "Topics", "Only these; default: all that it committed. A group that does not exist yet needs them.",
           option="--topic", metavar="T[:P,P]", read=_partitions, is_many=True,
-          hint="orders, or orders:0,2; empty: all, but not to skip"),
+          hint="empty: all; orders; orders:0,2, which a skip needs"),
 )  # fmt: skip
 """The ways have the names of `ResetTarget`. A form opens on the first: the most likely one, and the least harmful."""

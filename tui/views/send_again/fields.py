@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import Counter
 
 from rich.text import Text
+from textual.widgets.text_area import Location
 
 from ktui.widgets.forms.form_fields import FieldKind, FieldRow, FieldSpec
 from ktui.widgets.forms.line_input import LineInput
@@ -13,12 +14,38 @@ from ktui.widgets.text.cells import Run, Tone, line
 
 
 class MarkedLines(LinesInput):
-    """Lines that the text did not have at first are bold, with `~` in place of the first blank of their margin."""
+    """Lines that the text did not have at first are bold, with `~` in place of the first blank of their margin.
+
+    In a JSON object the cursor begins at the end of the first value, and goes from there to the end of the next one.
+    """
 
     def __init__(self, value: str) -> None:
         self._first = Counter(map(_bare, value.split("\n")))
         self._marked: tuple[str, frozenset[int]] = (value, frozenset())
         super().__init__(value)
+
+    def on_mount(self) -> None:
+        self.go_to_first_value()
+
+    def go_to_first_value(self) -> None:
+        if self.text.startswith("{\n"):
+            self.move_cursor(self._value_end(1))
+
+    def get_cursor_down_location(self) -> Location:
+        return self._along_values(super().get_cursor_down_location())
+
+    def get_cursor_up_location(self) -> Location:
+        return self._along_values(super().get_cursor_up_location())
+
+    def _along_values(self, plain: Location) -> Location:
+        is_at_end = self.text.startswith("{\n") and self.cursor_location == self._value_end(
+            self.cursor_location[0]
+        )
+        return self._value_end(plain[0]) if is_at_end else plain
+
+    def _value_end(self, row: int) -> Location:
+        """Before the comma, and within quotes."""
+        return row, len(_bare(self.document.get_line(row)).removesuffix('"'))
 
     def get_line(self, line_index: int) -> Text:
         text = super().get_line(line_index)
@@ -66,7 +93,8 @@ class TightRow(FieldRow):
         self._label.show(line(self.spec.label, mark))
 
     def put_back(self) -> None:
-        if isinstance(self.field, LinesInput):
+        if isinstance(self.field, MarkedLines):
             self.field.load_text(self.spec.value)
-        else:
+            self.field.go_to_first_value()
+        elif isinstance(self.field, LineInput):
             self.field.value = self.spec.value

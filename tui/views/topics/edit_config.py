@@ -63,7 +63,7 @@ class EditConfigForm(FormScreen):
         fields: tuple[FieldSpec, ...] = (
             FieldSpec(
                 "key", "Setting", value=key or "", required=True, suggestions=names,
-                hint="its beginning is enough: what is suggested counts",
+                hint="type until the right name is suggested",
             ),
             FieldSpec("what", "Do", kind=FieldKind.CHOICE, choices=(SET, RESET, SEVERAL), value=SET),
             FieldSpec("value", "Value", value=text, hint="times and sizes also as 2d, 36h, 1 GiB"),

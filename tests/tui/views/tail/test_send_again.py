@@ -40,7 +40,7 @@ async def test_it_is_whole_marked_and_says_who_sees_it_twice(
         await ui.until(lambda: "This key has 3 newer records" in ui.text)
         assert "Who reads orders is not known." in ui.text
         ui.feed.give(groups=view())
-        await ui.press("down", "down", "end", "5")
+        await ui.press("down", "5")
         await ui.until(lambda: "~ amount: 194 → 1945" in ui.text)
         assert '~ "amount": 1945' in ui.text
         assert '  "order": 1562,' in ui.text
@@ -49,7 +49,7 @@ async def test_it_is_whole_marked_and_says_who_sees_it_twice(
         await ui.press("ctrl+t")
         await ui.until(lambda: "The same key, value and headers" in ui.text)
         assert "they will see this record twice." in " ".join(ui.text.replace("│", "").split())
-        await ui.press("down", "down", "end", "0", "ctrl+s")
+        await ui.press("down", "0", "ctrl+s")
         await ui.until(lambda: bool(sent))
         assert sent == [NewRecord(b'{"order":1562,"amount":1940}', b"c42", PAID.headers, 1, number=0)]
 
@@ -136,3 +136,13 @@ async def test_while_lines_are_followed_it_is_the_record_that_is_shown(
         await ui.until(lambda: "orders-1 @ 480" in ui.text)
         await ui.press("escape", "enter", "escape", "P")
         await ui.until(lambda: "orders-1 @ 480" in ui.text)
+
+
+async def test_the_cursor_goes_from_value_to_value(tails: Tails, sent: list[NewRecord | None]) -> None:
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, [PAID._replace(value=b'{"id":7,"customer":"c42","sum":1}')])
+        await ui.press("P")
+        await ui.until(lambda: "newer records" in ui.text and "This key" in ui.text)
+        await ui.press("0", "down", "down", "5", "up", "x", "ctrl+s")
+        await ui.until(lambda: bool(sent))
+        assert sent[0].value == b'{"id":70,"customer":"c42x","sum":15}'
