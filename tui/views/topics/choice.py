@@ -37,7 +37,7 @@ class TopicChoice(TopicsView):
 
     FILTER_HINTS = (
         ("TOPIC KEY", "finds a key, as in: orders c42"),
-        ("TOPIC", "narrows the list"),
+        ("TOPIC", "reads it"),
         ("esc", "clear"),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
@@ -54,9 +54,11 @@ class TopicChoice(TopicsView):
         """Whether an order was shown that knew the rates."""
         self._sought = ""
         """What was typed behind the name, until a topic is chosen."""
+        self._is_named = False
+        """Whether the filter is the whole name of a topic, which is still to be read."""
 
     def show_place(self, place: Place) -> None:
-        self._is_by_rate, self._sought = False, ""
+        self._is_by_rate, self._sought, self._is_named = False, "", False
         super().show_place(place)
 
     def build(self) -> Steps[RowModel]:
@@ -65,13 +67,14 @@ class TopicChoice(TopicsView):
         return super().build()
 
     def try_filter(self, text: str) -> None:
-        self._sought = ""
+        self._sought, self._is_named = "", False
         super().set_filter(text.strip().partition(" ")[0])
 
     def set_filter(self, text: str) -> None:
-        """With a key behind the name, that topic is searched at once."""
+        """A topic that is named in full is read at once; with a key behind the name it is searched."""
         self.try_filter(text)
         self._sought = tail_filter(text.strip().partition(" ")[2])
+        self._is_named = self.state.snapshot.topics.get(self.filter_text) is not None
         self.rebuild_from_start()
 
     def first_order(self, topics: TopicMap) -> str:
@@ -98,17 +101,19 @@ class TopicChoice(TopicsView):
         if seeks:
             self.table.move_to_index(0)
         self._is_by_rate = bool(self._ordered_by[0].busiest(1))
-        if self._sought and self.is_shown:
+        if self._is_named and self.is_shown:
+            self._read(self.filter_text)
+        elif self._sought and self.is_shown:
             self._search()
 
     def _search(self) -> None:
         """Only where the name leaves no doubt; else the key waits for `enter` on a row."""
         topic = self.topic_here()
-        if topic is not None and (topic == self.filter_text or self.table.model.count == 1):
+        if topic is not None and self.table.model.count == 1:
             self._read(topic)
 
     def _read(self, topic: str) -> None:
-        sought, self._sought = self._sought, ""
+        sought, self._sought, self._is_named = self._sought, "", False
         self.post_message(Go(Place(ScreenName.TAIL, topic, sought or None)))
 
     def leads(self, command: str) -> Place | None:

@@ -107,3 +107,16 @@ async def test_t_keeps_the_key_that_was_typed_behind_the_name(tails: Tails) -> N
         await ui.press("t")
         await ui.until(lambda: tails.count == 1)
         assert tails.last.spec.filter.exact_key == b"c7"
+
+
+async def test_a_whole_name_is_read_at_once_and_the_way_back_stays_in_the_list(tails: Tails) -> None:
+    async with console(small(), cluster=object()) as ui:
+        await ui.press("8", "slash")
+        await ui.type("orders")
+        assert tails.count == 0
+        await ui.press("enter")
+        await ui.until(lambda: tails.count == 1)
+        assert (tails.last.spec.topic, tails.last.spec.filter.exact_key) == ("orders", None)
+        await ui.press("q")
+        await ui.settle()
+        assert "Read which topic?" in ui.text
