@@ -39,6 +39,8 @@ class StandsStill:
     """Whether it has ever committed anything of the partition."""
     is_pause_known: bool = True
     """Whether it has committed often enough to tell how often it does."""
+    committed: int | None = None
+    """Only where no record lies at that offset, but the end of a transaction or a gap of compaction."""
 
 
 @frozen

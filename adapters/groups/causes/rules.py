@@ -168,6 +168,7 @@ def stuck_record(facts: GroupFacts) -> Iterator[Finding]:
                 part.usual_step,
                 has_begun=part.committed is not None,
                 is_pause_known=part.usual_pause_s is not None,
+                committed=None if part.committed == part.unread.offset else part.committed,
             ),
             part.topic,
             part.index,

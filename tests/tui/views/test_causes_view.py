@@ -183,3 +183,14 @@ async def test_what_the_list_saw_stuck_is_not_watched_again(
         await ui.until(lambda: "STUCK" in ui.text)
         await ui.press("W")
         await ui.until(lambda: said in ui.text)
+
+
+async def test_it_says_why_the_record_is_not_at_the_committed_offset(
+    told: list[GroupFacts | AdapterError],
+) -> None:
+    told[:] = [group(part(1, end=50, committed=6, unread=unread(7, 60), seen_from=NOW - 60))]
+    async with console(small(), cluster=CLUSTER) as ui:
+        await open_causes(ui)
+        await ui.until(
+            lambda: "It committed 6; this is the first record from there." in " ".join(ui.text.split())
+        )
