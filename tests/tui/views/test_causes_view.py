@@ -192,5 +192,5 @@ async def test_it_says_why_the_record_is_not_at_the_committed_offset(
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(
-            lambda: "It committed 6; this is the first record from there." in " ".join(ui.text.split())
+            lambda: "It committed 6, where no record lies; this is the next." in " ".join(ui.text.split())
         )

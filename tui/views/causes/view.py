@@ -67,7 +67,7 @@ class CausesView(DetailedTableView):
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "open": "show it",
-        "history": "past",
+        "history": "history",
         "reset-offsets": "reset offsets",
     }
     COLUMNS = rows.COLUMNS

@@ -122,7 +122,9 @@ def _stands_still(told: StandsStill, finding: Finding, now: float) -> str:
         batch = f" It commits some {number(told.at_once)} at a time: the cause may be one of the next."
     key = "" if finding.key is None else f" (key {_short(finding.key)})"
     is_later = told.committed is not None
-    gap = f" It committed {number(told.committed)}; this is the first record from there." if is_later else ""
+    gap = (
+        f" It committed {number(told.committed)}, where no record lies; this is the next." if is_later else ""
+    )
     return f"{who} has not got past it{key}{stood}; {waits}.{gap}{seldom}{batch}{behind}"
 
 

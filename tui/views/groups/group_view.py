@@ -54,7 +54,7 @@ class GroupView(TabbedView):
 
     KEYS: ClassVar[Mapping[str, str]] = {
         "why-here": "why behind",
-        "history": "past",
+        "history": "history",
         "tail-here": "next records",
         "reset-offsets": "reset offsets",
         "next-tab": "next tab",

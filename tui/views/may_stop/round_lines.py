@@ -61,7 +61,7 @@ def _then(turn: Turn, keys: Mapping[str, str]) -> str:
     """Nobody tells of a controller that was back within two seconds."""
     if turn.node.is_controller:
         return f"if it is back too soon to be seen, {keys['put-off']} goes on without it"
-    return "you are told here when it is done"
+    return "this line says when the next may go"
 
 
 def _troubles(turns: Round, problems: Mapping[str, Problem]) -> str:

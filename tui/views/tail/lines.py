@@ -261,7 +261,7 @@ def _partition_words(view: TailSnapshot) -> Sequence[Run]:
         return (Run(f"{len(read)} of {total} partitions: {listed}"),)
     words = counted(total, "partition")
     if evidence.why_all:
-        return (Run(f"all {words}: ", Tone.NORMAL), Run(safe(evidence.why_all), Tone.MUTED))
+        return (Run(f"all {words}"), Run(f": {safe(evidence.why_all)}", Tone.MUTED, is_spare=True))
     return (Run(words, Tone.MUTED),)
 
 
