@@ -245,7 +245,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
 
     async def show_place(self, place: Place) -> None:
         if self.filter_bar.is_open:
-            self.pages.view.set_filter(self.filter_bar.text if self._has_filter else "")
+            self.pages.view.keep_filter(self.filter_bar.text if self._has_filter else "")
             self.filter_bar.hide()
         self.command_bar.hide()
         await self.pages.show(place, self.page_stack.places)

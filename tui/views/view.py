@@ -194,6 +194,10 @@ class View(Vertical):
     def set_filter(self, text: str) -> None:
         """Show only what matches."""
 
+    def keep_filter(self, text: str) -> None:
+        """The screen is left while the filter is being typed."""
+        self.set_filter(text)
+
     def try_filter(self, text: str) -> None:
         """The filter is being typed."""
         self.set_filter(text)

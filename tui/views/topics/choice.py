@@ -37,7 +37,7 @@ class TopicChoice(TopicsView):
 
     FILTER_HINTS = (
         ("TOPIC KEY", "finds a key, as in: orders c42"),
-        ("TOPIC", "reads it"),
+        ("WHOLE NAME", "reads it"),
         ("esc", "clear"),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
@@ -69,6 +69,9 @@ class TopicChoice(TopicsView):
     def try_filter(self, text: str) -> None:
         self._sought, self._is_named = "", False
         super().set_filter(text.strip().partition(" ")[0])
+
+    def keep_filter(self, text: str) -> None:
+        self.try_filter(text)
 
     def set_filter(self, text: str) -> None:
         """A topic that is named in full is read at once; with a key behind the name it is searched."""

@@ -120,3 +120,13 @@ async def test_a_whole_name_is_read_at_once_and_the_way_back_stays_in_the_list(t
         await ui.press("q")
         await ui.settle()
         assert "Read which topic?" in ui.text
+
+
+@pytest.mark.parametrize("typed", ["orders", "orders c42"])
+async def test_leaving_while_a_name_is_typed_reads_nothing(tails: Tails, typed: str) -> None:
+    async with console(small(), cluster=object()) as ui:
+        await ui.press("8", "slash")
+        await ui.type(typed)
+        await ui.app.dispatch.run("brokers")
+        await ui.settle()
+        assert (ui.app.page_stack.here.screen, tails.count) == ("brokers", 0)
