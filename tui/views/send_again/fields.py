@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from typing import Final
 
 from rich.text import Text
 from textual.widgets.text_area import Location
@@ -12,11 +13,16 @@ from ktui.widgets.forms.line_input import LineInput
 from ktui.widgets.forms.typed_fields import LinesInput
 from ktui.widgets.text.cells import Run, Tone, line
 
+_BRACKETS: Final = tuple("{}[]")
+_NEAR_ROWS: Final = 5
+_NEAR_COLUMNS: Final = 50
+"""What is in sight without scrolling, at 80 by 24."""
+
 
 class MarkedLines(LinesInput):
     """Lines that the text did not have at first are bold, with `~` in place of the first blank of their margin.
 
-    In a JSON object the cursor begins at the end of the first value, and goes from there to the end of the next one.
+    In a JSON object the cursor begins at the end of the first short value, and keeps to the ends of lines.
     """
 
     def __init__(self, value: str) -> None:
@@ -29,7 +35,10 @@ class MarkedLines(LinesInput):
 
     def go_to_first_value(self) -> None:
         if self.text.startswith("{\n"):
-            self.move_cursor(self._value_end(1))
+            rows = range(1, min(_NEAR_ROWS, self.document.line_count))
+            plain = (row for row in rows if not _bare(self.document.get_line(row)).endswith(_BRACKETS))
+            ends = (end for end in map(self._value_end, plain) if end[1] <= _NEAR_COLUMNS)
+            self.move_cursor(next(ends, (0, 0)))
 
     def get_cursor_down_location(self) -> Location:
         return self._along_values(super().get_cursor_down_location())

@@ -146,3 +146,18 @@ async def test_the_cursor_goes_from_value_to_value(tails: Tails, sent: list[NewR
         await ui.press("0", "down", "down", "5", "up", "x", "ctrl+s")
         await ui.until(lambda: bool(sent))
         assert sent[0].value == b'{"id":70,"customer":"c42x","sum":15}'
+
+
+@pytest.mark.parametrize(
+    "before", [b'"a":{"b":%b}', b'"note":"' + b"x" * 150 + b'","b":%b', b'"a":[],"b":%b']
+)
+async def test_the_cursor_begins_at_a_value_that_is_in_sight(
+    tails: Tails, sent: list[NewRecord | None], before: bytes
+) -> None:
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, [PAID._replace(value=b"{%b}" % (before % b"1"))])
+        await ui.press("P")
+        await ui.until(lambda: "This key has" in ui.text)
+        await ui.press("0", "ctrl+s")
+        await ui.until(lambda: bool(sent))
+        assert sent[0].value == b"{%b}" % (before % b"10")
