@@ -11,6 +11,7 @@ from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selected import Thing
 
 if TYPE_CHECKING:
+    from ktui.adapters.cluster.model import ClusterSnapshot
     from ktui.adapters.live.picture import ClusterPicture
     from ktui.tui.actions.rights import Seen
 
@@ -33,6 +34,8 @@ class Kind:
     """The screen that is about one of them."""
     at: Callable[[str, ClusterPicture], Thing | None] | None = None
     """The one that this page shows, by the subject of its place."""
+    for_name: Callable[[ClusterSnapshot, str, str], str | None] | None = None
+    """The command that is meant by a word after `:` that is no command, and by what follows it."""
 
     def stand_in(self, command: str) -> Command | None:
         """The command that the key of a general one means here: `delete` deletes a group."""

@@ -343,7 +343,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
     @on(CommandBar.CommandEntered)
     async def _command_entered(self, event: CommandBar.CommandEntered) -> None:
         try:
-            await self.dispatch.run_typed(parse(event.text, self.state.newest.topics))
+            await self.dispatch.run_typed(parse(event.text, self.state.newest))
         except NotUnderstood as error:
             self.refuse(str(error))
         self.show_keys()

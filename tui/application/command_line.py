@@ -8,10 +8,10 @@ from typing import Final
 
 from ktui import old_names_of
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.cluster.topics import TopicMap
 from ktui.frozen import frozen
 from ktui.tui.actions.command_kinds import NOTHING, NotUnderstood
 from ktui.tui.actions.commands import BY_WORD, Command
+from ktui.tui.actions.kinds import KINDS
 
 COMPLETIONS: Final = 40
 
@@ -24,10 +24,10 @@ class ParsedCommand:
     argument: str = ""
 
 
-def parse(text: str, topics: TopicMap | None = None) -> ParsedCommand:
+def parse(text: str, snapshot: ClusterSnapshot | None = None) -> ParsedCommand:
     """NotUnderstood when there is no such command, or an argument is missing or too much.
 
-    The name of one of the `topics` that is no command leads to that topic, and with more behind it to its records.
+    A word that is no command may name something in the `snapshot`, and then leads there.
     """
     word, _, rest = text.strip().partition(" ")
     argument = rest.strip()
@@ -35,8 +35,10 @@ def parse(text: str, topics: TopicMap | None = None) -> ParsedCommand:
     if command is None:
         near = [known for known in BY_WORD if word and known.startswith(word.lower())]
         meant = {BY_WORD[known].name for known in near}
-        if len(meant) != 1 and topics is not None and topics.get(word) is not None:
-            return parse(f"{'tail' if argument else 'topic'} {text}")
+        if len(meant) != 1 and snapshot is not None:
+            found = (kind.for_name(snapshot, word, argument) for kind in KINDS if kind.for_name)
+            if first := next(filter(None, found), None):
+                return parse(f"{first} {text}")
         if len(meant) > 1:
             raise NotUnderstood(f"{word} may be {' or '.join(near)}; tab completes.")
         if not near:

@@ -30,6 +30,13 @@ def names_from(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
             yield name
 
 
+def _for_name(snapshot: ClusterSnapshot, word: str, rest: str) -> str | None:
+    """`:orders` opens that topic, and `:orders c42` finds the key in it."""
+    if snapshot.topics.get(word) is None:
+        return None
+    return ScreenName.TAIL if rest else ScreenName.TOPIC
+
+
 def last_names_from(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
     """The same for the last of several names."""
     before, blank, last = start.rpartition(" ")
@@ -137,4 +144,5 @@ KIND: Final = Kind(
     ),
     _seen,
     page=ScreenName.TOPIC,
+    for_name=_for_name,
 )  # fmt: skip

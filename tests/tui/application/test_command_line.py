@@ -72,4 +72,4 @@ def test_names_that_cannot_be_typed_are_not_offered() -> None:
 
 @pytest.mark.parametrize(("text", "same"), [("orders", "topic orders"), ("orders c42", "tail orders c42")])
 def test_the_name_of_a_topic_leads_there(text: str, same: str) -> None:
-    assert parse(text, small().topics) == parse(same)
+    assert parse(text, small()) == parse(same)
