@@ -61,7 +61,12 @@ def test_a_broker_is_killed_and_comes_back(watcher: Watcher, alone: str) -> None
     lost = [topic for (topic, _), seen in partitions.items() if seen.replicas == (3,)]
     killed_at = time.time()
     cluster.fault(Fault.KILL, "broker-3")
-    (problem,) = watcher.wait("a broker is killed", "red broker-missing:3").wrong
+    watcher.wait("a broker is killed", "red broker-missing:3")
+    # Until its leaders have moved, their partitions are offline too.
+    (problem,) = watcher.wait_for(
+        "its leaders have moved", lambda view: [one.effect.offline for one in view.wrong] == [len(lost)]
+    ).wrong
+    assert problem.key == "broker-missing:3"
     assert alone in lost
     assert (problem.effect.offline, problem.next) == (len(lost), Act.START)
     assert problem.effect.topic == (alone if {*lost} == {alone} else None)
