@@ -12,10 +12,11 @@ from ktui.widgets.forms.form_fields import FieldKind, FieldRow, FieldSpec
 from ktui.widgets.forms.line_input import LineInput
 from ktui.widgets.forms.typed_fields import LinesInput
 from ktui.widgets.text.cells import Run, Tone, line
+from ktui.widgets.text.fitting import text_width
 
 _BRACKETS: Final = tuple("{}[]")
 _NEAR_ROWS: Final = 5
-_NEAR_COLUMNS: Final = 50
+_NEAR_COLUMNS: Final = 56
 """What is in sight without scrolling, at 80 by 24."""
 
 
@@ -37,8 +38,8 @@ class MarkedLines(LinesInput):
         if self.text.startswith("{\n"):
             rows = range(1, min(_NEAR_ROWS, self.document.line_count))
             plain = (row for row in rows if not _bare(self.document.get_line(row)).endswith(_BRACKETS))
-            ends = (end for end in map(self._value_end, plain) if end[1] <= _NEAR_COLUMNS)
-            self.move_cursor(next(ends, (0, 0)))
+            short = (row for row in plain if text_width(self.document.get_line(row)) <= _NEAR_COLUMNS)
+            self.move_cursor(self._value_end(next(short, 0)))
 
     def get_cursor_down_location(self) -> Location:
         return self._along_values(super().get_cursor_down_location())

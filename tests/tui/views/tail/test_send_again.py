@@ -149,7 +149,13 @@ async def test_the_cursor_goes_from_value_to_value(tails: Tails, sent: list[NewR
 
 
 @pytest.mark.parametrize(
-    "before", [b'"a":{"b":%b}', b'"note":"' + b"x" * 150 + b'","b":%b', b'"a":[],"b":%b']
+    "before",
+    [
+        b'"a":{"b":%b}',
+        b'"note":"' + b"x" * 150 + b'","b":%b',
+        b'"a":[],"b":%b',
+        f'"a":"{"漢" * 40}","b":%b'.encode(),
+    ],
 )
 async def test_the_cursor_begins_at_a_value_that_is_in_sight(
     tails: Tails, sent: list[NewRecord | None], before: bytes
@@ -161,3 +167,15 @@ async def test_the_cursor_begins_at_a_value_that_is_in_sight(
         await ui.press("0", "ctrl+s")
         await ui.until(lambda: bool(sent))
         assert sent[0].value == b"{%b}" % (before % b"10")
+
+
+async def test_from_the_brace_the_cursor_goes_to_the_end_of_a_long_value(
+    tails: Tails, sent: list[NewRecord | None]
+) -> None:
+    async with tail_of(tails) as ui:
+        await give(ui, tails.last, [PAID._replace(value=b'{"note":"%b"}' % (b"x" * 90))])
+        await ui.press("P")
+        await ui.until(lambda: "This key has" in ui.text)
+        await ui.press("down", "0", "ctrl+s")
+        await ui.until(lambda: bool(sent))
+        assert sent[0].value == b'{"note":"%b0"}' % (b"x" * 90)
