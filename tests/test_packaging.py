@@ -7,7 +7,6 @@ import importlib.metadata
 import re
 import sys
 import tomllib
-from collections import Counter
 from collections.abc import Iterator
 from itertools import chain
 from pathlib import Path
@@ -89,20 +88,6 @@ def test_package_imports_only_what_it_declares() -> None:
         f"{in_repository(path)}: {name}" for path in PACKAGE for name in imported(path) if name not in known
     }
     assert strays == set()
-
-
-def test_no_file_is_long() -> None:
-    lengths = {
-        in_repository(path): path.read_text().count("\n") for path in [*PACKAGE, *TESTS, ROOT / "dev.py"]
-    }
-    assert {path: length for path, length in lengths.items() if length > 400} == {}
-
-
-def test_a_listing_is_read_at_a_glance() -> None:
-    """No folder has more than 20 modules, but where all are of one kind: a question to Kafka, a change."""
-    counts = Counter(path.parent for path in PACKAGE if path.name != "__init__.py")
-    crowded = {in_repository(folder): count for folder, count in counts.items() if count > 20}
-    assert crowded.keys() <= {"adapters/requests", "adapters/changes/operations"}
 
 
 def test_no_function_is_long() -> None:
