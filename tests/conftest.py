@@ -19,7 +19,7 @@ from ktui.adapters.common.garbage import collect_in_short_steps
 from tests.support.parsed_styles import parse_styles_once
 from tests.support.quiet_loop import look_instead_of_sleeping
 
-pytest_plugins = ["tests.support.figures", "tests.support.only_in_test_all"]
+pytest_plugins = ["pytester", "tests.support.figures", "tests.support.thorough"]
 
 REAL_SERVERS = ("integration", "matrix", "bench")
 REAL_SERVERS_TIMEOUT_S = 1800

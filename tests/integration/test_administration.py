@@ -69,6 +69,7 @@ def test_settings_are_set_and_taken_away_one_by_one(real: Real) -> None:
     real.client.delete("tuned")
 
 
+@pytest.mark.thorough
 def test_a_setting_of_several_topics_is_one_change(real: Real) -> None:
     before = {
         "several1": {"retention.ms": "3600000"},

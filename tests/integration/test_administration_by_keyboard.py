@@ -142,6 +142,7 @@ def test_leaders_settings_and_moves_by_keyboard(real: Real) -> None:
     ]  # fmt: skip
 
 
+@pytest.mark.thorough
 def test_several_topics_and_one_made_again_by_keyboard(real: Real) -> None:
     for name in ("batch.1", "batch.2", "batch.kept"):
         real.client.create(name, 2, 2, settings={"cleanup.policy": "compact"})

@@ -52,6 +52,7 @@ def of(topic: str, kind: str) -> Callable[[Document], bool]:
     return lambda line: line.get("topic") == topic and line["kind"] == kind
 
 
+@pytest.mark.thorough
 def test_a_killed_broker_is_the_cause_of_what_follows_and_told_first(healed: Sandbox) -> None:
     tells_the_cause_first(healed)
 

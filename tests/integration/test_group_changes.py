@@ -152,6 +152,7 @@ def test_a_group_is_deleted(group: Group) -> None:
     assert not group.exists()
 
 
+@pytest.mark.thorough_except("kraft-words4-*")
 @pytest.mark.parametrize(
     ("words", "code", "sentence"),
     [

@@ -115,6 +115,7 @@ def test_commits_are_found_where_the_coordinator_wrote_them(real: Real, group: s
     assert [commit.offset for commit in past.commits["read", 0]] == [3, 4, 9]
 
 
+@pytest.mark.thorough_except("kraft-classic")
 @pytest.mark.parametrize("protocol", ["classic", "consumer"])
 def test_the_lag_of_the_past_is_what_its_consumer_saw(real: Real, mode: Mode, protocol: str) -> None:
     """It reads for a while, then stands still, then reads up; nobody looks before it is gone."""

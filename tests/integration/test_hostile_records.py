@@ -107,6 +107,7 @@ def test_nothing_of_a_record_reaches_the_terminal_as_it_is(
     assert b"owned" in data
 
 
+@pytest.mark.thorough
 def test_odd_logs_on_the_screen(cluster: Sandbox, new_topic: Topics, tmp_path: Path) -> None:
     empty, late = new_topic(1, 1), new_topic(1, 1, cleanup_policy="compact,delete")
     pen = Pen(cluster.bootstrap_servers, late)

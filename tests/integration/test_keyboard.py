@@ -177,6 +177,7 @@ def test_a_topic_is_created_and_deleted_by_keys_only(watched: WatchedCluster, co
     console.wait_gone(name, 15)
 
 
+@pytest.mark.thorough
 def test_a_topic_on_the_screen_does_not_come_back_after_its_deletion(watched: WatchedCluster) -> None:
     asked_for = new_name()
     ask_for(watched, asked_for)
@@ -202,6 +203,7 @@ def test_a_topic_on_the_screen_does_not_come_back_after_its_deletion(watched: Wa
     watched.client.delete(asked_for)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(
     ("field", "sentence"),
     [
@@ -232,6 +234,7 @@ def test_what_cannot_be_created_is_refused_clearly(
     watched.client.delete(taken)
 
 
+@pytest.mark.thorough
 def test_what_the_controller_refuses_is_told_in_its_words_and_the_form_kept(
     watched: WatchedCluster, console: Terminal
 ) -> None:
@@ -245,6 +248,7 @@ def test_what_the_controller_refuses_is_told_in_its_words_and_the_form_kept(
     assert watched.topics() == before
 
 
+@pytest.mark.thorough
 def test_a_wrong_name_deletes_nothing(watched: WatchedCluster, console: Terminal) -> None:
     name = new_name()
     watched.client.create(name, 1, 2)

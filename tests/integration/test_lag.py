@@ -105,6 +105,7 @@ def test_lag_and_loss_are_what_a_consumer_meets_after_retention_was_quicker(
     assert now - told["behind_s"] == pytest.approx(now - ages[1], abs=30)
 
 
+@pytest.mark.thorough
 def test_ends_of_transactions_are_no_lag_and_open_ones_are_told(cluster: Sandbox, topic: str) -> None:
     group = f"tx-{topic}"
     producer = Producer({"bootstrap.servers": cluster.bootstrap_servers, "transactional.id": topic})

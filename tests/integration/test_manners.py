@@ -75,6 +75,7 @@ def assert_restored(terminal: Terminal) -> None:
         assert switched[-1:] in ([], [b"l"]), f"mode {mode!r} was left on"
 
 
+@pytest.mark.thorough_except("web_server-*")
 @pytest.mark.parametrize(
     ("stranger", "sentence"),
     [
@@ -97,6 +98,7 @@ def test_wrong_servers_are_told_in_a_sentence_and_tried_again(
             leave(terminal)
 
 
+@pytest.mark.thorough
 def test_an_address_where_nothing_listens_and_one_without_a_name() -> None:
     for address, sentence in ((strangers.closed_port(), "refused"), ("no-such-host.invalid:9092", "name")):
         with Terminal(ktui("-b", address), columns=80, rows=24, keeps_bytes=True) as terminal:
@@ -112,6 +114,7 @@ def test_the_first_paint_waits_for_no_answer_and_leaving_for_none_either() -> No
             leave(terminal)
 
 
+@pytest.mark.thorough
 def test_a_name_server_that_does_not_answer_holds_nothing() -> None:
     program = (
         "import socket, sys, time; ask = socket.getaddrinfo\n"
@@ -177,6 +180,7 @@ def test_a_lost_zookeeper_is_told_and_left(healed: Sandbox) -> None:
         leave(terminal)
 
 
+@pytest.mark.thorough_except("kraft-15-143")
 @pytest.mark.parametrize(("number", "code"), [(signal.SIGTERM, 143), (signal.SIGHUP, 129)])
 def test_signals_end_it_with_their_code_and_a_restored_terminal(
     cluster: Sandbox, number: signal.Signals, code: int
@@ -187,6 +191,7 @@ def test_signals_end_it_with_their_code_and_a_restored_terminal(
         assert_restored(terminal)
 
 
+@pytest.mark.thorough
 def test_interrupting_ends_it_with_130(cluster: Sandbox) -> None:
     with live(cluster) as terminal:
         terminal.press("ctrl+c")
@@ -194,12 +199,14 @@ def test_interrupting_ends_it_with_130(cluster: Sandbox) -> None:
         assert_restored(terminal)
 
 
+@pytest.mark.thorough
 def test_a_lost_terminal_ends_it(cluster: Sandbox) -> None:
     with live(cluster) as terminal:
         terminal.hang_up()
         assert terminal.wait_exit(10) == 129
 
 
+@pytest.mark.thorough
 def test_a_lost_terminal_is_noticed_without_a_signal(cluster: Sandbox) -> None:
     command = addressed(cluster)
     ignoring = f"import os, signal; signal.signal(signal.SIGHUP, signal.SIG_IGN); os.execv({command[0]!r}, {command!r})"
@@ -225,6 +232,7 @@ def test_without_a_terminal_it_is_refused() -> None:
     assert len(done.stderr.splitlines()) == 1
 
 
+@pytest.mark.thorough_except("options0-*")
 @pytest.mark.parametrize(
     ("options", "word"),
     [({"stdin": os.devnull}, "standard input"), ({"env": {"TERM": "dumb"}}, "TERM is dumb")],
@@ -236,6 +244,7 @@ def test_poor_terminals_are_refused_in_a_sentence(options: dict[str, object], wo
         assert not terminal.shows("Traceback")
 
 
+@pytest.mark.thorough
 def test_no_color_sends_no_colour(cluster: Sandbox) -> None:
     with live(cluster, NO_COLOR="1") as terminal:
         visit_all(terminal)
@@ -243,6 +252,7 @@ def test_no_color_sends_no_colour(cluster: Sandbox) -> None:
         assert terminal.emulator.colours() == {"default"}
 
 
+@pytest.mark.thorough
 def test_a_terminal_of_sixteen_colours_gets_no_others(cluster: Sandbox) -> None:
     with live(cluster, TERM="xterm") as terminal:
         visit_all(terminal)
@@ -250,6 +260,7 @@ def test_a_terminal_of_sixteen_colours_gets_no_others(cluster: Sandbox) -> None:
         assert MANY_COLOURS.findall(bytes(terminal.raw)) == []
 
 
+@pytest.mark.thorough
 def test_80x24_holds_everything(cluster: Sandbox) -> None:
     with live(cluster, columns=80, rows=24) as terminal:
         visit_all(terminal)
@@ -264,6 +275,7 @@ def test_80x24_holds_everything(cluster: Sandbox) -> None:
         terminal.wait_for(lambda lines: "● OK" in lines[0] and "live" in lines[0] and "? help" in lines[-1])
 
 
+@pytest.mark.thorough
 def test_resizing_keeps_the_frame(cluster: Sandbox) -> None:
     with live(cluster, "--screen", "topics") as terminal:
         for columns, rows in ((60, 18), (200, 50), (80, 24)):

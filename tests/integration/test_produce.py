@@ -143,6 +143,7 @@ def test_keys_land_where_javas_producer_puts_them(own_topic: OwnTopic) -> None:
     assert {s.key: s.partition for s in read_topic(own_topic.cluster.bootstrap_servers, theirs)} == mine
 
 
+@pytest.mark.thorough
 def test_json_keeps_null_empty_bytes_headers_partition_and_time(own_topic: OwnTopic) -> None:
     lines = [
         {"partition": 3, "timestamp": 1_000, "key": None, "value": None, "headers": []},
@@ -166,6 +167,7 @@ def test_json_keeps_null_empty_bytes_headers_partition_and_time(own_topic: OwnTo
     ]
 
 
+@pytest.mark.thorough
 def test_refusals_have_a_sentence_and_a_code_and_create_nothing(own_topic: OwnTopic) -> None:
     cases = [
         ((b"v",), {"topic": "never-there"}, 1, "There is no topic never-there"),
@@ -185,6 +187,7 @@ def test_refusals_have_a_sentence_and_a_code_and_create_nothing(own_topic: OwnTo
     ]  # fmt: skip
 
 
+@pytest.mark.thorough
 @pytest.mark.kraft
 def test_small_records_go_into_a_topic_with_a_small_limit(own_topic: OwnTopic) -> None:
     """Five of them would just fill a batch, and what cannot be compressed grows."""
@@ -198,6 +201,7 @@ def test_small_records_go_into_a_topic_with_a_small_limit(own_topic: OwnTopic) -
     assert len(read_topic(own_topic.cluster.bootstrap_servers, small)) == 50
 
 
+@pytest.mark.thorough
 @pytest.mark.kraft
 def test_each_line_is_written_when_it_comes(own_topic: OwnTopic) -> None:
     command, env = own_topic.command("produce", own_topic.topic)
@@ -211,6 +215,7 @@ def test_each_line_is_written_when_it_comes(own_topic: OwnTopic) -> None:
         assert running.wait(PATIENCE_S) == 0
 
 
+@pytest.mark.thorough
 @pytest.mark.kraft
 def test_what_was_written_is_told_however_it_ends(own_topic: OwnTopic) -> None:
     command, env = own_topic.command("produce", own_topic.topic, "--json")

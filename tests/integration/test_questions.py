@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import time
 
+import pytest
+
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
@@ -26,6 +28,7 @@ async def test_one_picture_asks_for_all_topics_once(cluster: Sandbox) -> None:
     assert 1 <= whole <= 1 + periods
 
 
+@pytest.mark.thorough
 def test_an_idle_second_is_a_few_small_questions(cluster: Sandbox) -> None:
     client = Librdkafka(cluster.bootstrap_servers)
     client.create("questions-idle", 6, 3)

@@ -58,6 +58,7 @@ def test_what_is_set_is_listed_until_it_is_deleted(real: Real) -> None:
     assert listed(real) == []
 
 
+@pytest.mark.thorough
 def test_limits_of_defaults_and_of_addresses(real: Real) -> None:
     real.done("quota", "set", "--user-defaults", "--producer-rate", "50M")
     real.done("quota", "set", "--ip", "10.1.2.3", "--connection-rate", "50")

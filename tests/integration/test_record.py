@@ -164,6 +164,7 @@ def unpacked(path: Path) -> bytes:
     return b"".join(parts)
 
 
+@pytest.mark.thorough
 def test_a_killed_recorder_leaves_everything_and_no_secret(healed: Sandbox, tmp_path: Path) -> None:
     client = plant(healed, tmp_path)
     path = tmp_path / "real.ktui"
@@ -266,6 +267,7 @@ def test_the_clusters_own_log_tells_its_state(cluster: Sandbox) -> None:
             until(is_the_same)
 
 
+@pytest.mark.thorough
 def test_two_minutes_of_harm_are_in_the_recording(healed: Sandbox, from_the_start: Recorder) -> None:
     """What other tests did to the cluster counts; only where they did not last long enough more is done."""
     with Lived(target_of(healed)) as live:

@@ -89,6 +89,7 @@ def test_what_was_made_is_there_after_down_and_up(mode: Mode, folder: Path) -> N
     assert not folder.exists()
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize(("mode", "said"), [
     pytest.param(Mode.KRAFT, "num.io.threads", marks=pytest.mark.kraft),
     pytest.param(Mode.ZOOKEEPER, "broker-1 ended while it started", marks=pytest.mark.zookeeper),
@@ -103,6 +104,7 @@ def test_a_node_that_cannot_start_is_quoted_and_nothing_is_left(mode: Mode, said
     sandbox.down()
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("mode", KINDS)
 def test_killing_the_owner_leaves_no_process(mode: Mode, folder: Path) -> None:
     with owner(mode, folder) as process:
@@ -191,6 +193,7 @@ def test_the_cluster_lives_as_long_as_the_console_on_it(end: str, folder: Path) 
         wait_for(lambda: not running_in(folder))
 
 
+@pytest.mark.thorough_except("15")
 @pytest.mark.kraft
 @pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGINT, signal.SIGHUP])
 def test_a_signal_while_it_starts_leaves_nothing(number: signal.Signals, folder: Path) -> None:

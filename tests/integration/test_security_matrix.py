@@ -176,6 +176,7 @@ def failures() -> dict[str, Failure]:
 SHORT_CHOICE: Final = ("expired", "host-name", "client-expired")
 
 
+@pytest.mark.thorough_except("kraft-expired")
 @pytest.mark.parametrize(
     "which",
     [pytest.param(which, marks=[] if which in SHORT_CHOICE else [MATRIX], id=which) for which in failures()],
@@ -211,6 +212,7 @@ def test_the_doctor_and_the_console_say_the_same(secured: Secured, which: str) -
 # Certificates that end
 
 
+@pytest.mark.thorough
 def test_a_certificate_that_ends_soon_is_told(secured: Secured) -> None:
     config = secured.way("tls")
     told = secured.ktui("ENDING", config, "status", "--json")

@@ -88,6 +88,7 @@ def test_json_of_every_kind(cluster: Sandbox, new_topic: Callable[..., str]) -> 
     assert "2 records have matched" in one.stderr
 
 
+@pytest.mark.thorough
 @pytest.mark.kraft
 def test_how_it_ends(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(2)
@@ -127,6 +128,7 @@ def test_how_it_ends(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     assert absent.stderr == f"ktui: There is no topic {name}, or this principal may not see it.\n"
 
 
+@pytest.mark.thorough
 @pytest.mark.kraft
 def test_who_reads_slowly_or_not_at_all(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(3, 1)
@@ -220,6 +222,7 @@ def test_copying_by_schema(cluster: Sandbox, new_topic: Callable[..., str], tmp_
     assert found == [framed(101, b"\0\x08\x05"), framed(101, b"\x02\x02\x08\x05")]
 
 
+@pytest.mark.thorough
 @pytest.mark.kraft
 def test_copying_with_produce(cluster: Sandbox, new_topic: Callable[..., str], tmp_path: Path) -> None:
     source, copy = new_topic(3), new_topic(3)

@@ -55,6 +55,7 @@ CODECS: Final = [
 ]
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("codec", CODECS)
 def test_javas_producer(cluster: Sandbox, new_topic: Callable[..., str], codec: str) -> None:
     name = new_topic(6)

@@ -123,6 +123,7 @@ def test_a_topic_that_was_expanded(cluster: Sandbox, new_topic: Callable[..., st
     assert "among 6 partitions: the topic was expanded" in (view.evidence.why_all or "")
 
 
+@pytest.mark.thorough
 def test_everything_is_followed_into_partitions_that_are_added(
     cluster: Sandbox, new_topic: Callable[..., str]
 ) -> None:
@@ -138,6 +139,7 @@ def test_everything_is_followed_into_partitions_that_are_added(
         assert len({one.partition for one in after.sent}) == 5
 
 
+@pytest.mark.thorough
 def test_partitions_that_are_added_while_it_runs(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     name = new_topic(6, 1)
     pen = Pen(cluster.bootstrap_servers, name)

@@ -108,6 +108,7 @@ def test_the_definition_of_a_deleted_topic_makes_the_same_topic(real: Real) -> N
     assert (spec.partitions, spec.replication_factor, spec.configs) == (4, 2, {"cleanup.policy": "compact"})
 
 
+@pytest.mark.thorough_except("kraft-words[0479]-*")
 @pytest.mark.parametrize(
     ("words", "code", "sentence"),
     [

@@ -166,6 +166,7 @@ def test_nothing_is_reached_from_here(by_ssh: Far) -> None:
         socket.create_connection(("127.0.0.1", by_ssh.node.outer_port))
 
 
+@pytest.mark.thorough
 @WAYS
 def test_every_screen(far: Far) -> None:
     client = Librdkafka(far.node.inner)
@@ -185,6 +186,7 @@ def test_every_screen(far: Far) -> None:
             assert not [word for word in TROUBLE if word in console.screen()], console.screen()
 
 
+@pytest.mark.thorough
 @WAYS
 def test_records(far: Far, request: pytest.FixtureRequest) -> None:
     """Written and read through it; a tail that follows loses nothing."""

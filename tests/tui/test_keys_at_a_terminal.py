@@ -29,6 +29,7 @@ def test_what_is_typed_in_one_go_arrives_in_order(terminal: Terminal) -> None:
     terminal.wait_for(lambda lines: lines[2].startswith("payments"))
 
 
+@pytest.mark.thorough
 def test_a_form_filled_in_one_go(terminal: Terminal) -> None:
     terminal.send(b"nwrong\x15hello\r4\r")
     terminal.wait_for("> hello")

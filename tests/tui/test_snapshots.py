@@ -23,6 +23,8 @@ ROUNDS: Final = 10
 """More than any layout needs until it stands still."""
 
 
+@pytest.mark.thorough_cases("kraft_healthy-*", "zookeeper_healthy-*", "kraft_broker_missing-smallest")
+@pytest.mark.thorough_except("*-smallest", "kraft_broker_missing-all")
 @pytest.mark.parametrize("sizes", ["smallest", "all"])
 @pytest.mark.parametrize("make", ALL, ids=lambda make: make.__name__)
 async def test_screens_look_as_they_did(

@@ -44,6 +44,7 @@ def test_a_change_shares_every_chunk_that_it_does_not_touch() -> None:
     assert after.topic_at(5) is before.get("t000006")
 
 
+@pytest.mark.thorough_except("0")
 @pytest.mark.parametrize("seed", range(5))
 def test_any_sequence_of_changes_equals_a_plain_dict(seed: int) -> None:
     chance = random.Random(seed)

@@ -234,6 +234,7 @@ def test_readers_as_they_are_found_and_again() -> None:
     assert readers.told({1: 12, 2: 3}).names == {"b"}
 
 
+@pytest.mark.thorough
 def test_partitions_of_topics_that_come_and_go_are_forgotten() -> None:
     book = GroupStore()
     book.take_list(1, (listed("g"),), [1])

@@ -34,6 +34,7 @@ async def test_the_lag_of_a_large_group(pieces: Pieces) -> None:
     assert await pieces.most() < MOST_CALLS, pieces.where
 
 
+@pytest.mark.thorough
 async def test_the_log_of_a_restless_group(pieces: Pieces) -> None:
     """Ten megabytes of rebalances."""
     with pieces.left_out():
@@ -64,6 +65,7 @@ def rebalance(members: int) -> bytes:
     return head + struct.pack(">qi", 0, members) + members * one
 
 
+@pytest.mark.thorough
 async def test_why_a_large_group_is_behind(pieces: Pieces) -> None:
     with pieces.left_out():
         cluster = LargeGroup(MEMBERS, PARTITIONS, pieces)

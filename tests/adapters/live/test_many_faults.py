@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.support.clusters.faults import FaultyCluster
 from tests.support.held import held_bytes
 
@@ -9,6 +11,7 @@ LIMIT_BYTES = 50_000
 UNTIL_FULL = 40
 
 
+@pytest.mark.thorough
 def test_what_is_remembered_ends_at_its_limits() -> None:
     cluster = FaultyCluster(timeline_bytes=LIMIT_BYTES, rates_bytes=LIMIT_BYTES)
     for number in range(UNTIL_FULL):

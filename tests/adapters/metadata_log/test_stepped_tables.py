@@ -59,6 +59,7 @@ def changes(rng: random.Random, size: int, *, in_order: bool) -> list[Record]:
     return told
 
 
+@pytest.mark.thorough_except("True")
 @pytest.mark.parametrize("in_order", [True, False])
 def test_a_storm_comes_to_the_same_as_its_changes_one_by_one(in_order: bool) -> None:
     rng = random.Random(3)

@@ -73,6 +73,7 @@ def everything(view: RatesView) -> dict[str, Any]:
     }
 
 
+@pytest.mark.thorough_except("0")
 @pytest.mark.parametrize("seed", range(3))
 def test_a_replay_has_the_rates_that_were_there(seed: int) -> None:
     rng = random.Random(seed)

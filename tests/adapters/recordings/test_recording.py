@@ -80,6 +80,7 @@ def test_what_was_live_is_played(path: Path, studio_of: Callable[..., Studio]) -
     assert (recording.begins_at, recording.ends_at) == (studio.lived[0][0], studio.now)
 
 
+@pytest.mark.thorough
 def test_playing_can_begin_with_any_chapter(path: Path, studio_of: Callable[..., Studio]) -> None:
     studio = studio_of(path)
     studio.seconds(400)
@@ -101,6 +102,7 @@ def test_playing_can_begin_with_any_chapter(path: Path, studio_of: Callable[...,
         assert everything(opening.rates.view()) == everything(studio.views[-1])
 
 
+@pytest.mark.thorough
 def test_a_chapter_is_as_long_as_it_is_worth(path: Path, studio_of: Callable[..., Studio]) -> None:
     studio = studio_of(path)
     studio.seconds(400)
@@ -137,6 +139,7 @@ def test_a_file_that_is_gone_on_with_is_not_held_when_its_bytes_are_dropped(
     assert str(path) not in MAPS.read_text()
 
 
+@pytest.mark.thorough
 def test_after_damage_it_goes_on_with_the_next_chapter(path: Path, studio_of: Callable[..., Studio]) -> None:
     studio = studio_of(path)
     studio.seconds(400)
@@ -157,6 +160,7 @@ def test_after_damage_it_goes_on_with_the_next_chapter(path: Path, studio_of: Ca
     assert len(shown) > len(studio.lived) - 200
 
 
+@pytest.mark.thorough
 def test_any_damage_is_told_and_nothing_wrong_is_shown(path: Path, studio_of: Callable[..., Studio]) -> None:
     studio = studio_of(path)
     studio.seconds(130)
@@ -241,6 +245,7 @@ def test_a_recording_is_gone_on_with(path: Path, studio_of: Callable[..., Studio
     assert [c.begins_anew for c in recording.index.chapters] == [True, False, True]
 
 
+@pytest.mark.thorough
 def test_a_clock_that_is_set_back_breaks_no_recording(path: Path, studio_of: Callable[..., Studio]) -> None:
     first = studio_of(path)
     first.seconds(70)

@@ -103,6 +103,7 @@ async def test_a_broker_that_closes_is_noticed_at_once(server: Sshd) -> None:
             await waiting
 
 
+@pytest.mark.thorough_cases("2")
 @pytest.mark.parametrize("linger_s", ["", "2"])
 async def test_a_server_that_is_away_for_a_while(
     server: Sshd, linger_s: str, monkeypatch: pytest.MonkeyPatch
@@ -174,6 +175,7 @@ with route.open(Address("{server.address.partition(":")[0]}", {server.address.rp
         await asyncio.to_thread(terminal.wait_for, "SSH-2.0")
 
 
+@pytest.mark.thorough
 async def test_a_program_is_asked_for_a_password_where_there_is_no_terminal(
     server: Sshd, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -188,6 +190,7 @@ async def test_a_program_is_asked_for_a_password_where_there_is_no_terminal(
         (await reconnected(there, broker)).abort()
 
 
+@pytest.mark.thorough
 async def test_a_login_that_takes_longer_than_a_question_may(
     server: Sshd, monkeypatch: pytest.MonkeyPatch
 ) -> None:

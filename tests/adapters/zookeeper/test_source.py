@@ -325,6 +325,7 @@ async def test_a_session_that_ended_is_replaced(watched: Watched) -> None:
     await watched.until(lambda: len(watched.tree.sessions) == 2 and not watched.faults)
 
 
+@pytest.mark.thorough_except("polled")
 async def test_topics_on_screen_are_read_in_the_pauses_of_a_long_round(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:
@@ -362,6 +363,7 @@ async def test_partitions_added_while_there_was_no_connection(watched: Watched) 
     await watched.until(lambda: not watched.faults)
 
 
+@pytest.mark.thorough_except("told")
 async def test_a_change_while_everything_is_read_again_is_read_afterwards(
     tree: Tree, start: Callable[..., Watched]
 ) -> None:

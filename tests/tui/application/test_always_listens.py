@@ -31,6 +31,7 @@ async def test_a_click_on_a_row_ends_the_filter_line_and_keeps_the_filter() -> N
         assert ui.lines[2].startswith("Partitions")
 
 
+@pytest.mark.thorough
 async def test_a_click_on_a_tab_ends_the_command_line() -> None:
     async with console(small()) as ui:
         await ui.press("3", "colon", "t")
@@ -40,6 +41,7 @@ async def test_a_click_on_a_tab_ends_the_command_line() -> None:
         assert ui.lines[2].startswith("Partitions")
 
 
+@pytest.mark.thorough
 async def test_a_terminal_that_comes_back_to_the_front_still_has_its_line() -> None:
     async with console(small()) as ui:
         await ui.press("3", "slash", "o")
@@ -67,6 +69,7 @@ async def _choose(ui: Console, words: str) -> None:
     await ui.until(lambda: f"{words}  (" in ui.text)
 
 
+@pytest.mark.thorough
 async def test_what_the_palette_was_about_may_have_gone_meanwhile() -> None:
     async with console(small()) as ui:
         await _choose(ui, "produce")
@@ -86,6 +89,7 @@ async def test_the_palette_does_not_act_on_the_row_that_took_the_place_of_anothe
         await ui.until(lambda: "What it was about is not there any more" in ui.text)
 
 
+@pytest.mark.thorough
 async def test_the_palette_makes_a_new_topic_whatever_is_under_the_cursor() -> None:
     snapshot = small()
     async with console(snapshot) as ui:
@@ -95,6 +99,7 @@ async def test_the_palette_makes_a_new_topic_whatever_is_under_the_cursor() -> N
         await ui.until(lambda: isinstance(ui.app.screen, FormScreen))
 
 
+@pytest.mark.thorough_cases("n42")
 @pytest.mark.parametrize("impatience", ["", "n42"])
 async def test_escape_gives_up_a_dialog_that_does_not_come(monkeypatch: Any, impatience: str) -> None:
     async def never(state: object) -> Defaults:

@@ -26,6 +26,7 @@ async def test_everything_that_is_offered_is_found() -> None:
                 assert any(title.startswith(command.title) for title in titles), command.name
 
 
+@pytest.mark.thorough
 async def test_a_command_that_needs_a_word_more_is_typed_as_far_as_that() -> None:
     async with console(small()) as shown:
         entries = {each.title: each.callback for each in palette(shown.app.dispatch)}
@@ -46,6 +47,7 @@ async def test_a_topic_is_found_by_a_part_of_its_name_and_opened() -> None:
         assert shown.app.page_stack.here.subject == "payments"
 
 
+@pytest.mark.thorough
 async def test_enter_waits_for_what_is_searched(monkeypatch: pytest.MonkeyPatch) -> None:
     may_find = asyncio.Event()
     search = TopicsInPalette.search
@@ -66,6 +68,7 @@ async def test_enter_waits_for_what_is_searched(monkeypatch: pytest.MonkeyPatch)
         assert shown.app.page_stack.here.subject == "payments"
 
 
+@pytest.mark.thorough
 async def test_what_enter_would_run_is_marked_without_colours(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("NO_COLOR", "1")
     async with console(small()) as shown:

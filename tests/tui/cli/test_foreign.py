@@ -175,6 +175,7 @@ def test_commands_say_it_in_one_line_and_exit_1() -> None:
     assert (status.returncode, status.stderr, document["counts"]["partitions"]) == (0, "", 2)
 
 
+@pytest.mark.thorough
 def test_the_console_says_it_in_its_place() -> None:
     sentences = {
         "9": "The quorum is not known: the server does not take DescribeQuorum",

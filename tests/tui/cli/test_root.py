@@ -85,6 +85,7 @@ def test_a_name_that_does_not_resolve_is_told_as_such() -> None:
     assert "no-such-host.invalid:9092: name: " in done.stderr
 
 
+@pytest.mark.thorough_except("-b")
 @pytest.mark.parametrize("option", ["-b", "-z"])
 def test_a_port_that_accepts_and_says_nothing_is_named(option: str) -> None:
     with socket.create_server(("127.0.0.1", 0)) as silent:
@@ -95,6 +96,7 @@ def test_a_port_that_accepts_and_says_nothing_is_named(option: str) -> None:
     assert done.stderr.count("\n") == 1
 
 
+@pytest.mark.thorough
 def test_a_zookeeper_that_is_not_there_is_named() -> None:
     done = ktui("status", "-z", "127.0.0.1:1", "--timeout", "2")
     assert (done.returncode, done.stdout) == (2, "")
@@ -160,6 +162,7 @@ def test_what_the_locale_cannot_write_is_escaped() -> None:
     assert "/nowhere/\\u2192" in done.stdout
 
 
+@pytest.mark.thorough
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="only Linux has /dev/full")
 def test_a_full_disk_is_one_sentence() -> None:
     with Path("/dev/full").open("w") as full:

@@ -195,6 +195,7 @@ async def test_the_console_of_a_visitor_goes_the_same_way_and_shows_no_password(
         await asyncio.to_thread(console.wait, PATIENCE_S)
 
 
+@pytest.mark.thorough
 async def test_a_visitor_is_not_asked_for_the_password_of_a_key(tmp_path: Path) -> None:
     """Nor is the terminal in which the page was started: nobody may be there."""
     pytest.importorskip("textual_serve")

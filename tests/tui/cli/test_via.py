@@ -94,6 +94,7 @@ def test_doctor_names_the_hop_that_failed() -> None:
             assert told.endswith(reason)
 
 
+@pytest.mark.thorough
 async def test_a_broker_cannot_say_what_is_run(tmp_path: Path) -> None:
     """By the name that it gives itself in an answer."""
     heard = tmp_path / "heard"

@@ -5,6 +5,7 @@ from __future__ import annotations
 import time
 from typing import Any
 
+import pytest
 from textual.pilot import Pilot
 
 from ktui.tui.clusters.app import ClustersApp, ListPlace, OpenCluster
@@ -54,6 +55,7 @@ async def test_one_comes_back_to_where_one_was(knowing: Knowing) -> None:
     assert app.return_value == KeepCluster()
 
 
+@pytest.mark.thorough
 async def test_a_cluster_is_opened_by_the_beginning_of_its_name(knowing: Knowing) -> None:
     app = ClustersApp(knowing(*locked_out("eu-1", "eu-2", "us-1")), ListPlace())
     async with app.run_test(size=(80, 24)) as pilot:

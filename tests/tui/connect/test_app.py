@@ -172,6 +172,7 @@ async def test_a_pasted_line_with_a_password_is_never_readable(tmp_path: Path, t
         assert "hunter2" not in lines(app)
 
 
+@pytest.mark.thorough
 async def test_a_pasted_part_of_an_address_goes_where_the_cursor_is(tmp_path: Path) -> None:
     app = made(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
@@ -183,6 +184,7 @@ async def test_a_pasted_part_of_an_address_goes_where_the_cursor_is(tmp_path: Pa
         await wait_for(app, pilot, "b1:9092,b2:9092")
 
 
+@pytest.mark.thorough
 async def test_the_path_of_a_file_will_do(tmp_path: Path) -> None:
     address = closed_port()
     file = tmp_path / "client.properties"
@@ -196,6 +198,7 @@ async def test_the_path_of_a_file_will_do(tmp_path: Path) -> None:
         assert f"> {address} " in lines(app)
 
 
+@pytest.mark.thorough_except("web_server-*")
 @pytest.mark.parametrize(("server", "told"), [(web_server, "not Kafka"), (black_hole, "no answer within")])
 async def test_what_is_no_kafka_is_told_as_that(
     tmp_path: Path, server: Callable[[], Stranger], told: str, monkeypatch: pytest.MonkeyPatch

@@ -129,6 +129,7 @@ def sorted_fields(content: Any) -> Any:
     return repr(content)
 
 
+@pytest.mark.thorough
 @pytest.mark.parametrize("count", [15, pytest.param(200, marks=pytest.mark.matrix)])
 async def test_random_records_by_a_schema_that_is_laid_out_otherwise(stub: StubRegistry, count: int) -> None:
     """They are the same, or refused."""

@@ -92,6 +92,7 @@ def test_an_unknown_theme_is_refused_with_its_line_and_the_names_of_ours(tmp_pat
     assert look_of(Config(theme="Nord", file="config.toml")).theme == "nord"
 
 
+@pytest.mark.thorough
 async def test_a_theme_is_put_on_by_its_word() -> None:
     async with console(small()) as shown:
         assert shown.app.theme == "ktui-dark"

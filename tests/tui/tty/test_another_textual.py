@@ -20,6 +20,7 @@ from tests.tui.tty.another_textual import Hidden
 PATHS = f"{ROOT / 'src'}:{ROOT}"
 
 
+@pytest.mark.thorough_except("textual._compositor*")
 @pytest.mark.parametrize(
     "part",
     [
@@ -39,6 +40,7 @@ def test_without_a_part_that_is_imported_it_draws_and_reads_in_textuals_own_way(
         assert terminal.wait_exit() == 0
 
 
+@pytest.mark.thorough_except("App-_notifications")
 @pytest.mark.parametrize(
     ("of", "name"),
     [

@@ -78,6 +78,7 @@ async def test_no_screen_has_more_than_ascii() -> None:
             assert not other, (key, other)
 
 
+@pytest.mark.thorough
 def test_no_byte_above_ascii_and_no_colour_reach_the_terminal() -> None:
     command = (sys.executable, "-m", "tests.tui.scripted_console")
     env = {"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", "KTUI_ASCII": "1", "NO_COLOR": "1"}

@@ -65,6 +65,7 @@ def test_where_no_report_can_be_written_it_says_so(tmp_path: Path) -> None:
     assert "No report could be written" in crashed(ValueError("x"), folder=in_the_way)
 
 
+@pytest.mark.thorough_except("compose")
 @pytest.mark.parametrize("where", ["tick", "compose"])
 def test_a_planted_fault_restores_the_terminal_and_leaves_a_report(tmp_path: Path, where: str) -> None:
     env = {

@@ -55,6 +55,7 @@ async def test_a_topic_that_is_not_there_is_told_before_anything_is_filled_in(st
             await ui.until(lambda name=f"no{word}": f"There is no topic {name} in this cluster." in ui.text)
 
 
+@pytest.mark.thorough
 async def test_what_is_typed_behind_a_form_waits_for_the_dialog_that_it_leads_to(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -194,6 +195,7 @@ async def test_records_deleted_up_to_an_offset_by_the_typed_name(stage: Stage) -
         assert stage.sent(Api.DELETE_RECORDS) != []
 
 
+@pytest.mark.thorough
 async def test_a_typed_time_is_of_the_zone_that_is_shown_and_the_plan_names_it(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         ui.app.state.times = Times(zone=timezone(timedelta(hours=-5)))
@@ -211,6 +213,7 @@ async def test_a_typed_time_is_of_the_zone_that_is_shown_and_the_plan_names_it(s
         await ui.until(lambda: "written before 2025-01-31 09:00:00 UTC-05:00" in ui.text)
 
 
+@pytest.mark.thorough
 async def test_a_typed_time_is_counted_from_when_it_is_sent(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await ui.press("G", "colon")
@@ -254,6 +257,7 @@ async def test_all_leaders_are_taken_back_where_no_topic_is_chosen(stage: Stage,
         ]  # fmt: skip
 
 
+@pytest.mark.thorough
 async def test_on_a_broker_only_its_own_leaders_come_back(stage: Stage) -> None:
     rows = [partition(0, (1, 2), leader=2), partition(1, (2, 1), leader=1)]
     stage.admin.put("orders", ((1, 2), (2, 1)), leaders=(2, 1))
@@ -386,6 +390,7 @@ async def test_a_deleted_topic_is_offered_again_with_what_it_had(
         assert "> 12" in ui.text
 
 
+@pytest.mark.thorough
 async def test_a_refusal_leads_back_to_the_form_as_it_was_filled_in(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await opened(ui, "G", "M")

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from ktui.adapters.cluster.model import NO_BROKER, Fault
 from tests.tui.builders import NOW, kraft, small, topic, without_broker_2, zookeeper
 from tests.tui.harness import console
@@ -205,6 +207,7 @@ async def test_tab_completes_a_command() -> None:
         assert ui.lines[2].startswith("payments  id")
 
 
+@pytest.mark.thorough
 async def test_q_on_the_command_line_quits_from_anywhere() -> None:
     async with console(small()) as ui:
         await ui.press("3", "enter", "colon", "q", "enter")

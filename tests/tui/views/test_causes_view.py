@@ -101,6 +101,7 @@ async def test_the_cause_of_an_earlier_visit_is_not_shown(told: list[GroupFacts 
         assert "stuck at one record" not in ui.text
 
 
+@pytest.mark.thorough
 async def test_the_record_is_still_known_after_a_look_at_another_group(
     told: list[GroupFacts | AdapterError],
 ) -> None:
@@ -114,6 +115,7 @@ async def test_the_record_is_still_known_after_a_look_at_another_group(
         await ui.until(lambda: "stopped at orders-1 @ 7: R skips it" in ui.text)
 
 
+@pytest.mark.thorough
 async def test_the_record_is_still_known_when_the_members_were_stopped_to_skip_it(
     told: list[GroupFacts | AdapterError],
 ) -> None:
@@ -132,6 +134,7 @@ async def test_the_record_is_still_known_when_the_members_were_stopped_to_skip_i
         assert ui.app.pages.view.chosen().thing == GroupHere("billing")
 
 
+@pytest.mark.thorough
 async def test_trouble_of_a_broker_leads_to_what_happened(told: list[GroupFacts | AdapterError]) -> None:
     trouble = BrokerTrouble(3, "connection refused", NOW - 9, ("orders", 1))
     told[:] = [group(part(1, end=5, committed=5), troubles=(trouble,))]

@@ -82,6 +82,7 @@ async def test_the_form_names_the_brokers_defaults(cluster: Any, admin: FakeAdmi
         assert admin.dry_runs == []
 
 
+@pytest.mark.thorough
 async def test_three_brokers_hold_three_copies_although_the_default_is_one(
     cluster: Any, admin: FakeAdmin
 ) -> None:
@@ -95,6 +96,7 @@ async def test_three_brokers_hold_three_copies_although_the_default_is_one(
         assert admin.sent == [CreateTopic("fresh", 1, 3, {"min.insync.replicas": "2"})]
 
 
+@pytest.mark.thorough
 async def test_the_form_says_why_it_offers_fewer_copies(cluster: Any, admin: FakeAdmin) -> None:
     admin.broker_defaults = Defaults(partitions=1, replication_factor=1, min_isr=1)
     *up, away = SNAPSHOT.brokers
@@ -123,6 +125,7 @@ async def test_a_topic_is_tried_created_and_shown(cluster: Any, admin: FakeAdmin
         await ui.until(lambda: "Created fresh" in ui.text)
 
 
+@pytest.mark.thorough
 async def test_who_goes_on_while_a_new_topic_is_not_there_yet_is_not_taken_to_it(
     cluster: Any, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -167,6 +170,7 @@ async def test_the_controllers_own_words_when_it_refuses(cluster: Any, admin: Fa
         assert admin.sent == []
 
 
+@pytest.mark.thorough
 async def test_silence_before_anything_was_sent_is_told_as_such(cluster: Any, admin: FakeAdmin) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "n")
@@ -210,6 +214,7 @@ async def test_the_command_can_be_copied(cluster: Any) -> None:
         assert ui.app.clipboard == "ktui topic create fresh --partitions 1 --replication-factor 3 -b h:9092"
 
 
+@pytest.mark.thorough
 async def test_a_text_pasted_as_a_name_leaves_room_for_the_fields(cluster: Any) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "n")
@@ -218,6 +223,7 @@ async def test_a_text_pasted_as_a_name_leaves_room_for_the_fields(cluster: Any) 
         assert "Retention" in ui.text
 
 
+@pytest.mark.thorough
 async def test_the_form_opens_when_the_defaults_cannot_be_read(admin: FakeAdmin) -> None:
     async with topics(None) as ui:
         await opened(ui, "n")
@@ -324,6 +330,7 @@ async def test_a_name_that_was_typed_early_needs_another_enter_once_it_is_shown_
         await ui.until(lambda: "Deleted payments." in ui.text)
 
 
+@pytest.mark.thorough
 async def test_a_deletion_is_told_also_when_its_dialog_was_closed(cluster: Any, admin: FakeAdmin) -> None:
     admin.takes_effect = False
     cluster.operator._patience = Patience(1.0, 0.01)

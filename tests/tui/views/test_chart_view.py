@@ -63,6 +63,7 @@ async def test_marked_topics_are_series_of_one_chart_and_pinned() -> None:
         assert ui.feed.pinned == ()
 
 
+@pytest.mark.thorough
 async def test_a_chart_is_pinned_as_long_as_one_can_go_back_to_it() -> None:
     async with console(small()) as ui:
         await ui.press("3", "G", "c")
@@ -76,6 +77,7 @@ async def test_a_chart_is_pinned_as_long_as_one_can_go_back_to_it() -> None:
         assert ui.feed.pinned == ()
 
 
+@pytest.mark.thorough
 async def test_marked_partitions_are_series_too() -> None:
     async with console(small()) as ui:
         await ui.press("4")

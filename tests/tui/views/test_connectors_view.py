@@ -100,6 +100,7 @@ async def test_the_overview_names_it_and_leads_there(ui: Console) -> None:
     await ui.until(lambda: "No partition is in trouble" in ui.text)
 
 
+@pytest.mark.thorough
 async def test_a_worker_that_rebalances_leaves_what_was_known(stub: StubWorker, ui: Console) -> None:
     await go(ui, "connectors", CAUSE)
     stub.refuses["GET"] = (409, "")
@@ -109,6 +110,7 @@ async def test_a_worker_that_rebalances_leaves_what_was_known(stub: StubWorker, 
     await ui.until(lambda: "rebalancing" not in ui.text)
 
 
+@pytest.mark.thorough
 async def test_many_connectors_leave_room_for_the_cause(stub: StubWorker, ui: Console) -> None:
     for number in range(100):
         stub.put(f"c{number}", "RUNNING")
@@ -132,6 +134,7 @@ async def test_what_failed_is_restarted_by_one_key(stub: StubWorker, ui: Console
     assert len(stub.changes) == 1
 
 
+@pytest.mark.thorough
 async def test_keys_do_not_wait_for_a_worker_that_is_silent(stub: StubWorker, ui: Console) -> None:
     await go(ui, "connectors", CAUSE)
     stub.goes_on.clear()
@@ -144,6 +147,7 @@ async def test_keys_do_not_wait_for_a_worker_that_is_silent(stub: StubWorker, ui
     await ui.until(lambda: "bad is restarted and runs." in ui.text and "Restarting" not in ui.text)
 
 
+@pytest.mark.thorough
 async def test_what_fails_again_says_so(stub: StubWorker, ui: Console) -> None:
     stub.takes_effect = False
     await go(ui, "connectors", CAUSE)
@@ -210,6 +214,7 @@ async def test_the_tabs_of_one_connector(stub: StubWorker, ui: Console) -> None:
     assert "password" in ui.text
 
 
+@pytest.mark.thorough
 async def test_it_leads_to_its_group_and_a_group_and_a_topic_lead_back(ui: Console) -> None:
     await go(ui, "connector bad", CAUSE)
     await ui.press("C")

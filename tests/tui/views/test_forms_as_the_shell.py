@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from pathlib import Path
 
+import pytest
 from textual import events
 
 from ktui.adapters.connections.kio_requests import Api
 from tests.tui.views.administration import Stage, on_topics, opened
 
 
+@pytest.mark.thorough
 async def test_single_partitions_move_as_they_are_told(tmp_path: Path) -> None:
     stage = Stage(tmp_path)
     async with on_topics(stage) as ui:

@@ -182,6 +182,7 @@ async def test_a_page_in_a_browser_does_not_read_the_files_of_the_server(
         assert "a file" not in ui.text
 
 
+@pytest.mark.thorough
 async def test_offsets_are_set_to_a_time_of_the_zone_that_is_shown(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         ui.app.state.times = Times(zone=timezone(timedelta(hours=-5)))
@@ -192,6 +193,7 @@ async def test_offsets_are_set_to_a_time_of_the_zone_that_is_shown(stage: Stage)
         await ui.until(lambda: "To the first record of 2025-01-31 09:00:00 UTC-05:00 or later." in ui.text)
 
 
+@pytest.mark.thorough
 async def test_a_time_is_counted_from_when_it_is_sent(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "R")

@@ -78,6 +78,7 @@ async def test_since_when_it_is_behind_and_who_left(monkeypatch: pytest.MonkeyPa
         assert ui.lines[2].startswith("Groups")
 
 
+@pytest.mark.thorough
 async def test_it_tells_the_same_moment_as_the_list_of_what_is_wrong(monkeypatch: pytest.MonkeyPatch) -> None:
     async def read(_pool: Any, _topics: Any, _group: str, since_ms: int) -> GroupHistory:
         return history(since_ms)
@@ -114,6 +115,7 @@ async def test_it_goes_on_by_itself(monkeypatch: pytest.MonkeyPatch) -> None:
             await ui.until(lambda count=count: len(asked) == count)  # type: ignore[misc]
 
 
+@pytest.mark.thorough
 async def test_a_coordinator_that_was_silent_once_is_asked_again(monkeypatch: pytest.MonkeyPatch) -> None:
     errors = [NoAnswer("no answer from \x1b]0;broker\x07")]
 
@@ -135,6 +137,7 @@ async def test_a_coordinator_that_was_silent_once_is_asked_again(monkeypatch: py
         assert "Behind since" in ui.text
 
 
+@pytest.mark.thorough
 async def test_what_was_read_stays_while_the_log_cannot_be_read(monkeypatch: pytest.MonkeyPatch) -> None:
     told: list[GroupHistory] = []
 

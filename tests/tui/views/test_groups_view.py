@@ -2,6 +2,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.groups.view import EMPTY_GROUPS, NOTHING, GroupsView, Wanted
 from ktui.tui.kinds.groups import GroupHere
@@ -84,6 +86,7 @@ async def test_the_cursor_seeks_the_worst_group_until_a_key_is_pressed() -> None
         assert ui.app.pages.view.chosen().thing == GroupHere("billing")
 
 
+@pytest.mark.thorough
 async def test_a_filter_that_is_being_typed_does_not_go_along_to_the_next_screen() -> None:
     async with console(small()) as ui:
         await ui.press("6")
@@ -97,6 +100,7 @@ async def test_a_filter_that_is_being_typed_does_not_go_along_to_the_next_screen
         assert "/bill" in ui.lines[2]
 
 
+@pytest.mark.thorough
 async def test_a_filter_and_an_order() -> None:
     async with console(small()) as ui:
         await ui.press("6")

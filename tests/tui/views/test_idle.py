@@ -32,6 +32,7 @@ def repaints(monkeypatch: pytest.MonkeyPatch) -> list[Widget]:
     return made
 
 
+@pytest.mark.thorough_cases("zookeeper-*")
 @pytest.mark.parametrize("key", VIEWS)
 @pytest.mark.parametrize("snapshot", [small(), zookeeper(small().topics)], ids=["kraft", "zookeeper"])
 async def test_an_idle_cluster_draws_nothing(

@@ -76,6 +76,7 @@ async def test_a_form_is_filled_field_by_field() -> None:
         assert values[:2] == ["hello", "4"]
 
 
+@pytest.mark.thorough
 async def test_letters_wait_for_the_form_that_is_about_to_open(monkeypatch: pytest.MonkeyPatch) -> None:
     may_open = asyncio.Event()
 
@@ -109,6 +110,7 @@ async def test_a_paste_comes_to_the_line_opened_before_it() -> None:
         assert ui.lines[2].startswith("orders")
 
 
+@pytest.mark.thorough
 async def test_a_key_held_down_is_never_lost() -> None:
     async with console(small()) as ui:
         await burst(ui, "3/" + "x" * 200)

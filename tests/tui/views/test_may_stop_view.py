@@ -159,6 +159,7 @@ async def test_a_round_from_one_broker_to_the_next(brokers: Brokers) -> None:
         assert "Next: broker 1." in ui.text
 
 
+@pytest.mark.thorough
 async def test_who_goes_while_another_screen_is_shown_is_seen_all_the_same(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
@@ -182,6 +183,7 @@ async def test_several_are_asked_about_together(brokers: Brokers) -> None:
         await ui.until(lambda: "─ Broker 2: yes" in ui.text)
 
 
+@pytest.mark.thorough_except("b-*")
 @pytest.mark.parametrize(
     ("typed", "title"), [("1 3", "Nodes 1 and 3 together"), ("b", "Broker 2: yes"), ("3", "Broker 3")]
 )
@@ -239,6 +241,7 @@ async def test_it_rings_when_the_next_may_go(brokers: Brokers, monkeypatch: pyte
         await ui.until(lambda: bool(rung))
 
 
+@pytest.mark.thorough_except("size0")
 @pytest.mark.parametrize("size", [(60, 20), (80, 24), (160, 45)])
 async def test_it_fits(brokers: Brokers, size: tuple[int, int]) -> None:
     many = tuple(broker(id) for id in range(1, 31))
@@ -246,6 +249,7 @@ async def test_it_fits(brokers: Brokers, size: tuple[int, int]) -> None:
         await ui.until(lambda: "Round of restarts" in ui.text and "─ Broker 1: " in ui.text)
 
 
+@pytest.mark.thorough
 async def test_what_was_said_of_some_does_not_count_for_others(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "─ Broker 1: yes" in ui.text)
@@ -258,6 +262,7 @@ async def test_what_was_said_of_some_does_not_count_for_others(brokers: Brokers)
         brokers.is_held = False
 
 
+@pytest.mark.thorough_except("nowhere")
 @pytest.mark.parametrize("typed", ["1 9", "nowhere"])
 async def test_a_name_that_is_none_is_told(brokers: Brokers, typed: str) -> None:
     async with opened(small()) as ui:
@@ -306,6 +311,7 @@ async def test_opened_while_paused_it_says_why_it_waits(brokers: Brokers) -> Non
         await ui.until(lambda: "paused" not in ui.text and "Looking…" not in ui.text)
 
 
+@pytest.mark.thorough
 async def test_nodes_are_asked_about_together_after_a_change_too(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.press("2", "colon")

@@ -2,6 +2,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from ktui.adapters.cluster.model import NONE_TOLD, DirectoryUse, Fault, Sizes
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.tui.actions.selected import Selection
@@ -121,6 +123,7 @@ async def test_two_hundred_thousand_partitions() -> None:
         await ui.until(lambda: "the first 10,000 of 200,001 in this order" in ui.lines[2])
 
 
+@pytest.mark.thorough
 async def test_everything_on_one_broker() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("2", "enter")
@@ -154,6 +157,7 @@ async def test_a_broker_that_is_not_known() -> None:
         assert "Broker 77  not known in this cluster" in ui.lines[2]
 
 
+@pytest.mark.thorough
 async def test_one_broker_of_many_partitions_is_found_by_and_by() -> None:
     async with console(large(66_667, 3, brokers=20)) as ui:
         await ui.press("colon")

@@ -103,6 +103,7 @@ async def test_a_filter_and_the_topic_behind_a_row() -> None:
         assert ui.lines[2].startswith("payments")
 
 
+@pytest.mark.thorough
 async def test_more_than_ten_thousand_are_said_to_be_more() -> None:
     short = topic("m", [partition(i, [1, 2, 3], [1]) for i in range(3)])
     topics = TopicMap.of(replace(short, name=one.name) for one in large(6_000, 3).topics)

@@ -51,6 +51,7 @@ async def opened(ui: Console, key: str) -> None:
     await ui.until(lambda: "╭" in ui.text)
 
 
+@pytest.mark.thorough
 async def test_the_first_quota_is_made_in_an_empty_list(quotas: LittleQuotas, tmp_path: Path) -> None:
     quotas.quotas.clear()
     async with on_quotas(quotas, tmp_path) as ui:
@@ -72,6 +73,7 @@ async def test_the_first_quota_is_made_in_an_empty_list(quotas: LittleQuotas, tm
     assert quotas.quotas == {(("user", "bob"),): {"producer_byte_rate": 20e6}}
 
 
+@pytest.mark.thorough
 async def test_a_default_and_an_address_are_asked_for_what_they_can_have(
     quotas: LittleQuotas, tmp_path: Path
 ) -> None:
@@ -106,6 +108,7 @@ async def test_the_limits_of_the_one_under_the_cursor_stand_in_the_form(
     assert quotas.quotas == {ALICE: {"consumer_byte_rate": 1e6}}
 
 
+@pytest.mark.thorough
 async def test_what_was_left_alone_in_the_form_is_not_set_back(quotas: LittleQuotas, tmp_path: Path) -> None:
     async with on_quotas(quotas, tmp_path) as ui:
         await opened(ui, "e")

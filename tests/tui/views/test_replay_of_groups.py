@@ -43,6 +43,7 @@ async def test_a_stuck_group_and_a_failed_task_are_shown_as_they_were(tmp_path: 
         await shows(running, "reports", "warehouse")
 
 
+@pytest.mark.thorough
 async def test_a_live_console_opens_what_was_recorded_of_its_cluster(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

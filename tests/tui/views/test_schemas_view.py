@@ -51,6 +51,7 @@ async def test_a_subject_and_what_its_newest_version_changed() -> None:
             assert "Nothing matches /nothing" in ui.text
 
 
+@pytest.mark.thorough
 async def test_a_long_schema_is_entered_and_left() -> None:
     with StubRegistry() as stub:
         stub.add_subject("a", order(*({**CURRENCY, "name": f"field_{number:02}"} for number in range(40))))
@@ -64,6 +65,7 @@ async def test_a_long_schema_is_entered_and_left() -> None:
             await ui.until(lambda: "─ b  version 1" in ui.text)
 
 
+@pytest.mark.thorough
 async def test_only_what_is_seen_is_asked_for() -> None:
     with StubRegistry() as stub:
         names = [f"topic-{number:04}-value" for number in range(5_000)]
@@ -83,6 +85,7 @@ async def test_only_what_is_seen_is_asked_for() -> None:
             assert len(asked) <= 2 * rows
 
 
+@pytest.mark.thorough
 async def test_a_registry_that_hangs_holds_up_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(view, "TIMEOUT_S", 0.3)
     with StubRegistry() as stub:

@@ -3,6 +3,8 @@ from __future__ import annotations
 from dataclasses import replace
 from itertools import takewhile
 
+import pytest
+
 from ktui.adapters.cluster.model import Fault, Sizes
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.tui.lists.kept_order import RESORT_S
@@ -185,6 +187,7 @@ async def test_sizes_one_may_not_ask_for() -> None:
         assert "no right" in ui.line_with("payments")
 
 
+@pytest.mark.thorough
 async def test_many_topics_are_filtered_and_sorted_by_and_by() -> None:
     async with console(large(66_667, 3)) as ui:
         await ui.press("3")

@@ -246,6 +246,7 @@ async def test_the_buttons_stay_in_sight_however_long_the_other_lines_get() -> N
         assert app.form.query_one("#send").region.bottom < 24
 
 
+@pytest.mark.thorough
 async def test_more_fields_scroll_and_the_focused_one_is_in_view() -> None:
     fields = (FIELDS[0], *(FieldSpec(f"f{number}", f"Field {number}") for number in range(20)))
     app = FormApp(fields=fields)

@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import Callable
 from typing import ClassVar
 
+import pytest
 from textual import events, on
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
@@ -107,6 +108,7 @@ async def test_letters_typed_while_a_dialog_is_slow_to_open_come_to_it_in_their_
         assert app.answers == [True]
 
 
+@pytest.mark.thorough
 async def test_letters_wait_for_a_dialog_that_no_key_opened() -> None:
     app = OpeningApp()
     async with app.run_test() as pilot:

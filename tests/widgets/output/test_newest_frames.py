@@ -40,6 +40,7 @@ def test_a_terminal_that_stalls_gets_the_newest_when_it_goes_on(tmp_path: Path) 
         assert terminal.bytes_received - before < 8 * FRAME_BYTES
 
 
+@pytest.mark.thorough
 def test_a_terminal_that_answers_nothing_gets_every_frame(tmp_path: Path) -> None:
     with counting(tmp_path / "notes", answers=False) as terminal:
         terminal.wait_for("0", 30)

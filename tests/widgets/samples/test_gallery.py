@@ -5,6 +5,7 @@ import pytest
 from ktui.widgets.samples.gallery import Gallery
 
 
+@pytest.mark.thorough_except("ansi-dark")
 @pytest.mark.parametrize("theme", ["textual-light", "ansi-dark"])
 async def test_every_widget_is_shown_in_every_theme(theme: str) -> None:
     app = Gallery()

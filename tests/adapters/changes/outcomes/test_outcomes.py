@@ -166,6 +166,7 @@ def trials(name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Trials
 EVERY = pytest.mark.parametrize("name", CASES)
 
 
+@pytest.mark.thorough_cases("reassign?with*", "set-user?by*")
 @EVERY
 def test_one_fault_at_each_step(trials: Trials) -> None:
     wrong = []
@@ -176,6 +177,7 @@ def test_one_fault_at_each_step(trials: Trials) -> None:
     assert not wrong, "\n".join(wrong)
 
 
+@pytest.mark.thorough_except("create-topic", "delete-topic", "produce")
 @EVERY
 def test_many_faults_at_once(trials: Trials) -> None:
     steps, chance = trials.well(), random.Random(trials.name)

@@ -227,6 +227,7 @@ async def test_answers_that_say_nothing_new_are_not_read(monkeypatch: pytest.Mon
         assert "t00500" in cluster.rates.hot.tracks
 
 
+@pytest.mark.thorough
 async def test_the_requests_for_idle_topics_are_made_anew_when_they_or_the_moving_ones_are_others(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -307,6 +308,7 @@ async def test_without_a_topic_to_see_what_brokers_receive_is_not_called_zero() 
         assert view.spark(1, 1) == (None,)
 
 
+@pytest.mark.thorough
 async def test_of_a_large_cluster_the_sums_are_known_when_all_topics_have_been_looked_at() -> None:
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     moved = dict.fromkeys((each.name for each in topics), 100)

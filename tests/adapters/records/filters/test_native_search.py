@@ -11,6 +11,7 @@ from ktui.adapters.records.filters.native_search import is_surely_absent
 from ktui.adapters.records.filters.needles import last_in
 
 
+@pytest.mark.thorough_except("bytes")
 @pytest.mark.parametrize("kind", [bytes, bytearray])
 def test_as_python_searches(kind: type[bytes]) -> None:
     chance = random.Random(7)

@@ -134,6 +134,7 @@ def test_order_does_not_matter() -> None:
     assert (told.changed, told.removed) == ([], [])
 
 
+@pytest.mark.thorough_except("0", "1", "2", "3")
 @pytest.mark.parametrize("seed", range(20))
 def test_any_sequence_of_answers_adds_up(seed: int) -> None:
     rng, decoder = random.Random(seed), MetadataDecoder()

@@ -53,6 +53,7 @@ def mutated(rng: random.Random, data: bytes) -> bytes:
     return bytes(parts)
 
 
+@pytest.mark.thorough_except("4", "12")
 @pytest.mark.parametrize("version", [1, 4, 5, 7, 8, 9, 10, 12, 13])
 def test_broken_bytes_never_make_a_wrong_row(version: int) -> None:
     rng = random.Random(version)

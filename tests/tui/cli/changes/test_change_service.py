@@ -36,6 +36,7 @@ def audited(folder: Path) -> list[tuple[str, str | None, str | None]]:
     return [(line["operation"], line["cluster_id"], line.get("outcome")) for line in lines]
 
 
+@pytest.mark.thorough
 def test_a_registry_alone_is_enough(run: Run, tmp_path: Path) -> None:
     file = tmp_path / "order.avsc"
     file.write_text('"int"')
@@ -64,6 +65,7 @@ def test_a_registry_alone_is_enough(run: Run, tmp_path: Path) -> None:
     ]
 
 
+@pytest.mark.thorough_except("other-3")
 @pytest.mark.parametrize(("expected", "code"), [(CLUSTER, 0), ("other", 3)])
 def test_a_worker_alone_is_enough_and_tells_of_its_cluster(
     run: Run, tmp_path: Path, expected: str, code: int

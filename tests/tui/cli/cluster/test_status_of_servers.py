@@ -49,6 +49,7 @@ async def test_a_broker_that_refuses_connections_is_missing_before_its_cluster_k
     assert (code, healthy) == (Exit.UNHEALTHY, Exit.DONE)
 
 
+@pytest.mark.thorough
 async def test_where_no_broker_is_reached_at_its_own_address_none_is_called_missing(
     closed_port: int, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -57,12 +57,14 @@ def test_the_list_for_people_and_for_scripts(stub: StubWorker) -> None:
     }
 
 
+@pytest.mark.thorough
 def test_scripts_get_their_json_where_nothing_is_to_be_done(stub: StubWorker, tmp_path: Path) -> None:
     done = ktui("connector", "restart", "good", "--json", "--kafka-connect", stub.url, home=tmp_path)
     assert (done.returncode, done.stderr) == (0, "ktui: Nothing was restarted: nothing of good has failed.\n")
     assert [each["name"] for each in json.loads(done.stdout)["connectors"]] == ["good"]
 
 
+@pytest.mark.thorough
 def test_a_new_one_begins_as_its_file_says(stub: StubWorker, tmp_path: Path) -> None:
     file = tmp_path / "mine.json"
     file.write_text('{"name": "mine", "initial_state": "STOPPED", "config": {"connector.class": "A"}}')
@@ -88,6 +90,7 @@ def test_one_says_why_it_failed_and_no_secret(stub: StubWorker) -> None:
     assert "hunter2" not in done.stdout + as_json
 
 
+@pytest.mark.thorough
 def test_a_profile_names_the_worker(stub: StubWorker, tmp_path: Path) -> None:
     (tmp_path / "ktui").mkdir()
     config = tmp_path / "ktui" / "config.toml"
@@ -102,6 +105,7 @@ def test_a_profile_names_the_worker(stub: StubWorker, tmp_path: Path) -> None:
     assert "profiles.a.kafka_connect: must be an address such as http://" in done.stderr
 
 
+@pytest.mark.thorough
 def test_several_clusters_are_one_list(stub: StubWorker, tmp_path: Path) -> None:
     with StubWorker() as other:
         other.login = "Basic bWU6aHVudGVyMg=="
@@ -127,6 +131,7 @@ def test_several_clusters_are_one_list(stub: StubWorker, tmp_path: Path) -> None
     assert [fault["where"] for fault in document["faults"]] == [other.url]
 
 
+@pytest.mark.thorough
 def test_what_goes_wrong_is_one_sentence(stub: StubWorker) -> None:
     done = ktui("connector", "describe", "nope", "--kafka-connect", stub.url)
     assert (done.returncode, done.stderr) == (1, f"ktui: There is no connector nope at {stub.url}.\n")

@@ -59,6 +59,7 @@ def test_without_a_terminal_the_end_is_printed_in_utc(path: Path) -> None:
     assert "Controller  101" in done.stdout
 
 
+@pytest.mark.thorough
 def test_a_moment_of_which_nothing_was_recorded_is_not_printed_as_known(tmp_path: Path) -> None:
     path = tmp_path / "interrupted.ktui"
     for begins_s in (0, 10_000):
@@ -73,6 +74,7 @@ def test_a_moment_of_which_nothing_was_recorded_is_not_printed_as_known(tmp_path
     assert "Nothing was heard of the cluster then: what follows is 2h older." in unknown.stdout
 
 
+@pytest.mark.thorough
 def test_a_moment_is_read_in_utc_too(path: Path) -> None:
     done = ktui("replay", str(path), "--from", "22:14", TZ="America/New_York")
     assert ", here 2023-11-14T22:14:00+00:00\n" in done.stdout
@@ -161,6 +163,7 @@ def test_a_file_that_is_no_recording_is_not_written_to(tmp_path: Path) -> None:
     assert thesis.read_text() == "my thesis"
 
 
+@pytest.mark.thorough
 def test_a_cluster_that_cannot_be_reached_leaves_no_file(tmp_path: Path) -> None:
     done = ktui("record", str(tmp_path / "new.ktui"), "-b", "127.0.0.1:1", "--timeout", "1")
     assert done.returncode == 2
@@ -174,6 +177,7 @@ def test_the_demo_is_printed_where_there_is_no_terminal() -> None:
     assert "3 of 3 up" in done.stdout
 
 
+@pytest.mark.thorough
 def test_a_reader_that_has_gone_does_not_make_it_healthy(path: Path) -> None:
     assert ktui("replay", str(path)).returncode == 1
     assert shell(f"ktui replay '{path}' | true").returncode == 1

@@ -95,6 +95,7 @@ async def test_no_more_is_read_of_a_line_than_a_record_may_have() -> None:
     assert len([*pieces]) == 6  # one is read ahead
 
 
+@pytest.mark.thorough
 async def test_a_long_line_is_not_copied_for_each_of_its_pieces() -> None:
     """That took half a minute."""
     pieces = [b"x" * 16_384] * 2_000

@@ -112,6 +112,7 @@ def test_a_schema_has_colours_at_a_terminal() -> None:
     assert "\x1b[2J" not in "".join(coloured)
 
 
+@pytest.mark.thorough
 def test_references_are_told_beside_the_schema() -> None:
     with LivingRegistry() as server:
         server.add("item", order())
@@ -131,6 +132,7 @@ def test_references_are_told_beside_the_schema() -> None:
         assert told["referenced_by"] == [{"subject": "cart", "version": 1}]
 
 
+@pytest.mark.thorough
 def test_the_rule_in_force(stub: StubRegistry) -> None:
     assert run(stub, "compatibility").stdout == "BACKWARD\n"
     assert run(stub, "compatibility", "orders-value").stdout == "FULL\n"
@@ -214,6 +216,7 @@ def test_a_file_is_checked(stub: StubRegistry, tmp_path: Path) -> None:
     assert (done.returncode, done.stdout.partition(":")[0]) == (0, "new-value is not in the registry yet")
 
 
+@pytest.mark.thorough
 def test_a_registry_that_hangs_or_is_none(stub: StubRegistry) -> None:
     stub.pause.clear()
     done = run(stub, "list", "--timeout", "0.2")
@@ -234,6 +237,7 @@ def test_no_registry_is_named() -> None:
     assert done.stderr.startswith("ktui: no schema registry given: name it with --schema-registry URL")
 
 
+@pytest.mark.thorough
 def test_what_is_registered_has_a_type(stub: StubRegistry, tmp_path: Path) -> None:
     done = run(stub, "register", "new-value", str(tmp_path / "order.txt"), "-b", "127.0.0.1:1")
     assert done.returncode == 2
@@ -242,6 +246,7 @@ def test_what_is_registered_has_a_type(stub: StubRegistry, tmp_path: Path) -> No
     assert "cannot be read" in done.stderr
 
 
+@pytest.mark.thorough
 def test_avro_in_a_file_that_is_called_json(tmp_path: Path) -> None:
     file = tmp_path / "order.json"
     file.write_text(json.dumps(order()))

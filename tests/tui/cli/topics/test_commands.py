@@ -357,6 +357,7 @@ def test_details_of_a_topic_seen_hold_its_leaders() -> None:
     assert seen.leaderless == (0,)
 
 
+@pytest.mark.thorough_except("words[029]-*")
 @pytest.mark.parametrize(
     ("words", "code", "sentence"),
     [

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.tui.builders import small, without_broker_2
 from tests.tui.harness import Console, console
 
@@ -38,6 +40,7 @@ async def test_a_broker_that_left_is_selected_first_with_what_its_absence_costs(
         assert selected(shown) == "1"  # it was seen
 
 
+@pytest.mark.thorough
 async def test_enter_shows_the_worst_partitions_of_a_missing_broker_first() -> None:
     async with console(without_broker_2(small()), size=(120, 40), first_screen="brokers") as shown:
         await shown.press("enter")

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.records.record import Record
 from tests.adapters.records.decoding.stub_registry import StubRegistry
@@ -16,6 +18,7 @@ def numbered(first: int, end: int) -> list[Record]:
     return [record(n, value=b"no %d;" % n) for n in range(first, end)]
 
 
+@pytest.mark.thorough
 async def test_the_record_beside_the_list_is_one_of_this_topic(tails: Tails) -> None:
     """Also where the newest one of the topic before has the same partition and offset."""
     async with tail_of(tails, size=(160, 45)) as ui:
@@ -30,6 +33,7 @@ async def test_the_record_beside_the_list_is_one_of_this_topic(tails: Tails) -> 
         assert '"from": "orders"' not in ui.text
 
 
+@pytest.mark.thorough
 async def test_the_record_beside_the_list_goes_with_its_filter(tails: Tails) -> None:
     async with tail_of(tails, size=(160, 45)) as ui:
         await give(ui, tails.last, [record(0, b"c46", b'{"of":"c46"}')])
@@ -38,6 +42,7 @@ async def test_the_record_beside_the_list_goes_with_its_filter(tails: Tails) -> 
         assert "c46" not in ui.text
 
 
+@pytest.mark.thorough
 async def test_the_record_beside_the_list_is_decoded_when_its_schema_comes(tails: Tails) -> None:
     with StubRegistry() as stub:
         stub.add(7, {}, "JSON")

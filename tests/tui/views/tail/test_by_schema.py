@@ -38,6 +38,7 @@ async def test_the_version_that_it_was_written_by(tails: Tails, server: LivingRe
         await ui.until(lambda: "orders-value  version 1, schema 1" in ui.text)
 
 
+@pytest.mark.thorough
 async def test_a_subject_of_another_name_leads_back_to_the_topic(
     tails: Tails, server: LivingRegistry
 ) -> None:
@@ -49,6 +50,7 @@ async def test_a_subject_of_another_name_leads_back_to_the_topic(
         assert "t records" in ui.keys
 
 
+@pytest.mark.thorough
 async def test_a_schema_that_is_nowhere(tails: Tails, server: LivingRegistry) -> None:
     async with tail_of(tails, schema_registry=server.url, size=WIDE) as ui:
         await give(ui, tails.last, [record(17, value=framed(9, b'{"id":1}'))])
@@ -56,6 +58,7 @@ async def test_a_schema_that_is_nowhere(tails: Tails, server: LivingRegistry) ->
         await ui.until(lambda: "Schema 9 was not found: schema 9 is not in the registry." in ui.text)
 
 
+@pytest.mark.thorough
 async def test_records_without_a_schema_have_no_such_key(tails: Tails, server: LivingRegistry) -> None:
     async with tail_of(tails, schema_registry=server.url, size=(200, 40)) as ui:
         await give(ui, tails.last, [record(17)])
@@ -64,6 +67,7 @@ async def test_records_without_a_schema_have_no_such_key(tails: Tails, server: L
         assert "No schema of the registry is named in it." in ui.text
 
 
+@pytest.mark.thorough
 async def test_a_topic_leads_to_its_schema_in_eighty_columns(server: LivingRegistry) -> None:
     async with console(small(), schema_registry=server.url) as ui:
         await ui.press("3", "/", *"orders", "enter")

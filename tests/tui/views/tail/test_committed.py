@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from ktui.adapters.records.tail_start import Back, Offset
 from ktui.tui.views.tail.reading import FIRST_BACK
 from tests.tui.builders import small
@@ -41,6 +43,7 @@ async def test_the_first_unread_record_is_shown_and_stays_while_others_come(tail
         assert "998" in ui.text
 
 
+@pytest.mark.thorough
 async def test_it_begins_again_when_the_group_has_gone_on(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await _open_group(ui)

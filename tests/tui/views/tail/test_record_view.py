@@ -50,6 +50,7 @@ async def test_a_record_in_three_ways(tails: Tails) -> None:
         assert ui.lines[2].startswith("orders  key = c42")
 
 
+@pytest.mark.thorough
 async def test_neighbours_whatever_the_filter_says(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         await open_record(ui, tails.last, record(17))
@@ -84,6 +85,7 @@ def files_in(folder: Path) -> list[Path]:
     return list(folder.iterdir())
 
 
+@pytest.mark.thorough
 async def test_a_long_record_that_cannot_be_read_whole_is_not_written_and_that_is_said(
     tails: Tails, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -99,6 +101,7 @@ async def test_a_long_record_that_cannot_be_read_whole_is_not_written_and_that_i
         assert files_in(tmp_path) == []
 
 
+@pytest.mark.thorough
 async def test_what_else_fails_on_the_page_of_a_record_is_said_too(
     tails: Tails, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -47,6 +47,7 @@ async def test_a_long_search_says_so_and_keeps_what_it_has_when_it_is_stopped(ta
         assert "payments" in ui.line_with("+1.2s")
 
 
+@pytest.mark.thorough
 async def test_from_the_page_of_a_record_to_its_trace_in_other_topics(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await give(

@@ -54,6 +54,7 @@ async def test_it_is_whole_marked_and_says_who_sees_it_twice(
         assert sent == [NewRecord(b'{"order":1562,"amount":1940}', b"c42", PAID.headers, 1, number=0)]
 
 
+@pytest.mark.thorough
 async def test_on_its_page_it_is_the_neighbour_that_is_shown(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
@@ -76,6 +77,7 @@ async def test_no_empty_form_opens_before_the_first_record_is_read(tails: Tails)
         await ui.until(lambda: "No record has been read yet" in ui.text)
 
 
+@pytest.mark.thorough
 async def test_newer_records_count_only_on_its_own_partition(
     tails: Tails, sent: list[NewRecord | None]
 ) -> None:
@@ -88,6 +90,7 @@ async def test_newer_records_count_only_on_its_own_partition(
         assert "newer records" not in ui.text
 
 
+@pytest.mark.thorough
 async def test_records_that_come_while_the_form_is_open_count(
     tails: Tails, monkeypatch: pytest.MonkeyPatch
 ) -> None:

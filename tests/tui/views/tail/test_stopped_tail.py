@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from dataclasses import replace
 
+import pytest
+
 from ktui.adapters.common.errors import ConnectFailed, ConnectStep
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_start import StartOffsets
@@ -33,6 +35,7 @@ async def test_one_that_followed_shows_the_newest_again_when_it_is_looked_at(tai
         assert "Stopped after" not in ui.text
 
 
+@pytest.mark.thorough
 async def test_one_that_was_paused_keeps_its_place_and_goes_on_when_asked(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         places = (PartitionPlace(0, 0, 17, 17, is_read=True), PartitionPlace(1, 0, None, None, is_read=True))
@@ -59,6 +62,7 @@ async def stopped_out_of_sight(ui: Console) -> TailView:
     return view
 
 
+@pytest.mark.thorough
 async def test_what_is_asked_of_a_tail_that_is_stopped_holds_when_it_goes_on(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         await give(ui, tails.last, places=(PartitionPlace(0, 0, 17, 17, is_read=True),))
@@ -75,6 +79,7 @@ async def test_what_is_asked_of_a_tail_that_is_stopped_holds_when_it_goes_on(tai
         )
 
 
+@pytest.mark.thorough
 async def test_from_sets_a_tail_going_that_is_stopped(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await give(ui, tails.last, numbered(0, 3))

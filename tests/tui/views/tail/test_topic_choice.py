@@ -16,6 +16,7 @@ from tests.tui.scripted_tail import Tails, record
 from tests.tui.views.tailing import give
 
 
+@pytest.mark.thorough
 async def test_8_lists_the_topics_to_read_and_comes_back_to_the_one_that_was_read(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8")

@@ -101,6 +101,7 @@ async def test_a_search_that_finds_nothing_says_what_may_have_been_meant(tails: 
         assert "status:failed was looked for as a text; a condition is written status=failed" in ui.text
 
 
+@pytest.mark.thorough_except("*key^=c4", "*two?words")
 @pytest.mark.parametrize(
     ("command", "text"),
     [

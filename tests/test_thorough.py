@@ -1,0 +1,35 @@
+"""The markers that leave some cases of a test to `test-all` select the right ones."""
+
+from __future__ import annotations
+
+from tests.support.thorough import UNMATCHED
+
+CASES = """
+import pytest
+
+@pytest.mark.thorough_cases("1", "2*")
+@pytest.mark.parametrize("size", [1, 20, 3])
+def test_some(size): pass
+
+@pytest.mark.thorough_except("1", "9")
+@pytest.mark.parametrize("size", [1, 20, 3])
+def test_others(size): pass
+"""
+
+
+def test_every_pattern_matches_a_case_of_its_test(pytestconfig):
+    assert pytestconfig.stash[UNMATCHED] == []
+
+
+def test_patterns_select_cases_by_id_and_stale_patterns_are_reported(pytester):
+    pytester.makeini("[pytest]\nmarkers =\n thorough\n thorough_cases\n thorough_except")
+    pytester.makepyfile(test_cases=CASES)
+    collected, _ = pytester.inline_genitems("-p", "tests.support.thorough", "-p", "no:asyncio")
+    items = [item for item in collected if item.get_closest_marker("thorough")]
+    assert [item.name for item in items] == [
+        "test_some[1]",
+        "test_some[20]",
+        "test_others[20]",
+        "test_others[3]",
+    ]
+    assert items[0].config.stash[UNMATCHED] == ["test_cases.py::test_others[9]"]
