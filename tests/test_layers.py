@@ -20,6 +20,8 @@ PLANTS = [
     ("layers", "adapters/planted.py", "import ktui.widgets"),
     ("layers", "adapters/planted.py", "import ktui.tui"),
     ("layers", "widgets/planted.py", "def late() -> None:\n    import ktui.tui"),
+    ("adapter-layers", "adapters/requests/planted.py", "import ktui.adapters.changes"),
+    ("adapter-layers", "adapters/planted.py", "# a module that is in no layer"),
     ("adapters-no-terminal", "adapters/planted.py", "import textual.app"),
     ("adapters-no-terminal", "adapters/planted.py", "import rich"),
     ("adapters-no-terminal", "adapters/planted.py", "import click"),
