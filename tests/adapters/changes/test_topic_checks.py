@@ -24,17 +24,22 @@ class Brokers(FakeAdmin):
     def __init__(self, *looks: Sequence[TopicSeen | None]) -> None:
         super().__init__()
         self.looks = list(looks)
+        self.requests = 0
 
     async def views(self, name: str) -> Sequence[TopicSeen | None]:
+        self.requests += 1
         return self.looks.pop(0) if len(self.looks) > 1 else self.looks[0]
 
 
-async def look(*looks: Sequence[TopicSeen | None]) -> None:
-    await still_the_same(Brokers(*looks), "orders", FIRST_ID, BRIEF)
+async def look(*looks: Sequence[TopicSeen | None]) -> int:
+    """Run the check and return how often it queried the brokers."""
+    brokers = Brokers(*looks)
+    await still_the_same(brokers, "orders", FIRST_ID, BRIEF)
+    return brokers.requests
 
 
 async def test_all_tell_of_the_same() -> None:
-    await look([OLD, OLD, OLD])
+    assert await look([OLD, OLD, OLD]) == 1
 
 
 async def test_one_broker_that_lags_behind_does_not_hide_that_it_was_made_anew() -> None:
@@ -48,8 +53,8 @@ async def test_all_tell_of_another_one() -> None:
 
 
 async def test_a_broker_that_has_not_heard_yet_is_waited_for() -> None:
-    await look([OLD, None], [OLD, OLD])
-    await look([OLD, NEW], [OLD, OLD])
+    assert await look([OLD, None], [OLD, OLD]) == 2
+    assert await look([OLD, NEW], [OLD, OLD]) == 2
 
 
 async def test_brokers_that_do_not_come_to_agree() -> None:
@@ -73,3 +78,5 @@ async def test_what_may_not_be_seen_is_left_to_the_cluster() -> None:
 async def test_without_topic_ids_it_only_has_to_be_there() -> None:
     bare = replace(OLD, id=None)
     await still_the_same(Brokers([bare, bare]), "orders", None, BRIEF)
+    with pytest.raises(Refused, match="There is no topic orders"):
+        await still_the_same(Brokers([None, None]), "orders", None, BRIEF)

@@ -6,7 +6,6 @@ import os
 import random
 import subprocess
 import sys
-from contextlib import suppress
 from pathlib import Path
 
 import pytest
@@ -101,11 +100,15 @@ def test_true_answers_pass_and_cut_off_ones_do_not(
 def test_broken_answers_are_refused_or_read(api_key: int, version: int, values: dict[str, object]) -> None:
     codec, data = codec_of(Api(api_key), version), response(api_key, version, values)
     rng = random.Random(api_key)
+    refused = 0
     for _ in range(400):
         broken = bytearray(data)
         broken[rng.randrange(len(broken))] = rng.choice((0, 1, 0x7F, 0x80, 0xFF, rng.randrange(256)))
-        with suppress(BadAnswer):
+        try:
             codec.decode(bytes(broken))
+        except BadAnswer:
+            refused += 1
+    assert 0 < refused < 400
 
 
 def test_a_count_that_cannot_be_does_not_end_the_process() -> None:

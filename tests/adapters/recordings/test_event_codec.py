@@ -94,6 +94,7 @@ def test_a_value_with_a_secret_name_is_not_written() -> None:
 def test_damaged_events_are_one_kind_of_error() -> None:
     rng = random.Random(7)
     events = [filled(kind) for kind in KIND_OF_EVENT]
+    refused = 0
     for _ in range(2_000):
         blobs: Blobs = []
         payload = bytearray(join([write_event(rng.choice(events), blobs)], blobs))
@@ -105,7 +106,8 @@ def test_damaged_events_are_one_kind_of_error() -> None:
             )
             read_event(document[0] if isinstance(document, list) and document else document, found)
         except BadAnswer:
-            continue
+            refused += 1
+    assert 0 < refused < 2_000
 
 
 def test_only_what_differs_from_the_default_is_written() -> None:

@@ -42,6 +42,11 @@ async def test_a_recording_is_as_long_as_asked_for_when_the_clock_is_set_back(
     monkeypatch.setattr("ktui.adapters.recordings.session.FRAME_S", 0.01)
     monkeypatch.setattr(time, "time", lambda: 0.0)
     session = made_up_session(tmp_path, PictureMaker())
+    frames: list[float] = []
+    # The session's own clock advances only with its frames, so their number is exact.
+    clock = SimpleNamespace(monotonic=lambda: len(frames) * 0.01, time=time.time)
+    monkeypatch.setattr("ktui.adapters.recordings.session.time", clock)
     async with asyncio.timeout(PATIENCE_S):
-        await session.record(lambda: None, until=time.monotonic() + 0.02)
+        await session.record(lambda: frames.append(clock.monotonic()), until=0.025)
     session.finish()
+    assert frames == [0.0, 0.01, 0.02]

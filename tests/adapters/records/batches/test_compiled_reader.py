@@ -136,17 +136,19 @@ def test_a_flipped_bit_is_noticed() -> None:
         assert not is_intact(bytes(broken), one)
 
 
-@pytest.mark.parametrize("seed", range(30))
+@pytest.mark.parametrize("seed", range(6))
 def test_malformed_bytes_are_bad_answers(seed: int) -> None:
     chance = random.Random(1_000 + seed)
-    for _ in range(20):
+    refused = 0
+    for _ in range(100):
         data = bytearray(some_set(chance))
         for _ in range(chance.randint(1, 4)):
             data[chance.randrange(len(data))] = chance.randrange(256)
         try:
             read_unchecked(bytes(data))
         except AdapterError:
-            continue
+            refused += 1
+    assert refused > 0
 
 
 def read_unchecked(data: bytes) -> int:
