@@ -9,6 +9,7 @@ from ktui.adapters.alerts.model import BLIND, Sighting
 from ktui.adapters.cluster.disks import copies, growth
 from ktui.adapters.cluster.health import SEVERITY, Health, PartitionClass
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.judgement import UNKNOWN_PATIENCE_S
 from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
 from ktui.adapters.groups.view import GroupsView
@@ -139,7 +140,8 @@ def is_seen_well(
     if watched_s < _FOUND_WITHIN_S.get(kind, 0.0) or not snapshot.brokers_loaded:
         return False
     if kind in _OF_GROUPS:
-        return _is_group_seen(subject or "", picture.groups, watched_s)
+        name = subject or ""
+        return not Availability(snapshot).is_offline(name) and _is_group_seen(name, picture.groups, watched_s)
     if kind in _OF_CONNECTORS:
         return "connectors" not in not_known
     if kind == Kind.NO_CONTROLLER:
@@ -178,7 +180,7 @@ def _is_group_seen(name: str, groups: GroupsView, watched_s: float) -> bool:
     listed, detail = groups.by_name.get(name), groups.details.get(name)
     if listed is None:
         return groups.is_listed and not groups.stale_coordinators
-    if detail is None or detail.parts is None or listed.coordinator in groups.stale_coordinators:
+    if detail is None or detail.parts is None or groups.is_stale(listed):
         return False
     if detail.status is LagStatus.OK:
         return detail.behind_s is not None or not detail.lag  # Otherwise it may still be an hour behind.

@@ -14,6 +14,7 @@ from ktui.adapters.cluster.model import Fault
 from ktui.adapters.common.garbage import kept
 from ktui.adapters.common.steps import StepPace, Steps, at_once, in_full_steps, in_steps, portions
 from ktui.adapters.groups.attendance import attendance
+from ktui.adapters.groups.availability import FAULT, Availability
 from ktui.adapters.groups.ends import in_both
 from ktui.adapters.groups.group_lists import GroupLists
 from ktui.adapters.groups.group_parts import parts_of
@@ -128,6 +129,14 @@ class GroupStore:
         self.put_fault(fault)
         self._show_lists(expected, is_new=self._lists.fail(broker, expected))
 
+    def take_availability(self, availability: Availability) -> None:
+        """Record which groups cannot be listed now; call it before taking a list."""
+        self._lists.is_offline = availability.may_be_offline
+        if (fault := availability.fault(time.time())) is None:
+            self.clear_fault(*FAULT)
+        else:
+            self.put_fault(fault)
+
     def has_list(self, broker: int) -> bool:
         """Whether it ever told its groups."""
         return self._lists.has(broker)
@@ -151,13 +160,14 @@ class GroupStore:
             by_name=lists.by_name,
             is_listed=lists.is_complete,
             stale_coordinators=lists.stale,
+            offline=lists.offline,
         )
 
     def _forget_faults_of_others(self, expected: Collection[int]) -> None:
         """Nobody asks a broker that is gone again, so nothing else would end them."""
         up = {f"broker {broker}" for broker in expected}
         for what, where in list(self._faults):
-            if where not in up:
+            if where not in up and (what, where) != FAULT:
                 self.clear_fault(what, where)
 
     # Details

@@ -2,13 +2,13 @@
 
 Each broker lists those that it coordinates. While a coordinator changes, a group is in no list for some seconds: the
 old one is gone, and the new one still loads what it has to know. So a group is forgotten only when everybody was asked
-again since it was missed, and answered.
+again since it was missed, and answered, and never while its partition of `__consumer_offsets` is offline.
 """
 
 from __future__ import annotations
 
 import time
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Mapping
 from itertools import chain
 from operator import attrgetter
 from typing import Final
@@ -28,6 +28,10 @@ class GroupLists:
     """`by_name` has all groups, in the order of their names."""
 
     def __init__(self) -> None:
+        self.is_offline: Callable[[GroupListed], bool] = lambda group: False
+        """Whether no broker can coordinate a group now."""
+        self.offline: frozenset[str] = frozenset()
+        """Groups that are in no list for that reason."""
         self.by_name: Mapping[str, GroupListed] = {}
         self.is_complete = False
         """Whether every broker was asked, or has failed to answer."""
@@ -78,8 +82,8 @@ class GroupLists:
         self._silent &= set(expected)
         self._asked_at = {one: at for one, at in self._asked_at.items() if one in expected}
         is_complete = set(expected) <= kept.keys()
-        is_same = kept == self._lists and is_complete == self.is_complete and not self._missed
-        if is_same and self._silent == self.stale:
+        is_same = kept == self._lists and is_complete == self.is_complete
+        if is_same and self._silent == self.stale and not (self._missed or self.offline):
             return False
         self._lists = kept
         found = yield from self._found(kept)
@@ -112,13 +116,16 @@ class GroupLists:
         self, found: Mapping[str, GroupListed], expected: Collection[int], missed_at: float
     ) -> dict[str, GroupListed]:
         now = time.monotonic()
-        since = {name: self._missed.get(name, missed_at) for name in self.by_name.keys() - found.keys()}
+        absent = self.by_name.keys() - found.keys()
+        # The wait for a new coordinator starts only when the partition has a leader again.
+        self.offline = frozenset(name for name in absent if self.is_offline(self.by_name[name]))
+        since = {name: self._missed.get(name, missed_at) for name in absent - self.offline}
         self._missed = {
             name: at
             for name, at in since.items()
             if now - at < MISSED_S and not self._is_gone(self.by_name[name].coordinator, at, expected)
         }
-        return {name: self.by_name[name] for name in self._missed}
+        return {name: self.by_name[name] for name in (*self._missed, *self.offline)}
 
     def _is_gone(self, coordinator: int, missed_at: float, expected: Collection[int]) -> bool:
         """Whether all have answered since, also the one that had it."""

@@ -10,8 +10,9 @@ from typing import Final, TypeVar
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import AdapterError, Refused
+from ktui.adapters.common.errors import AdapterError, NoAnswer, Refused
 from ktui.adapters.connections.link import Lane
+from ktui.adapters.groups.availability import FAULT, Availability
 from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.ends import Parts, by_leaders, joined, places_in, ranges_of_all
 from ktui.adapters.groups.jobs import JobKind
@@ -63,7 +64,9 @@ class GroupReader:
         return tuple(self._faults.values())
 
     async def list_all(self) -> dict[str, GroupListed]:
-        """By name. Brokers that do not answer are in `faults`."""
+        """By name. Brokers that do not answer and offline partitions of `__consumer_offsets` are in `faults`."""
+        if (fault := Availability(self._snapshot).fault(time.time())) is not None:
+            self._faults[FAULT] = fault
         brokers = [b.id for b in self._snapshot.brokers if b.state is not BrokerState.MISSING]
         answers = await asyncio.gather(
             *(self._asked(JobKind.LIST, broker, self._list(broker)) for broker in brokers)
@@ -76,6 +79,8 @@ class GroupReader:
         groups = await self.list_all()
         if name in groups:
             return groups[name]
+        if Availability(self._snapshot).is_offline(name):
+            raise NoAnswer(offline_group(name))
         raise no_such_group(name, self.faults)
 
     async def details(
@@ -219,9 +224,14 @@ def _is_unsure(detail: GroupDetail | None) -> bool:
     return any(part.lag is not None and part.start is not None and part.lost is None for part in parts)
 
 
+def offline_group(name: str) -> str:
+    """Explain why a group that no broker lists may still exist."""
+    return f"cannot read group {name}: its partition of __consumer_offsets has no leader (see `ktui status`)"
+
+
 def no_such_group(name: str, faults: Sequence[Fault]) -> Refused:
     """Says so, and who could not be asked."""
-    silent = ", ".join(fault.where for fault in faults)
+    silent = ", ".join(fault.where for fault in faults if (fault.what, fault.where) != FAULT)
     doubt = f" ({silent} did not answer)" if silent else ""
     code = Code.GROUP_ID_NOT_FOUND
     return Refused(

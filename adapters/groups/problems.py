@@ -19,6 +19,7 @@ from ktui.adapters.cluster.problems.brokers import AWAY, UNREACHABLE
 from ktui.adapters.cluster.problems.lacking import STOPPED
 from ktui.adapters.cluster.replica_sets import replicas_of
 from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.judgement import (
     LATE_S,
     catches_up,
@@ -77,17 +78,17 @@ class GroupProblems:
         self._has_seen_all = False
         """Once: one that is new has its turn within a minute."""
         self._view: GroupsView | None = None
-        self._causes: tuple[list[Broker], Connectors] = ([], {})
+        self._causes: tuple[list[Broker], Connectors, bool] = ([], {}, False)
         self._problems: list[Problem] = []
 
     def look(
         self, view: GroupsView, snapshot: ClusterSnapshot, connectors: Connectors | None = None
     ) -> list[Problem]:
         away = [broker for broker in snapshot.brokers if broker.state in AWAY]
-        keys = connectors or {}
-        if view is self._view and (away, keys) == self._causes:
+        keys, is_offline = connectors or {}, bool(Availability(snapshot).offline)
+        if view is self._view and (away, keys, is_offline) == self._causes:
             return self._problems
-        self._view, self._causes = view, (away, keys)
+        self._view, self._causes = view, (away, keys, is_offline)
         before, self._told = self._told, {}
         for name, detail in view.details.items():
             if _is_well(detail):
@@ -97,13 +98,13 @@ class GroupProblems:
                 self.judged += 1
                 told = _Explained(judged(detail, told and told.found, view.watched_s))
             self._told[name] = _explained(told, snapshot, away, keys.get(name, ()))
-        self.is_known = view is EMPTY_GROUPS or self._is_known(view)
+        self.is_known = view is EMPTY_GROUPS or (self._is_known(view) and not is_offline)
         self._problems = [problem for told in self._told.values() for problem in told.problems]
         return self._problems
 
     def _is_known(self, view: GroupsView) -> bool:
         self._has_seen_all = view.is_listed and (self._has_seen_all or len(view.details) >= len(view.by_name))
-        is_silent = not self._has_seen_all or bool(view.stale_coordinators)
+        is_silent = not self._has_seen_all or bool(view.stale_coordinators or view.offline)
         return not is_silent and not any(_hides(detail, view) for detail in view.details.values())
 
 

@@ -46,6 +46,12 @@ class GroupsView:
     stale_coordinators: frozenset[int] = frozenset()
     watched_s: float | None = None
     """How long a command watched the groups; None: they are watched all the time."""
+    offline: frozenset[str] = frozenset()
+    """Groups whose partition of `__consumer_offsets` has no leader; they are as they were last seen."""
+
+    def is_stale(self, group: GroupListed) -> bool:
+        """Return whether the group's coordinator cannot be queried, so that its details are outdated."""
+        return group.coordinator in self.stale_coordinators or group.name in self.offline
 
 
 EMPTY_GROUPS: Final = GroupsView()

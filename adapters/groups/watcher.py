@@ -11,6 +11,7 @@ from typing import Final
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connections.link import Lane, Link
+from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.ends import (
     LeaderRanges,
@@ -228,6 +229,7 @@ class GroupWatch:
     def _failed(self, job: CoordinatorJob, reason: str) -> None:
         fault = Fault(job.kind, f"broker {job.broker}", reason, time.time())
         if job.kind is JobKind.LIST:
+            self._book.take_availability(Availability(self.snapshot()))
             self._book.fail_list(job.broker, fault, self._brokers())
         elif job.kind is JobKind.ROUND:
             self.rounds.skip(job.broker)
@@ -271,6 +273,7 @@ class GroupWatch:
         groups = await list_groups(self._link(broker), broker)
         if self.view.is_listed:
             self._late.update(group.name for group in groups if group.name not in self.view.by_name)
+        self._book.take_availability(Availability(self.snapshot()))
         await self._book.write(self._book.list_in_steps(broker, groups, self._brokers(), asked_at))
         if any(fault.where == f"broker {broker}" for fault in self.view.faults):
             await self._forgive(broker)

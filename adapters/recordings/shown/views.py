@@ -37,6 +37,7 @@ class _GroupsHead:
     is_listed: bool = False
     faults: tuple[Fault, ...] = ()
     stale_coordinators: tuple[int, ...] = ()
+    offline: tuple[str, ...] = ()
 
 
 @frozen
@@ -70,7 +71,8 @@ class ShownWriter:
         groups, connectors, problems = picture.groups, picture.connectors, picture.problems
         written = {}
         if groups is not before.groups or self._pacer.is_behind:
-            head = _GroupsHead(groups.is_listed, groups.faults, tuple(sorted(groups.stale_coordinators)))
+            stale, offline = tuple(sorted(groups.stale_coordinators)), tuple(sorted(groups.offline))
+            head = _GroupsHead(groups.is_listed, groups.faults, stale, offline)
             details = self._pacer.due(groups.details, now)
             written[GROUPS] = self._news(GROUPS, head, blobs, listed=groups.listed, details=details)
         if connectors is not before.connectors:
@@ -144,6 +146,7 @@ class ShownState:
                 {detail.name: detail for detail in self._details.items()},
                 faults=head.faults,
                 stale_coordinators=frozenset(head.stale_coordinators),
+                offline=frozenset(head.offline),
             )
             self._made = replace(self._made, groups=view)
         return self._made.groups

@@ -6,7 +6,8 @@ from collections.abc import Sequence
 
 from ktui.adapters.common.errors import NoAnswer
 from ktui.adapters.connections.target import Target
-from ktui.adapters.groups.one_look import GroupReader
+from ktui.adapters.groups.availability import Availability
+from ktui.adapters.groups.one_look import GroupReader, offline_group
 from ktui.adapters.groups.past.habits import HabitReader
 from ktui.adapters.live.one_round import open_cluster, with_topics
 from ktui.tui.cli.colour import takes_colour
@@ -48,6 +49,9 @@ async def describe_groups(
         reader = GroupReader(cluster.pool, snapshot, timeout_s=target.timeout_s, read_habits=habits)
         known = await reader.list_all()
         groups = [known[name] for name in asked if name in known]
+        offline = [name for name in asked if name not in known and Availability(snapshot).is_offline(name)]
+        if offline and not groups:
+            raise NoAnswer("; ".join(map(offline_group, offline)))
         _check(reader, groups)
         details = await reader.details(groups, over_s=over_s)
         settings = {} if as_json else await reader.settings_of(details.values())
@@ -60,7 +64,8 @@ async def describe_groups(
         tell_faults(reader.faults)
     missing = [name for name in asked if name not in known]
     for name in missing:
-        complain(f"There is no group {safe(name)}, or this principal may not Describe it.")
+        absent = f"There is no group {name}, or this principal may not Describe it."
+        complain(safe(offline_group(name) if name in offline else absent))
     is_hidden = any(detail.is_partial for detail in details.values())
     return Exit.REFUSED if missing or is_hidden else Exit.DONE
 

@@ -89,11 +89,11 @@ class GroupRows:
 
 def group_row(group: GroupListed, detail: GroupDetail | None, view: GroupsView, spark_width: int) -> Row:
     """`detail`: None until it was asked for."""
-    is_stale = group.coordinator in view.stale_coordinators
+    is_stale = view.is_stale(group)
     lag = None if detail is None or not detail.parts else detail.lag
     cells = (
         Run(safe(exact(group.name)), Tone.MUTED if is_stale else Tone.NORMAL),
-        reading_cell(group, detail),
+        Run("unknown", Tone.WARN) if is_stale else reading_cell(group, detail),
         behind_cell(detail),
         lag_cell(detail),
         trend_cell(None if detail is None else detail.trend, lag),

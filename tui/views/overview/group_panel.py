@@ -58,7 +58,8 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         words = "None that you may see." if view.is_listed else missing
         return Panel((title,), rows=(PanelRow((Run(words, Tone.MUTED),), Opens(GROUPS)),))
     late = behind(view)
-    calm = [group.name for group in view.listed[:ASKED] if _keeps_up(view.details.get(group.name))]
+    current = (group.name for group in view.listed[:ASKED] if not view.is_stale(group))
+    calm = [name for name in current if _keeps_up(view.details.get(name))]
     shown = [PanelRow(_late(detail, width), _opens(detail)) for detail in late[:rows]]
     if calm and len(shown) < rows:
         names = f"keep up: {', '.join(map(safe, calm))}"
@@ -76,6 +77,8 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 
 def _unsaid(view: GroupsView) -> str:
     """Why nothing can be said of any of them."""
+    if any(map(view.is_stale, view.listed[:ASKED])):
+        return "lag unknown: coordinator unavailable"
     told = [view.details.get(group.name) for group in view.listed[:ASKED]]
     if any(one is None or (one.parts is None and one.reason is None) for one in told):
         return "being read…"

@@ -32,7 +32,7 @@ def row(name: str, topic: str, view: GroupsView) -> Row:
     group, detail = view.by_name.get(name), view.details.get(name)
     here = None if detail is None else _of_topic(detail, topic)
     lag = None if here is None else here.lag
-    is_stale = group is not None and group.coordinator in view.stale_coordinators
+    is_stale = group is not None and view.is_stale(group)
     cells = (
         Run(safe(exact(name))),
         state_cell(None if group is None else state_of(group, detail)),
@@ -41,7 +41,7 @@ def row(name: str, topic: str, view: GroupsView) -> Row:
         lag_cell(here),
         trend_cell(None if here is None else here.trend, lag),
         catch_up_cell(here),
-        status_cell(here),
+        Run(UNKNOWN, Tone.MUTED) if is_stale else status_cell(here),
     )
     return Row(name, cells, sign=STALE_SIGN if is_stale else "")
 

@@ -1,0 +1,46 @@
+"""Which groups have no coordinator because their partition of `__consumer_offsets` is offline. Pure.
+
+No broker lists such a group, so it looks exactly like a deleted one.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
+from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.groups.model import GroupListed
+from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
+
+FAULT: Final = ("some groups", OFFSETS)
+"""`what` and `where` of the fault that reports offline partitions."""
+
+
+class Availability:
+    """The offline partitions of `__consumer_offsets` in one snapshot."""
+
+    def __init__(self, snapshot: ClusterSnapshot) -> None:
+        topic = snapshot.topics.get(OFFSETS)
+        leaders = () if topic is None else column(topic.table, Column.LEADER)
+        self._count = len(leaders)
+        self._missing = {broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING}
+        # The broker list can be newer than the partition leaders.
+        self.offline = frozenset(
+            index for index, leader in enumerate(leaders) if leader < 0 or leader in self._missing
+        )
+
+    def is_offline(self, group: str) -> bool:
+        """Return whether the partition that stores the group is known to have no leader."""
+        return bool(self.offline) and partition_of(group, self._count) in self.offline
+
+    def may_be_offline(self, group: GroupListed) -> bool:
+        """Like `is_offline`, but assume the worst of a missing coordinator if the topic cannot be described."""
+        return self.is_offline(group.name) if self._count else group.coordinator in self._missing
+
+    def fault(self, now: float) -> Fault | None:
+        """Return why the list of groups is incomplete, or None if every partition has a leader."""
+        count = len(self.offline)
+        if not count:
+            return None
+        reason = f"no leader for {count} of {self._count} partitions, so the groups stored there are unknown"
+        return Fault(*FAULT, reason, now)

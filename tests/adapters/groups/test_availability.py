@@ -1,0 +1,87 @@
+"""A group whose partition of `__consumer_offsets` is offline is unknown, not deleted."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.alerts.causes import is_seen_well
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.groups import group_lists
+from ktui.adapters.groups import watcher as watch_module
+from ktui.adapters.groups.one_look import GroupReader
+from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
+from ktui.adapters.groups.view import Wanted
+from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.problems.model import Kind
+from tests.adapters.connections.scripted_link import response
+from tests.adapters.connections.stub import running
+from tests.adapters.groups.coordinators import LIST, NO_TAGS, Coordinator, pool_of, snapshot_of
+from tests.adapters.groups.test_watcher import until, watching
+from tests.tui.builders import NOW, partition, small, topic
+from tests.tui.made_up_groups import listed, view
+
+STORED_OFFLINE, STORED_ONLINE = "b", "a"
+
+
+def with_offsets(snapshot: ClusterSnapshot, leader: int) -> ClusterSnapshot:
+    """Add an offsets topic whose partition 0 has this leader."""
+    assert [partition_of(name, 2) for name in (STORED_OFFLINE, STORED_ONLINE)] == [0, 1]
+    offsets = topic(OFFSETS, [partition(0, (2,), leader=leader), partition(1, (1,))], is_internal=True)
+    others = (one for one in snapshot.topics if one.name != OFFSETS)
+    return replace(snapshot, topics=TopicMap.of([*others, offsets]))
+
+
+def test_an_alert_does_not_resolve_while_the_partition_is_offline() -> None:
+    """After a restart of the watcher the group is in no list at all."""
+    snapshot, groups = with_offsets(small(), -1), view(listed("other"), details={})
+    picture = ClusterPicture(snapshot, groups=groups)
+    assert not is_seen_well(Kind.GROUP_BEHIND, STORED_OFFLINE, picture, 1e6)
+    assert is_seen_well(Kind.GROUP_BEHIND, STORED_ONLINE, picture, 1e6)
+
+
+def test_groups_are_unknown_while_a_partition_is_offline() -> None:
+    watch, groups = ProblemWatch(), view(listed("billing"))
+    for leader, is_unknown in ((2, False), (-1, True), (2, False)):
+        found = watch.look(with_offsets(small(), leader), groups, now=NOW)
+        assert ("groups" in found.not_known) is is_unknown
+
+
+@pytest.mark.parametrize("cause", ["failed disk", "missing broker", "missing broker, hidden topic"])
+async def test_the_group_is_kept_until_its_partition_is_back(
+    monkeypatch: pytest.MonkeyPatch, cause: str
+) -> None:
+    monkeypatch.setattr(watch_module, "LIST_S", 0.0)
+    monkeypatch.setattr(group_lists, "SETTLES_S", 0.0)
+    one, two = Coordinator([STORED_ONLINE]), Coordinator([STORED_OFFLINE])
+    async with watching(one, two) as watch:
+        healthy = broken = watch.snapshot()
+        watch.look_at(Wanted(has_list=True, groups=frozenset({STORED_OFFLINE})))
+        await until(lambda: watch.view.is_listed and STORED_OFFLINE in watch.view.details)
+        if "missing" in cause:
+            first, second = healthy.brokers
+            broken = replace(healthy, brokers=(first, replace(second, state=BrokerState.MISSING)))
+        broken = broken if "hidden" in cause else with_offsets(broken, -1)
+        watch.snapshot = lambda: broken
+        one.answers[LIST] = two.answers[LIST] = lambda asked: NO_TAGS + response(LIST, 5, {"groups": []})
+        lists = one.keys().count(LIST)
+        await until(lambda: STORED_ONLINE not in watch.view.by_name and one.keys().count(LIST) > lists + 3)
+        assert watch.view.details.keys() == {STORED_OFFLINE}
+        assert watch.view.is_stale(watch.view.by_name[STORED_OFFLINE])
+        watch.snapshot = lambda: with_offsets(healthy, 2)
+        await until(lambda: not watch.view.by_name and not watch.view.faults)
+
+
+async def test_a_command_reports_that_its_list_is_incomplete() -> None:
+    broker = Coordinator([STORED_ONLINE])
+    async with running(broker):
+        pool = pool_of({1: broker.address})
+        reader = GroupReader(pool, with_offsets(snapshot_of({1: broker.address}), -1), timeout_s=30)
+        try:
+            assert (await reader.list_all()).keys() == {STORED_ONLINE}
+        finally:
+            await pool.close()
+    assert [fault.where for fault in reader.faults] == [OFFSETS]
