@@ -8,7 +8,7 @@ from typing import Final
 from ktui.adapters.alerts.model import BLIND, Sighting
 from ktui.adapters.cluster.disks import copies, growth
 from ktui.adapters.cluster.health import SEVERITY, Health, PartitionClass
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.model import HIDDEN, MIN_ISR, BrokerState, ClusterSnapshot
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.judgement import UNKNOWN_PATIENCE_S
 from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
@@ -46,10 +46,19 @@ HOLDS_S: Final[Mapping[Kind, float]] = {
 BLIND_HOLD_S: Final = 30.0
 PARTLY_BLIND_HOLD_S: Final = 300.0
 NO_ANSWER_YET: Final = "no answer yet"
-PARTS: Final = ("topics", "groups", "connectors")
-"""Each has an alert of its own when it cannot be seen."""
+PARTS: Final[Mapping[str, tuple[str, ...]]] = {
+    "topics": ("topics", "some topics", MIN_ISR),
+    "groups": ("groups",),
+    "connectors": ("connectors",),
+}
+"""The parts that have a `watcher-blind` alert of their own, with the gaps in `not_known` that raise it."""
 
 _OF_BROKERS: Final = (Kind.BROKER_MISSING, Kind.BROKER_FENCED)
+_EXPLAINS_GAP: Final[Mapping[str, tuple[Kind, ...]]] = {
+    "topics": (Kind.ZOOKEEPER_UNREACHABLE,),
+    "groups": _OF_BROKERS,
+}
+"""Topic configs are stored in ZooKeeper, and only its coordinator can describe a group."""
 _OF_DISKS: Final = (Kind.LOG_DIRECTORY_FAILED, Kind.DISK_FULL)
 _OF_GROUPS: Final = (Kind.GROUP_STUCK, Kind.GROUP_LOSING_RECORDS, Kind.GROUP_BEHIND, Kind.OPEN_TRANSACTION)
 _OF_CONNECTORS: Final = (Kind.CONNECTOR_FAILED, Kind.TASK_FAILED)
@@ -103,10 +112,10 @@ def blind(reason: str) -> Sighting:
 
 
 def partly_blind(picture: ClusterPicture) -> Iterator[Sighting]:
-    """A broker that is away explains why its groups cannot be seen."""
-    is_explained = bool(picture.problems.of(Kind.CLUSTER_UNREACHABLE, *_OF_BROKERS))
-    for part in PARTS:
-        if part in picture.problems.not_known:
+    """Yield a sighting for each part of the cluster that cannot be checked completely."""
+    for part, gaps in PARTS.items():
+        if any(gap in picture.problems.not_known for gap in gaps):
+            is_explained = bool(picture.problems.of(Kind.CLUSTER_UNREACHABLE, *_EXPLAINS_GAP.get(part, ())))
             key = f"{BLIND}:{part}"
             words = {
                 "summary": f"ktui watch cannot see all {part}",
@@ -120,7 +129,10 @@ def partly_blind(picture: ClusterPicture) -> Iterator[Sighting]:
 def _why_not_seen(part: str, picture: ClusterPicture) -> str:
     groups, snapshot = picture.groups, picture.snapshot
     reasons: Mapping[str, list[str | None]] = {
-        "topics": [fault.reason for fault in snapshot.faults if fault.what.startswith("topic")],
+        "topics": [
+            *(one.reason for one in snapshot.faults if one.what.startswith("topic") or one.what == HIDDEN[0]),
+            *(f"{MIN_ISR} is unknown: {one.reason}" for one in snapshot.faults if one.what == MIN_ISR),
+        ],
         "groups": [*(one.reason for one in groups.faults), *(one.reason for one in groups.details.values())],
         "connectors": [picture.connectors.reason],
     }
@@ -161,6 +173,9 @@ def _is_well_there(kind: str, subject: str | None, snapshot: ClusterSnapshot) ->
         topic = None if subject is None else snapshot.topics.get(subject)
         return topic is None or not _may_be_in(_OF_PARTITIONS[kind], topic.health)
     broker = next((one for one in snapshot.brokers if str(one.id) == subject), None)
+    if kind in _OF_BROKERS and broker is not None and broker.id in snapshot.shares:
+        # Without min.insync.replicas, a broker that is still away may still be blocking writes.
+        return broker.state is BrokerState.UP or not snapshot.topics.health.unjudged
     if kind in _OF_DISKS and broker is not None and broker.id in snapshot.shares:
         directories = snapshot.sizes.directories.get(broker.id)
         if broker.state is not BrokerState.UP or directories is None:

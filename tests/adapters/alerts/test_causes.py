@@ -7,7 +7,15 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.alerts.causes import HOLDS_S, is_seen_well, partly_blind, sightings
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, DirectoryUse, Sizes
+from ktui.adapters.cluster.model import (
+    HIDDEN,
+    MIN_ISR,
+    BrokerState,
+    ClusterSnapshot,
+    DirectoryUse,
+    Fault,
+    Sizes,
+)
 from ktui.adapters.connectors.model import NOT_ASKED, ConnectorsView
 from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
@@ -142,6 +150,32 @@ def test_a_silent_worker_heals_no_connector_and_is_told_itself() -> None:
     (seen,) = partly_blind(blind)
     assert (seen.key, seen.is_explained) == ("watcher-blind:connectors", False)
     assert seen.annotations["description"] == "No worker answers"
+
+
+def test_topics_hidden_by_acls_raise_an_alert() -> None:
+    hidden = Fault(*HIDDEN, "needs Describe on Topic of 400 more topics", NOW)
+    (seen,) = partly_blind(picture(replace(small(), faults=(hidden,))))
+    assert (seen.key, seen.annotations["description"]) == ("watcher-blind:topics", hidden.reason)
+
+
+def test_a_short_isr_with_an_unreadable_min_isr_raises_an_alert() -> None:
+    short = builders.topic(
+        "orders", [partition(0, (1, 2, 3), (1,))], settings=replace(SETTINGS, min_isr=None)
+    )
+    denied = Fault(MIN_ISR, "topics", "needs DescribeConfigs", NOW)
+    (seen,) = partly_blind(picture(kraft([short], faults=(denied,))))
+    assert (seen.key, seen.is_explained) == ("watcher-blind:topics", False)
+    assert seen.annotations["description"] == "min.insync.replicas is unknown: needs DescribeConfigs"
+
+
+def test_a_missing_broker_explains_only_the_gap_in_groups() -> None:
+    snapshot = replace(without_broker_2(small()), faults=(Fault(*HIDDEN, "needs Describe", NOW),))
+    blind = picture(snapshot, view(stale_coordinators=frozenset({2})), SILENT_WORKER)
+    assert {one.key: one.is_explained for one in partly_blind(blind)} == {
+        "watcher-blind:topics": False,
+        "watcher-blind:groups": True,
+        "watcher-blind:connectors": False,
+    }
 
 
 @pytest.mark.parametrize("before", [BrokerState.SHUTTING_DOWN, BrokerState.UP])
