@@ -31,23 +31,31 @@ Pages = Mapping[str, Callable[[], PackedPage]]
 
 
 class MetricsServer(socketserver.ThreadingTCPServer):
-    """Listens from the moment at which it is made. BadSettings."""
+    """Listens as soon as it is created; an empty host means every IPv4 and IPv6 address. Raises BadSettings."""
 
     allow_reuse_address = True
     daemon_threads = True
     request_queue_size = MOST_CONNECTIONS
 
     def __init__(self, address: Address, pages: Pages) -> None:
-        self.address_family = socket.AF_INET6 if ":" in address.host else socket.AF_INET
+        self._is_dual_stack = not address.host and socket.has_dualstack_ipv6()
+        host = address.host or ("::" if self._is_dual_stack else "0.0.0.0")
+        self.address = Address(host, address.port)
+        self.address_family = socket.AF_INET6 if ":" in host else socket.AF_INET
         self.pages = pages
         self._places = threading.BoundedSemaphore(MOST_CONNECTIONS)
         try:
-            super().__init__((address.host, address.port), _Handler)
+            super().__init__((host, address.port), _Handler)
         except (OSError, TypeError) as error:
             reason = (getattr(error, "strerror", None) or str(error)).lower()
             raise BadSettings(
                 f"nothing can listen at {address}: {reason}; --listen names another place"
             ) from None
+
+    def server_bind(self) -> None:
+        if self._is_dual_stack:
+            self.socket.setsockopt(socket.IPPROTO_IPV6, socket.IPV6_V6ONLY, 0)
+        super().server_bind()
 
     def start(self) -> None:
         threading.Thread(target=self.serve_forever, args=(_POLL_S,), name="ktui-http", daemon=True).start()

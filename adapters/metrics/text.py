@@ -25,7 +25,10 @@ class Family:
     name: str
     help: str
     fold: Callable[[Sequence[float]], float] | None = sum
-    """What stands for all partitions of a topic; None: nothing can."""
+    """Aggregates the partitions of a topic into one sample; None omits the family.
+
+    Use `min` where a low value is the bad one: a sum would silence a rule such as `in_sync_replica < 2`.
+    """
     names_cluster: bool = False
     """Whether it has `cluster_name` also on a page of one cluster."""
 

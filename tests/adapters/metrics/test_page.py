@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import errno
 import gzip
 import http.client
 import random
+import socket
 import zlib
 from collections.abc import Iterator, Mapping
-from contextlib import closing
+from contextlib import closing, suppress
 from dataclasses import replace
+from typing import Any
 
 import pytest
 
@@ -25,6 +28,7 @@ from ktui.adapters.metrics.packed import as_gzip, pack
 from ktui.adapters.metrics.server import MetricsServer
 from ktui.adapters.metrics.text import Page, answer, pack_page
 from ktui.adapters.watching.health import Health
+from ktui.tui.cli.watch.running import listening_at
 from tests.support.programs.watch_process import HOST, samples
 from tests.tui.builders import NOW, kraft, partition, topic
 from tests.tui.made_up_groups import READER, detail, listed, part, view
@@ -100,6 +104,13 @@ def test_sums_have_the_same_names_so_that_the_same_queries_work() -> None:
     assert found['kafka_topic_partition_current_offset{topic="orders"}'] == 150
     assert found['kafka_topic_partition_under_replicated_partition{topic="orders"}'] == 1
     assert not [series for series in found if "partition=" in series or "partition_leader{" in series]
+
+
+def test_low_is_bad_metrics_aggregate_to_the_worst_partition() -> None:
+    partitions = [partition(0, (1, 2), (2,)), *(partition(index, (1, 2, 3)) for index in range(1, 12))]
+    found = read(page(each=False, of=kraft([topic("orders", partitions)])))
+    names = ("in_sync_replica", "replicas", "leader_is_preferred")
+    assert [found[f'kafka_topic_partition_{name}{{topic="orders"}}'] for name in names] == [1, 2, 0]
 
 
 def test_a_sum_is_left_out_where_a_part_of_it_is_not_known() -> None:
@@ -241,3 +252,32 @@ def test_before_the_first_look_nothing_is_known_and_no_alerts_are_counted() -> N
 def test_a_port_that_is_taken(port: int) -> None:
     with pytest.raises(BadSettings, match=f"nothing can listen at {HOST}:{port}: address already in use"):
         MetricsServer(Address(HOST, port), {})
+
+
+def reachable_hosts(*hosts: str) -> list[str]:
+    """Listen as `--listen :PORT` does, and return the hosts at which the server accepts a connection."""
+    with MetricsServer(replace(listening_at(":9308"), port=0), {}) as server:
+        reached = []
+        for host in hosts:
+            with suppress(ConnectionRefusedError), socket.create_connection((host, server.server_address[1])):
+                reached.append(host)
+        return reached
+
+
+def test_a_port_without_a_host_listens_on_ipv4_and_ipv6() -> None:
+    try:
+        socket.create_server(("::1", 0), family=socket.AF_INET6).close()
+    except OSError:
+        pytest.skip("needs IPv6")
+    assert reachable_hosts(HOST, "::1") == [HOST, "::1"]
+
+
+def test_a_port_without_a_host_works_without_ipv6(monkeypatch: pytest.MonkeyPatch) -> None:
+    class Ipv4Only(socket.socket):
+        def __init__(self, family: int = socket.AF_INET, *args: Any) -> None:
+            if family == socket.AF_INET6:
+                raise OSError(errno.EAFNOSUPPORT, "Address family not supported by protocol")
+            super().__init__(family, *args)
+
+    monkeypatch.setattr(socket, "socket", Ipv4Only)
+    assert reachable_hosts(HOST) == [HOST]

@@ -46,12 +46,13 @@ class Plan:
 
 
 def listening_at(text: str) -> Address:
-    """`:9308` is every address, as for other exporters. BadSettings."""
+    """Parse --listen. `:9308` has an empty host, which means every address. Raises BadSettings."""
     text = text.strip()
-    first, *more = parse_addresses(f"0.0.0.0{text}" if text.rfind(":") == 0 else text, "--listen")
+    is_port_only = text.rfind(":") == 0
+    first, *more = parse_addresses(f"0.0.0.0{text}" if is_port_only else text, "--listen")
     if more:
         raise BadSettings("--listen: give one address")
-    return first
+    return Address("", first.port) if is_port_only else first
 
 
 def receivers_of(urls: Sequence[str], commands: Sequence[str]) -> list[Receiver]:
@@ -64,11 +65,12 @@ async def watch(chosen: Sequence[Chosen], plan: Plan) -> None:
     """Until it is cancelled. BadSettings where the settings of no cluster can be used."""
     watchers = [Watcher(_orders(one, plan)) for one in chosen]
     sys.setswitchinterval(SWITCH_S)
-    MetricsServer(plan.address, {one.orders.name: one.page for one in watchers}).start()
+    server = MetricsServer(plan.address, {one.orders.name: one.page for one in watchers})
+    server.start()
     asyncio.get_running_loop().add_signal_handler(signal.SIGUSR1, _wish, watchers)
     running = [asyncio.create_task(watcher.run()) for watcher in watchers]
     try:
-        await asyncio.gather(*running, _begin(watchers, plan.address))
+        await asyncio.gather(*running, _begin(watchers, server.address))
     finally:
         for task in running:
             if not task.cancelling():
