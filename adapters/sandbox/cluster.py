@@ -343,6 +343,8 @@ def _can_migrate(state: SandboxState) -> bool:
 
 
 def _coordinators_of(spec: SandboxSpec) -> str:
+    if spec.is_combined:
+        return "combined controllers"
     return "controllers" if spec.mode == "kraft" else "ZooKeeper servers"
 
 

@@ -62,8 +62,9 @@ def server_command(runtime: Runtime, data_dir: Path, node: Node, *, may_record: 
     if node.role is Role.CONNECT:
         runtime = replace(runtime, class_path=runtime.connect_jars)
     temporary = temporary_folder(data_dir, node)
+    heap_mb = HEAP_MB[node.role] + (HEAP_MB[Role.CONTROLLER] if node.controller_port else 0)
     same_for_all = (
-        f"-Xmx{HEAP_MB[node.role]}m",
+        f"-Xmx{heap_mb}m",
         *_logging(runtime.class_path),
         *(_QUICK_ZOOKEEPER if node.role is Role.ZOOKEEPER else ()),
     )

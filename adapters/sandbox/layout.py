@@ -35,11 +35,26 @@ def check_spec(spec: SandboxSpec) -> None:
     for what, count in (("brokers", spec.brokers), ("controllers", spec.coordinators)):
         if not 1 <= count <= MOST_NODES:
             raise SandboxError(f"a sandbox has 1 to {MOST_NODES} {what}, not {count}")
+    if spec.is_combined:
+        _check_combined(spec)
     if "," in str(spec.data_dir):
         raise SandboxError(
             f"Kafka takes a comma for the end of a folder's name: {spec.data_dir} cannot be used"
         )
     version_of(spec)
+
+
+def _check_combined(spec: SandboxSpec) -> None:
+    if spec.mode is not Mode.KRAFT:
+        raise SandboxError(
+            "--combined needs KRaft: a ZooKeeper cluster has no controller role. "
+            "Use --mode kraft with Kafka 3.3 or later"
+        )
+    if spec.coordinators > spec.brokers:
+        raise SandboxError(
+            f"--controllers {spec.coordinators} exceeds --brokers {spec.brokers}: with --combined every "
+            "controller is also a broker. Add brokers or use fewer controllers"
+        )
 
 
 def check_new(data_dir: Path) -> None:
@@ -110,6 +125,11 @@ def servers_of(state: SandboxState, role: Role) -> str:
     return ",".join(f"{HOST}:{node.port}" for node in state.of_role(role))
 
 
+def controller_servers(state: SandboxState) -> str:
+    """Return the KRaft controller listeners as `host:port,host:port`."""
+    return ",".join(f"{HOST}:{port}" for port in state.voters.values())
+
+
 def data_folder(data_dir: Path, node: Node) -> Path:
     """Where a node keeps its data."""
     return data_dir / "data" / node.name
@@ -137,7 +157,13 @@ def _is_ensemble(spec: SandboxSpec) -> bool:
 def _nodes(spec: SandboxSpec, ports: Iterator[int]) -> Iterator[Node]:
     for number in range(1, spec.brokers + 1):
         broker = _node(spec, Role.BROKER, number, next(ports))
-        yield replace(broker, listener_ports=tuple(next(ports) for _ in LISTENERS[spec.security]))
+        yield replace(
+            broker,
+            listener_ports=tuple(next(ports) for _ in LISTENERS[spec.security]),
+            controller_port=next(ports) if spec.is_combined and number <= spec.coordinators else None,
+        )
+    if spec.is_combined:
+        return
     if spec.mode is Mode.KRAFT:
         for number in range(FIRST_CONTROLLER, FIRST_CONTROLLER + spec.coordinators):
             yield _node(spec, Role.CONTROLLER, number, next(ports))

@@ -8,7 +8,7 @@ from types import MappingProxyType
 from typing import Final
 
 from ktui.adapters.sandbox.errors import SandboxError
-from ktui.adapters.sandbox.layout import data_folder, servers_of
+from ktui.adapters.sandbox.layout import controller_servers, data_folder, servers_of
 from ktui.adapters.sandbox.listeners import LISTENERS, authorizer_settings, listener_settings, listens_on
 from ktui.adapters.sandbox.releases import has_dynamic_quorum
 from ktui.adapters.sandbox.spec import HOST, Mode, Role, Security
@@ -124,11 +124,13 @@ def _internal_topics(brokers: int) -> dict[str, object]:
 
 
 def _kraft(state: SandboxState, node: Node) -> dict[str, object]:
-    is_controller = node.role is Role.CONTROLLER
+    listeners = {Role.BROKER: _listeners(state, node)} if node.role is Role.BROKER else {}
+    if port := state.voters.get(node):
+        listeners[Role.CONTROLLER] = f"CONTROLLER://{HOST}:{port}"
     return {
-        "process.roles": node.role.value,
+        "process.roles": ",".join(listeners),
         "node.id": node.id,
-        "listeners": f"CONTROLLER://{HOST}:{node.port}" if is_controller else _listeners(state, node),
+        "listeners": ",".join(listeners.values()),
         "controller.listener.names": "CONTROLLER",
         "listener.security.protocol.map": f"CONTROLLER:PLAINTEXT,{_protocols(state)}",
         **_quorum(state),
@@ -137,12 +139,12 @@ def _kraft(state: SandboxState, node: Node) -> dict[str, object]:
 
 def _quorum(state: SandboxState) -> dict[str, object]:
     if has_dynamic_quorum(state.kafka_version):
-        return {"controller.quorum.bootstrap.servers": servers_of(state, Role.CONTROLLER)}
+        return {"controller.quorum.bootstrap.servers": controller_servers(state)}
     return {"controller.quorum.voters": _voters(state)}
 
 
 def _voters(state: SandboxState) -> str:
-    return ",".join(f"{voter.id}@{HOST}:{voter.port}" for voter in state.of_role(Role.CONTROLLER))
+    return ",".join(f"{voter.id}@{HOST}:{port}" for voter, port in state.voters.items())
 
 
 def _zookeeper_mode(state: SandboxState, node: Node) -> dict[str, object]:

@@ -25,6 +25,7 @@ Progress = Callable[[str], None]
 START_TIMEOUT_S: Final = 120.0
 _STOP_GRACE_S: Final = 15.0
 _CONTROLLERS_GRACE_S: Final = 1.5
+_COMBINED_GRACE_S: Final = 3.0
 _RECORDING_GRACE_S: Final = 60.0
 _POLL_S: Final = 0.05
 _PASSING: Final = ("NodeExistsException", "waiting for the controller to acknowledge that we are caught up")
@@ -93,7 +94,12 @@ def end_all(data_dir: Path, nodes: Sequence[Node], progress: Progress) -> None:
         progress("keeping what was loaded, once: later starts take half the time")
     for role in _STOP_ORDER:
         grace_s = _CONTROLLERS_GRACE_S if role is Role.CONTROLLER else _STOP_GRACE_S
-        end_together(data_dir, [node for node in nodes if node.role is role], grace_s)
+        dedicated = [node for node in nodes if node.role is role and not node.controller_port]
+        end_together(data_dir, dedicated, grace_s)
+    # A broker's controlled shutdown needs the quorum, which only the first combined node is sure to have.
+    combined = [node for node in nodes if node.controller_port]
+    end_together(data_dir, combined[:1])
+    end_together(data_dir, combined[1:], _COMBINED_GRACE_S)
 
 
 def end_together(data_dir: Path, nodes: Sequence[Node], grace_s: float = _STOP_GRACE_S) -> None:

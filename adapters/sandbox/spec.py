@@ -13,6 +13,7 @@ from ktui.frozen import frozen
 
 HOST: Final = "127.0.0.1"
 DEFAULT_BROKERS: Final = 3
+DEFAULT_CONTROLLERS: Final = 3
 MOST_NODES: Final = 30
 
 
@@ -24,7 +25,7 @@ class Mode(StrEnum):
 
 
 class Role(StrEnum):
-    """What a node does. A sandbox's controllers and brokers are separate processes."""
+    """What a node does. A combined node is a broker that also has a `controller_port`."""
 
     BROKER = "broker"
     CONTROLLER = "controller"
@@ -76,13 +77,17 @@ class SandboxSpec:
     """Such as `3.6` or `3.6.2`; None: as it was, or the newest of this mode."""
     connect_workers: int = 0
     """Of Kafka Connect, with connectors to practise on; those that are there already stay."""
+    is_combined: bool = False
+    """KRaft: the first brokers are also the controllers, in the same processes."""
 
     @property
     def coordinators(self) -> int:
         """How many processes keep the metadata."""
         if self.controllers is not None:
             return self.controllers
-        return 3 if self.mode is Mode.KRAFT else 1
+        if self.is_combined:
+            return min(DEFAULT_CONTROLLERS, self.brokers)
+        return DEFAULT_CONTROLLERS if self.mode is Mode.KRAFT else 1
 
 
 @frozen(kw_only=True)
@@ -97,6 +102,8 @@ class NodeStatus:
     pid: int | None
     """None unless a process is there."""
     state: NodeState
+    controller_port: int | None = None
+    """The controller listener of a combined node."""
 
 
 @frozen

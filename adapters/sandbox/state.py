@@ -40,6 +40,8 @@ class Node:
     """ZooKeeper ensembles: the ports for followers and for elections."""
     listener_ports: tuple[int, ...] = ()
     """Brokers of a secured sandbox: the ports of the listeners besides PLAINTEXT, in the order of their table."""
+    controller_port: int | None = None
+    """Set on a combined node: a broker that is also a KRaft controller."""
     directory_id: str = ""
     """KRaft: the id of its log directory."""
     process: Process | None = None
@@ -71,6 +73,12 @@ class SandboxState:
         return tuple(node for node in self.nodes if node.role is role)
 
     @property
+    def voters(self) -> dict[Node, int]:
+        """The KRaft controllers, dedicated or combined, with the port of each one's controller listener."""
+        dedicated = {node: node.port for node in self.of_role(Role.CONTROLLER)}
+        return dedicated | {node: node.controller_port for node in self.nodes if node.controller_port}
+
+    @property
     def is_migrating(self) -> bool:
         """Whether KRaft controllers stand beside a ZooKeeper."""
         return self.mode is Mode.ZOOKEEPER and bool(self.of_role(Role.CONTROLLER))
@@ -83,16 +91,17 @@ class SandboxState:
 
     def spec(self, data_dir: Path) -> SandboxSpec:
         """The spec that this sandbox was made from."""
-        keepers = Role.ZOOKEEPER if self.mode is Mode.ZOOKEEPER else Role.CONTROLLER
+        keepers = self.of_role(Role.ZOOKEEPER) if self.mode is Mode.ZOOKEEPER else self.voters
         return SandboxSpec(
             self.mode,
             data_dir,
             brokers=len(self.of_role(Role.BROKER)),
-            controllers=len(self.of_role(keepers)),
+            controllers=len(keepers),
             properties=self.properties,
             security=self.security,
             kafka_version=self.kafka_version,
             connect_workers=len(self.of_role(Role.CONNECT)),
+            is_combined=any(node.controller_port for node in self.nodes),
         )
 
 
@@ -143,6 +152,7 @@ def _node_from(raw: dict[str, Any]) -> Node:
         port=raw["port"],
         peer_ports=tuple(raw["peer_ports"]),
         listener_ports=tuple(raw.get("listener_ports", ())),
+        controller_port=raw.get("controller_port"),
         directory_id=raw["directory_id"],
         process=_process_from(raw["process"]),
         is_wanted=raw["is_wanted"],

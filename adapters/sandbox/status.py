@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from pathlib import Path
 
-from ktui.adapters.sandbox.layout import servers_of
+from ktui.adapters.sandbox.layout import controller_servers, servers_of
 from ktui.adapters.sandbox.nodes import processes
 from ktui.adapters.sandbox.nodes.processes import Life
 from ktui.adapters.sandbox.security.secured_files import ways_of
@@ -31,7 +31,7 @@ def status_of(data_dir: Path, mode: Mode, state: SandboxState | None) -> Sandbox
         data_dir=data_dir,
         nodes=nodes,
         bootstrap_servers=servers_of(state, Role.BROKER),
-        bootstrap_controllers=servers_of(state, Role.CONTROLLER) or None,
+        bootstrap_controllers=controller_servers(state) or None,
         zookeeper=servers_of(state, Role.ZOOKEEPER) or None,
         ways=ways_of(data_dir, state),
         kafka_connect=_worker_url(nodes),
@@ -57,6 +57,7 @@ def _status_of_node(node: Node) -> NodeStatus:
         port=node.port,
         pid=node.process.pid if node.process and life is not Life.GONE else None,
         state=_state_of(node, life),
+        controller_port=node.controller_port,
     )
 
 

@@ -54,7 +54,7 @@ def format_storage(runtime: Runtime, data_dir: Path, state: SandboxState) -> Non
         for node in state.of_role(Role.ZOOKEEPER):
             (data_folder(data_dir, node) / "myid").write_text(f"{node.id}\n", encoding="ascii")
         return
-    first, *others = state.of_role(Role.CONTROLLER)
+    first, *others = state.voters
     if has_dynamic_quorum(state.kafka_version):
         _run_format(runtime, data_dir, state, first, (first, *others))
         for node in others:
@@ -63,7 +63,7 @@ def format_storage(runtime: Runtime, data_dir: Path, state: SandboxState) -> Non
         _run_format(runtime, data_dir, state, first, ())
         for node in others:
             shutil.copy(data_folder(data_dir, first) / _BOOTSTRAP, data_folder(data_dir, node) / _BOOTSTRAP)
-    for node in (*others, *state.of_role(Role.BROKER)):
+    for node in {*others, *state.of_role(Role.BROKER)} - {first}:
         _write_meta(data_dir, state, node)
 
 
@@ -87,7 +87,7 @@ def format_migrating_controller(runtime: Runtime, data_dir: Path, state: Sandbox
 def _run_format(
     runtime: Runtime, data_dir: Path, state: SandboxState, node: Node, voters: Sequence[Node]
 ) -> None:
-    initial = ",".join(f"{voter.id}@{HOST}:{voter.port}:{voter.directory_id}" for voter in voters)
+    initial = ",".join(f"{voter.id}@{HOST}:{state.voters[voter]}:{voter.directory_id}" for voter in voters)
     command = [
         *java_command(runtime, "-Xmx96m", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error"),
         "kafka.tools.StorageTool",

@@ -34,6 +34,7 @@ class Asked:
     properties: tuple[str, ...] = ()
     traffic: bool | None = None
     with_connect: bool = False
+    combined: bool = False
 
 
 def asked_spec(asked: Asked) -> SandboxSpec:
@@ -61,6 +62,7 @@ def asked_spec(asked: Asked) -> SandboxSpec:
         security=_security(asked.security) if asked.security else security,
         kafka_version=version or (there.kafka_version if there and is_same_kind else None),
         connect_workers=int(asked.with_connect),
+        is_combined=asked.combined or (there is not None and is_same_kind and there.is_combined),
     )
 
 

@@ -40,6 +40,11 @@ _OPTIONS: Final = (
         help="KRaft controllers (default 3), or ZooKeeper servers (default 1).",
     ),
     click.option(
+        "--combined",
+        is_flag=True,
+        help="Run the KRaft controllers in the first brokers (process.roles=broker,controller).",
+    ),
+    click.option(
         "--security",
         type=click.Choice([each.value.lower() for each in Security]),
         help="all: a listener for each of TLS, mTLS and SASL besides, with certificates, users and an authorizer.",
@@ -149,7 +154,8 @@ def status(asked: Asked, as_json: bool) -> None:
 def fault(asked: Asked, action: str, node: str) -> None:
     """Do something to a node: kill (SIGKILL), hang (SIGSTOP), resume (SIGCONT), stop (SIGTERM), restart.
 
-    Nodes are named as `status` shows them: broker-1, controller-101, zookeeper-1.
+    Nodes are named as `status` shows them: broker-1, controller-101, zookeeper-1. A combined node has its
+    broker's name.
     """
     box = the_one_with(asked, node, say)
     after = box.fault(Fault(action), node)

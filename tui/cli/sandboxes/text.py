@@ -19,6 +19,7 @@ def status_lines(status: SandboxStatus) -> list[str]:
     lines += [
         f"  {node.name:<{width}}  {node.state:<7}  {node.host}:{node.port}"
         + (f"  pid {node.pid}" if node.pid is not None else "")
+        + (f"  controller on {node.host}:{node.controller_port}" if node.controller_port else "")
         for node in status.nodes
     ]
     if status.is_running:
@@ -41,6 +42,7 @@ def as_document(status: SandboxStatus, others: Sequence[Path]) -> dict[str, Any]
                 "id": node.id,
                 "host": node.host,
                 "port": node.port,
+                "controller_port": node.controller_port,
                 "pid": node.pid,
                 "state": node.state.value,
             }

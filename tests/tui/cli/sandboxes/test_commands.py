@@ -129,6 +129,7 @@ def test_the_document_of_status(tmp_path: Path) -> None:
     )
     assert document["nodes"][0] == {
         "name": "broker-1", "role": "broker", "id": 1, "host": "127.0.0.1", "port": 20_000, "pid": os.getpid(),
+        "controller_port": None,
         "state": "running",
     }  # fmt: skip
     assert document["bootstrap_servers"] == "127.0.0.1:20000,127.0.0.1:20001"
