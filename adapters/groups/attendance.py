@@ -15,6 +15,13 @@ class Attendance(NamedTuple):
     manned_at: float | None
 
 
+class LastActive(NamedTuple):
+    """When a group last had members, in seconds since the epoch, and their topics if known."""
+
+    at: float
+    topics: tuple[str, ...] | None
+
+
 def attendance(
     told: GroupTold, listed: GroupListed | None, before: GroupDetail | None, now: float
 ) -> Attendance:
@@ -22,12 +29,29 @@ def attendance(
     seen = told.seen
     is_live = seen.is_live if seen is not None else listed is not None and listed.state not in EMPTY_STATES
     if not is_live:
-        return Attendance(None, None if before is None else before.manned_at)
+        is_confirmed = before is not None and not _was_assumed(before, listed)
+        return Attendance(None, before.manned_at if before is not None and is_confirmed else None)
     state = seen.state if seen is not None else listed and listed.state
     if state in MOVING_STATES:
         return Attendance(None, now)
     since = None if before is None or _others_came(told, before) else before.steady_since
     return Attendance(now if since is None else since, now)
+
+
+def assigned_topics(told: GroupTold, before: GroupDetail | None) -> tuple[str, ...] | None:
+    """Return the topics of the newest complete assignment, or None if none was seen."""
+    seen = told.seen
+    members = () if seen is None or seen.state in MOVING_STATES else seen.members
+    if any(member.assigned is None for member in members):
+        return None
+    topics = tuple(sorted({topic for member in members for topic in member.assigned or ()}))
+    return topics or (None if before is None else before.assigned_topics)
+
+
+def _was_assumed(before: GroupDetail, listed: GroupListed | None) -> bool:
+    """Brokers before 2.6 list no states, so a group that was not described is assumed to have members."""
+    has_no_state = listed is not None and listed.state is None
+    return has_no_state and before.seen is None and before.manned_at == before.read_at
 
 
 def _others_came(told: GroupTold, before: GroupDetail) -> bool:

@@ -13,16 +13,17 @@ from ktui import old_names_of
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.common.garbage import kept
 from ktui.adapters.common.steps import StepPace, Steps, at_once, in_full_steps, in_steps, portions
-from ktui.adapters.groups.attendance import attendance
+from ktui.adapters.groups.attendance import LastActive, assigned_topics, attendance
 from ktui.adapters.groups.availability import FAULT, Availability
 from ktui.adapters.groups.ends import in_both
 from ktui.adapters.groups.group_lists import GroupLists
 from ktui.adapters.groups.group_parts import parts_of
-from ktui.adapters.groups.judgement import is_far_behind, is_quiet
+from ktui.adapters.groups.judgement import has_stopped_unseen, is_far_behind, is_quiet
 from ktui.adapters.groups.lag import Sample, Series
 from ktui.adapters.groups.model import (
     GroupDetail,
     GroupListed,
+    GroupPart,
     PartitionOffset,
     PartKey,
     TopicReaders,
@@ -66,6 +67,8 @@ class GroupStore:
         self.view = GroupsView()
         self.in_sight: Collection[str] = frozenset()
         """Groups that are looked at: they are never forgotten."""
+        self.last_active: dict[str, LastActive] = {}
+        """Groups that an earlier run saw with members; each entry is used once."""
         self._turn = asyncio.Lock()
         self._writers = self._put_off = 0
         self._due: dict[str, bool] = {}
@@ -74,6 +77,7 @@ class GroupStore:
         self._ranges = Ranges()
         self._series: dict[str, dict[PartKey, Series]] = {}
         self._behind_since: dict[str, float] = {}
+        self._stopped_at: dict[str, float] = {}
         self._parts_kept = 0
         self._lists = GroupLists()
         self._faults: dict[tuple[str, str], Fault] = {}
@@ -293,6 +297,9 @@ class GroupStore:
             series[key].learn(offset, moved_at - apart_s, paused_s)
         if name in self._heard and habits.behind_since is not None:
             self._behind_since[name] = habits.behind_since
+        detail = self.view.details.get(name)
+        if detail is not None and has_stopped_unseen(detail) and habits.active_at is not None:
+            self._stopped_at[name] = habits.active_at
         self._show_soon((name,))
         yield
 
@@ -320,23 +327,19 @@ class GroupStore:
             return
         made: dict[str, GroupDetail] = {}
         for name, has_lag in due.items():
-            heard, before = self._heard.get(name), self.view.details.get(name)
+            heard = self._heard.get(name)
             if heard is None:
                 continue  # It was deleted meanwhile.
-            told, read_at = heard
+            told = heard.told
             listed, series = self.view.by_name.get(name), self._series.get(name, {})
             parts = yield from parts_of(told, listed, series, self._ranges)
             lag = parts.totals.lag if has_lag and parts is not None and not told.is_partial else None
-            past = () if before is None else before.past
-            if lag is not None:
-                past = continued(past, time.time(), lag)
-            made[name] = GroupDetail(
-                name, told.seen, parts, told.reason, read_at, past, told.is_partial,
-                *attendance(told, listed, before, read_at), self._behind_since.get(name),
-            )  # fmt: skip
+            made[name] = self._detail(name, heard, parts, lag)
             yield
             if is_quiet(made[name]) and not is_far_behind(made[name]):
                 self._behind_since.pop(name, None)
+            if not has_stopped_unseen(made[name]):
+                self._stopped_at.pop(name, None)
             yield
         details = dict(self.view.details)
         for name, detail in made.items():
@@ -351,6 +354,22 @@ class GroupStore:
             oldest = (name for name, detail in details.items() if detail.parts and name not in spared)
             self._forget_groups(list(islice(oldest, 1 + len(details) * too_many // self._parts_kept)))
 
+    def _detail(
+        self, name: str, heard: _Heard, parts: tuple[GroupPart, ...] | None, new_lag: int | None
+    ) -> GroupDetail:
+        (told, read_at), before = heard, self.view.details.get(name)
+        past = () if before is None else before.past
+        if new_lag is not None:
+            past = continued(past, time.time(), new_lag)
+        active = self.last_active.pop(name, None)
+        if active is not None and (before is None or before.manned_at is None):
+            before = GroupDetail(name, manned_at=active.at, assigned_topics=active.topics)
+        return GroupDetail(
+            name, told.seen, parts, told.reason, read_at, past, told.is_partial,
+            *attendance(told, self.view.by_name.get(name), before, read_at), self._behind_since.get(name),
+            assigned_topics(told, before), self._stopped_at.get(name),
+        )  # fmt: skip
+
     def _forget_groups(self, names: Collection[str]) -> None:
         details = dict(self.view.details)
         for name in names:
@@ -359,6 +378,7 @@ class GroupStore:
             self._heard.pop(name, None)
             self._series.pop(name, None)
             self._behind_since.pop(name, None)
+            self._stopped_at.pop(name, None)
         if len(details) < len(self.view.details):
             self._show(details=details)
 

@@ -17,6 +17,10 @@ _WATCHED_S: Final = 75.0
 """Such a group must also be seen to stand still for this long: it may be far behind, and commit every minute."""
 RETURNS_S: Final = 600.0
 """Members that fail are started again within this time."""
+LEFT_S: Final = 3600.0
+"""After this time we assume that nobody comes back to read."""
+ABANDONED_S: Final = 7 * 86_400.0
+"""A group without members for this long is no outage any more. Kafka's default for `offsets.retention.minutes`."""
 RESTLESS_S: Final = 300.0
 """While members come and go, as in a deployment."""
 _PAUSES: Final = 2.0
@@ -85,6 +89,20 @@ def is_far_behind(detail: GroupDetail) -> bool:
 def is_manned(detail: GroupDetail) -> bool:
     """Whether it has members, or had some of late."""
     return detail.manned_at is not None and (detail.read_at or 0.0) - detail.manned_at < RETURNS_S
+
+
+def has_members(detail: GroupDetail) -> bool:
+    """Return whether the group had members when it was last read."""
+    if detail.seen is not None:
+        return detail.seen.is_live
+    return detail.manned_at is not None and detail.manned_at == detail.read_at
+
+
+def has_stopped_unseen(detail: GroupDetail) -> bool:
+    """Return whether the group stopped before it was watched, so that only its log can show when."""
+    if detail.manned_at is not None or has_members(detail):
+        return False
+    return bool(detail.lost) or (detail.status is LagStatus.STOPPED and (detail.behind_s or 0.0) >= LEFT_S)
 
 
 def held(detail: GroupDetail) -> Sequence[GroupPart]:

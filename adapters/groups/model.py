@@ -264,6 +264,10 @@ class GroupDetail:
     """When it was seen to have members last."""
     behind_since: float | None = None
     """By the log of its commits; None: not known, or it keeps up."""
+    assigned_topics: tuple[str, ...] | None = None
+    """The topics that its members were last seen to read; None: unknown."""
+    stopped_at: float | None = None
+    """For a group that was never seen with members: its last commit or member, according to its log."""
     lag: int | None = field(init=False)
     """None while that of one is not known or beyond the end, or where nothing was committed."""
     lost: int | None = field(init=False)

@@ -21,8 +21,11 @@ from ktui.adapters.cluster.replica_sets import replicas_of
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.judgement import (
+    ABANDONED_S,
     LATE_S,
+    LEFT_S,
     catches_up,
+    has_members,
     held,
     is_far_behind,
     is_manned,
@@ -36,8 +39,8 @@ from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
 from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
 from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity, key_of
 
-LEFT_S: Final = 3600.0
-"""After this time we assume that nobody comes back to read."""
+RECENT_S: Final = 86_400.0
+"""A group that was never seen with members is in use if its log shows activity within this time."""
 _MINUTE_S: Final = 60.0
 _AFTERWARDS_S: Final = 90.0
 """A broker that left this long after a group stood still is not the cause."""
@@ -119,13 +122,15 @@ def _hides(detail: GroupDetail, view: GroupsView) -> bool:
 
 def judged(detail: GroupDetail, before: _Found | None = None, watched_s: float | None = None) -> _Found:
     """`before`: what was found at the last look. `watched_s`: see `GroupsView`."""
+    if stopped := tuple(_stopped_consumers(detail)):
+        return _Found(detail, stopped, tuple(_unread(detail)))
     if not _is_settled(detail):
         still, parts = _still(detail, before), moving(detail)
         return still if still.problems else _told(_behind(detail, parts), detail, parts, before)
     parts = held(detail)
     if not parts:
         left = [part for part in detail.parts or () if part.status is LagStatus.STOPPED]
-        return _told(_left(detail, left), detail, left, before)
+        return _Found(detail, tuple(_left(detail, left)), tuple(left))
     late = [part for part in parts if stands_too_long(part, detail, watched_s)]
     found = [*_losing(detail, parts), *(list(_standing(detail, late)) or _behind(detail, parts))]
     return _told(found, detail, late or parts, before)
@@ -159,7 +164,7 @@ def _is_settled(detail: GroupDetail) -> bool:
 
 def _still(detail: GroupDetail, before: _Found | None) -> _Found:
     """While members come and go, what was wrong is so until the group gets on."""
-    if before is None or not before.problems:
+    if before is None or not before.problems or before.problems[0].effect.members == 0:
         return _Found(detail)
     offsets = {(part.topic, part.index): part.committed for part in detail.parts or ()}
     is_same = all(offsets.get((part.topic, part.index)) == part.committed for part in before.parts)
@@ -208,10 +213,38 @@ def _behind(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem
 
 
 def _left(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem]:
-    """Nobody reads it any more."""
-    left_s = max(map(unread_s, parts), default=0.0)
-    if left_s >= LEFT_S:
-        yield _problem(Kind.GROUP_BEHIND, Severity.NOTE, detail, (detail.read_at or 0.0) - left_s)
+    """Note a group that nobody reads any more. The age of its next record does not show when it stopped."""
+    if max(map(unread_s, parts), default=0.0) >= LEFT_S:
+        since = None if has_members(detail) else detail.manned_at or detail.stopped_at
+        yield _problem(Kind.GROUP_BEHIND, Severity.NOTE, detail, since)
+
+
+def _stopped_consumers(detail: GroupDetail) -> Iterator[Problem]:
+    """Report an empty group that was recently in use and is late or losing records."""
+    since, was_seen = detail.manned_at or detail.stopped_at, detail.manned_at is not None
+    if since is None or has_members(detail):
+        return
+    if not LATE_S <= (detail.read_at or 0.0) - since < (ABANDONED_S if was_seen else RECENT_S):
+        return
+    parts = _unread(detail)
+    late = [part for part in parts if part.status is LagStatus.STOPPED and unread_s(part) >= LATE_S]
+    if late and was_seen:
+        problem = _problem(Kind.GROUP_BEHIND, Severity.RED, detail, since)
+        minutes = max(map(unread_s, late)) // _MINUTE_S * _MINUTE_S
+        yield replace(problem, effect=replace(problem.effect, behind_s=minutes, members=0))
+    # The loss gets its own alert: it is new harm, and usually comes days after the first one.
+    for problem in _losing(detail, parts):
+        yield replace(problem, since=None, may_follow_from=())
+
+
+def _unread(detail: GroupDetail) -> Sequence[GroupPart]:
+    """Return the partitions with lag or lost records, except on topics that the members had unsubscribed from."""
+    topics = detail.assigned_topics
+    return [
+        part
+        for part in detail.parts or ()
+        if (part.lag or part.lost) and (topics is None or part.topic in topics)
+    ]
 
 
 def _problem(kind: Kind, severity: Severity, detail: GroupDetail, since: float | None) -> Problem:

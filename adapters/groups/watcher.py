@@ -11,6 +11,7 @@ from typing import Final
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connections.link import Lane, Link
+from ktui.adapters.groups.attendance import LastActive
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.ends import (
@@ -98,6 +99,10 @@ class GroupWatch:
         self._wanted = wanted
         self._book.in_sight = wanted.groups
         self._woken.set()
+
+    def remember(self, last_active: Mapping[str, LastActive]) -> None:
+        """Take over which groups an earlier run saw with members."""
+        self._book.last_active = dict(last_active)
 
     def refresh(self) -> None:
         """Ask for everything that is looked at, now."""

@@ -47,7 +47,11 @@ class OwnLimits:
         if name is None or problem.since is None or problem.kind not in LATE:
             return False
         fitting = (seconds for pattern, seconds in self.groups if fnmatchcase(name, pattern))
-        return now - problem.since < next(fitting, 0.0)
+        late_s = now - problem.since
+        if problem.effect.members == 0:
+            # Its topics may have been idle for most of the time since its consumers stopped.
+            late_s = min(late_s, problem.effect.behind_s or late_s)
+        return late_s < next(fitting, 0.0)
 
 
 NO_LIMITS: Final = OwnLimits()

@@ -104,6 +104,8 @@ class Effect:
     """Of what the kind is about: leaders that are away, topics with one copy."""
     topic: str | None = None
     """The only one that is offline, or else refuses writes, where there is one only."""
+    members: int | None = None
+    """0 for a group whose consumers are gone."""
 
     @property
     def partitions(self) -> int:

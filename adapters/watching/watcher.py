@@ -26,6 +26,7 @@ from ktui.adapters.metrics.text import PackedPage, pack_page
 from ktui.adapters.problems.book import ProblemsView
 from ktui.adapters.problems.model import Kind, Severity
 from ktui.adapters.watching import day
+from ktui.adapters.watching.active_groups import ActiveGroups
 from ktui.adapters.watching.day import Day, State
 from ktui.adapters.watching.health import Health
 from ktui.adapters.watching.memory import Memory
@@ -64,6 +65,7 @@ class Watcher:
         self._book = memory.read(ALERTS, partial(AlertBook.of, orders.name)) or AlertBook(orders.name)
         self._day = memory.read(day.FILE, day.day_of) or Day()
         self._day_kept_at = -inf
+        self._active_groups = ActiveGroups(memory)
         self.sight = Sight(orders.open_target, memory, self._beside, with_rates=orders.recording is not None)
         self._couriers = [Courier(one, self._book, self._keep, orders.say) for one in orders.receivers]
         self._exporter: Exporter | None = None
@@ -91,7 +93,9 @@ class Watcher:
 
     async def _beside(self, cluster: Cluster) -> None:
         self._exporter = Exporter(cluster, self.orders.name, each_partition=self.orders.each_partition)
+        cluster.groups.remember(self._active_groups.groups)
         async with asyncio.TaskGroup() as tasks:
+            tasks.create_task(self._active_groups.run(lambda: cluster.pictures.picture))
             tasks.create_task(supervise_watch("metrics", self._exporter.run, cluster.pictures))
             if (recording := self.orders.recording) is not None:
                 tasks.create_task(

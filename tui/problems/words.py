@@ -72,6 +72,12 @@ def _group(words: str) -> Callable[[Problem], str]:
     return lambda problem: f"group {safe(problem.about.group or '')} {words}"
 
 
+def _behind(problem: Problem) -> str:
+    if problem.effect.members == 0:
+        return "has no consumers"
+    return "has stopped" if problem.severity is Severity.NOTE else "falls behind"
+
+
 def _connector(words: str) -> Callable[[Problem], str]:
     return lambda problem: f"connector {safe(problem.about.connector or '')} {words}"
 
@@ -95,9 +101,7 @@ _TITLES: Final[Mapping[Kind, Callable[[Problem], str]]] = {
     )(problem),
     Kind.GROUP_LOSING_RECORDS: _group("loses records"),
     Kind.GROUP_STUCK: _group("is stuck"),
-    Kind.GROUP_BEHIND: lambda problem: _group(
-        "has stopped" if problem.severity is Severity.NOTE else "falls behind"
-    )(problem),
+    Kind.GROUP_BEHIND: lambda problem: _group(_behind(problem))(problem),
     Kind.OPEN_TRANSACTION: _group("waits for a transaction"),
     Kind.CONNECTOR_FAILED: _connector("has failed"),
     Kind.TASK_FAILED: _connector("has failed tasks"),

@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.groups.judgement import is_far_behind, is_quiet, lacks_habit
+from ktui.adapters.groups.judgement import has_stopped_unseen, is_far_behind, is_quiet, lacks_habit
 from ktui.adapters.groups.lag import DENIED_AGAIN_S
 from ktui.adapters.groups.model import GroupDetail, PartKey
 from ktui.adapters.groups.past.commits import Commit, Commits
@@ -21,6 +21,8 @@ HABITS_S: Final = 1.0
 """Between two logs that are read: all groups may stand still at once."""
 AGAIN_S: Final = 30.0
 """After this time we retry a log that could not be read: its broker may have been gone just then."""
+MOST_STOPPED: Final = 50
+"""Logs are read for this many stopped groups, only to date them: a cluster may have thousands."""
 _MOST_BYTES: Final = 2 << 20
 _MOST_S: Final = 3.0
 _NEWEST: Final = 20
@@ -50,6 +52,8 @@ class Habits(NamedTuple):
     """In seconds since the epoch; None: it keeps up, or nobody knows."""
     has_failed: bool = False
     """Whether its log could not be read now, although it may be."""
+    active_at: float | None = None
+    """Its last commit or change of members, in seconds since the epoch; None: the log has neither."""
 
 
 ReadHabits = Callable[[str], Awaitable[Habits]]
@@ -75,7 +79,14 @@ class HabitReader:
             self._denied_until = time.monotonic() + DENIED_AGAIN_S
         elif past.whole_from is None and past.reason is not None:
             return Habits({}, has_failed=True)
-        return Habits(habits(past), await behind_since(self._pool, self._snapshot().topics, past))
+        since = await behind_since(self._pool, self._snapshot().topics, past)
+        return Habits(habits(past), since, active_at=_active_at(past))
+
+
+def _active_at(past: GroupPast) -> float | None:
+    times = [commits[-1].at_ms for commits in past.commits.values() if commits[-1].offset is not None]
+    times += (generation.at_ms for generation in past.generations[-1:])
+    return max(times) / 1000 if times else None
 
 
 def habits(past: GroupPast) -> Mapping[PartKey, Habit]:
@@ -113,10 +124,16 @@ class HabitTurns:
         """Whether each was far behind then; forgotten when it is well."""
         self._failed: dict[str, float] = {}
         """Those whose log could not be read, and when it may be tried again."""
+        self._stopped: dict[str, bool] = {}
+        """Groups that stopped before they were watched, and whether each still waits for its turn."""
 
     def offer(self, details: Iterable[GroupDetail]) -> None:
         for detail in details:
             name, is_late = detail.name, is_far_behind(detail)
+            if not has_stopped_unseen(detail):
+                self._stopped.pop(name, None)
+            elif len(self._stopped) < MOST_STOPPED:
+                self._stopped.setdefault(name, True)
             if is_quiet(detail) and not is_late:
                 for notes in (self._had, self._waiting, self._failed):
                     notes.pop(name, None)
@@ -133,6 +150,8 @@ class HabitTurns:
         if name is not None:
             self._had[name] = self._waiting.pop(name)
             self._failed.pop(name, None)
+        elif (name := next((one for one, waits in self._stopped.items() if waits), None)) is not None:
+            self._stopped[name] = False
         return name
 
     async def read(self, name: str, read: ReadHabits) -> Habits:

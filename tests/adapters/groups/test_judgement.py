@@ -209,9 +209,8 @@ def test_members_that_fail_again_and_again_are_stuck_until_one_gets_on(
 
 
 def test_a_group_that_nobody_reads_is_a_note_after_an_hour(monkeypatch: pytest.MonkeyPatch) -> None:
-    group = WatchedGroup(
-        monkeypatch, lambda at: every_five(min(at, 60)), lambda at: ("m",) if at < 60 else ()
-    )
+    """It was never seen with members."""
+    group = WatchedGroup(monkeypatch, lambda at: every_five(min(at, 60)), lambda at: ())
     told = [(at, problems[0]) for at, problems in group.watch(4_000.0) if problems]
     assert 3_600 <= told[0][0] <= 3_700
     assert {(one.kind, one.severity) for _, one in told} == {(Kind.GROUP_BEHIND, Severity.NOTE)}

@@ -1,0 +1,75 @@
+"""Remembers across restarts which groups had members, to tell crashed consumers from abandoned groups."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable
+from math import inf
+from typing import Any, Final
+
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.groups.attendance import LastActive
+from ktui.adapters.groups.availability import Availability
+from ktui.adapters.groups.judgement import ABANDONED_S
+from ktui.adapters.groups.view import GroupsView
+from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.watching.memory import Memory
+
+FILE: Final = "groups"
+PERIOD_S: Final = 5.0
+SAVE_S: Final = 60.0
+"""How often the file is written when only the times have changed."""
+DELETED_S: Final = 60.0
+"""A group that no broker lists for this long was deleted; a new coordinator lists it sooner."""
+
+
+class ActiveGroups:
+    """`groups` maps each name to when the group last had members."""
+
+    def __init__(self, memory: Memory) -> None:
+        self._memory = memory
+        self.groups = memory.read(FILE, _parse) or {}
+        self._saved = self.groups
+        self._saved_at = -inf
+        self._absent_since: dict[str, float] = {}
+
+    async def run(self, picture: Callable[[], ClusterPicture]) -> None:
+        """Follow the cluster until cancelled."""
+        while True:
+            newest = picture()
+            await asyncio.to_thread(self.update, newest.groups, newest.snapshot, time.time())
+            await asyncio.sleep(PERIOD_S)
+
+    def update(self, view: GroupsView, snapshot: ClusterSnapshot, now: float) -> None:
+        """Add the groups that have members, drop deleted and abandoned ones, and save the result. Blocks."""
+        groups = dict(self.groups)
+        for name, detail in view.details.items():
+            if detail.seen is not None and detail.seen.is_live and detail.manned_at is not None:
+                groups[name] = LastActive(detail.manned_at, detail.assigned_topics)
+        availability = Availability(snapshot)
+        is_complete = view.is_listed and not view.stale_coordinators
+        self._absent_since = {
+            name: self._absent_since.get(name, now)
+            for name in groups.keys() - view.by_name.keys()
+            if is_complete and not availability.is_offline(name)
+        }
+        self.groups = {
+            name: active
+            for name, active in groups.items()
+            if now - active.at < ABANDONED_S and now - self._absent_since.get(name, now) < DELETED_S
+        }
+        is_due = self.groups.keys() != self._saved.keys() or not 0 <= now - self._saved_at < SAVE_S
+        if is_due and self.groups != self._saved and self._memory.write(FILE, _document(self.groups)):
+            self._saved, self._saved_at = self.groups, now
+
+
+def _document(groups: dict[str, LastActive]) -> object:
+    return {name: active._asdict() for name, active in groups.items()}
+
+
+def _parse(document: Any) -> dict[str, LastActive]:
+    return {
+        name: LastActive(float(one["at"]), None if one["topics"] is None else tuple(map(str, one["topics"])))
+        for name, one in document.items()
+    }

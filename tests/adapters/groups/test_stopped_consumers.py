@@ -1,0 +1,101 @@
+"""Consumers that crashed are an outage; a group that was abandoned long ago is not."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.groups.attendance import attendance
+from ktui.adapters.groups.model import GroupDetail, GroupSeen, LagStatus
+from ktui.adapters.groups.past.habits import HabitTurns
+from ktui.adapters.groups.reading import GroupTold
+from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.problems.limits import OwnLimits
+from ktui.adapters.problems.model import Kind, Severity
+from ktui.tui.problems.words import what
+from tests.adapters.groups.test_problems import NOW, detail, found, part, view
+from tests.adapters.groups.watched_group import WatchedGroup, end_at
+
+HOUR_S, DAY_S = 3_600.0, 86_400.0
+
+
+def empty(left_s: float | None, behind_s: float = 2 * HOUR_S, lost: int = 0) -> GroupDetail:
+    """Build a group whose last member was seen `left_s` ago; None: never."""
+    unread = part(member=None, status=LagStatus.STOPPED, behind_s=behind_s, lost=lost)
+    return replace(detail("g", unread, members=()), manned_at=None if left_s is None else NOW - left_s)
+
+
+def kinds(group: GroupDetail) -> list[tuple[Kind, Severity]]:
+    return [(one.kind, one.severity) for one in found(group)]
+
+
+def test_crashed_consumers_are_critical_from_five_minutes_until_they_return(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    def is_down(at: float) -> bool:
+        return 100 <= at < 5_000
+
+    group = WatchedGroup(
+        monkeypatch, lambda at: end_at(100 if is_down(at) else at), lambda at: () if is_down(at) else ("m",)
+    )
+    checks = list(group.watch(5_300.0))
+    assert not any(problems for at, problems in checks if not 380 <= at < 5_000)
+    down = [problems for at, problems in checks if 430 < at < 5_000]
+    assert {tuple((what(one), one.severity, one.since) for one in problems) for problems in down} == {
+        (("group g has no consumers", Severity.RED, 100_080),)
+    }
+
+
+def test_lost_records_of_a_crashed_group_are_a_problem_of_their_own() -> None:
+    problems = ProblemWatch().look(ClusterSnapshot(), view(empty(DAY_S, lost=50_000)), now=NOW)
+    assert [(one.key, one.effect.lost) for one in problems.wrong] == [
+        ("group-losing-records:g", 50_000),
+        ("group-behind:g", None),
+    ]
+
+
+@pytest.mark.parametrize("left_s", [None, 30 * DAY_S])
+def test_an_abandoned_group_is_only_a_note(left_s: float | None) -> None:
+    assert kinds(empty(left_s, lost=50_000)) == [(Kind.GROUP_BEHIND, Severity.NOTE)]
+
+
+def test_lost_records_count_if_the_log_shows_recent_activity() -> None:
+    unseen = empty(None, lost=7)
+    assert kinds(replace(unseen, stopped_at=NOW - HOUR_S)) == [(Kind.GROUP_LOSING_RECORDS, Severity.RED)]
+    assert kinds(replace(unseen, stopped_at=NOW - 2 * DAY_S)) == [(Kind.GROUP_BEHIND, Severity.NOTE)]
+
+
+def test_offsets_on_a_topic_that_the_members_no_longer_read_do_not_count() -> None:
+    assert kinds(replace(empty(400, lost=7), assigned_topics=("payments",))) == []
+
+
+@pytest.mark.parametrize(
+    ("left_s", "behind_s", "is_problem"),
+    [(HOUR_S, HOUR_S, False), (DAY_S, HOUR_S, False), (HOUR_S, DAY_S, False), (DAY_S, DAY_S, True)],
+)
+def test_the_limit_of_a_batch_job_applies(left_s: float, behind_s: float, is_problem: bool) -> None:
+    watch = ProblemWatch()
+    watch.limits = OwnLimits(groups=(("g", 12 * HOUR_S),))
+    assert bool(watch.look(ClusterSnapshot(), view(empty(left_s, behind_s)), now=NOW).wrong) is is_problem
+
+
+def test_a_stopped_group_is_not_dated_by_its_next_record() -> None:
+    assert [one.since for one in found(empty(None))] == [None]
+    assert [one.since for one in found(replace(empty(None), stopped_at=NOW - 20))] == [NOW - 20]
+
+
+def test_the_log_of_a_stopped_group_is_read_once_and_after_those_of_stuck_groups() -> None:
+    turns, order = HabitTurns(), []
+    for _ in range(3):
+        turns.offer([empty(None), detail("stuck", part())])
+        order.append(turns.next())
+    assert order == ["stuck", "g", None]
+
+
+def test_a_group_that_an_old_broker_lists_without_a_state_did_not_crash() -> None:
+    listed = replace(view(empty(None)).listed[0], state=None)
+    assumed = GroupDetail("g", read_at=NOW, manned_at=NOW)
+    described = GroupTold(GroupSeen("g", "Empty", (), ""), {})
+    assert attendance(described, listed, assumed, NOW + 5).manned_at is None
