@@ -130,6 +130,8 @@ HIDDEN: Final = ("hidden topics", "cluster")
 """What and where of the fault that there are more topics than may be described."""
 NO_BROKER: Final = ("brokers", "cluster")
 """What and where of the fault that no broker answers."""
+UNREACHABLE_LISTENERS: Final = ("advertised listeners", "cluster")
+"""Identifies the fault that the bootstrap address responds, but no broker is reachable at its advertised address."""
 NO_ZOOKEEPER: Final = ("connection", "zookeeper")
 """What and where of the fault that ZooKeeper does not answer."""
 ZOOKEEPER_IS_SILENT: Final = "ZooKeeper does not answer; "
@@ -246,6 +248,12 @@ class ClusterSnapshot:
     def is_unanswered(self) -> bool:
         """Whether no broker answers now, whatever controllers or ZooKeeper still say."""
         return any((fault.what, fault.where) == NO_BROKER and fault.blocks for fault in self.faults)
+
+    @property
+    def listener_fault(self) -> Fault | None:
+        """Return the fault that only the bootstrap address responds, if there is one."""
+        found = (fault for fault in self.faults if (fault.what, fault.where) == UNREACHABLE_LISTENERS)
+        return None if self.is_unanswered else next(found, None)
 
     @property
     def knows_topics(self) -> bool:

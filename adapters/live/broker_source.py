@@ -14,6 +14,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.connections.target import Target
+from ktui.adapters.polling.advertised import AdvertisedPoller
 from ktui.adapters.polling.brokers import BrokersPoller
 from ktui.adapters.polling.certificates import CertificatesPoller
 from ktui.adapters.polling.controller import ControllerPoller
@@ -78,13 +79,14 @@ class PollSource:
         self.controller = ControllerPoller(self.state, self.each_controller.learn)
         self.kind = ModePoller(self.state, self.settings.on_releases)
         self.brokers = BrokersPoller(self.state, self._on_brokers)
+        self.advertised = AdvertisedPoller(self.state, self.kind, self.last_error)
         self.moving = MovesPoller(self.state, snapshot)
         self._snapshot, self._on_rates = snapshot, on_rates
         self.log_dirs = LogDirsPoller(self.state, self.rates.take_sizes if with_rates else None)
         self.visible = VisibleTopicsPoller(self.state, self.topics)
         self._questions: list[Poller] = [
             self.brokers, self.kind, self.controller, self.each_controller, self.topics, self.visible, self.settings,
-            self.moving,
+            self.moving, self.advertised,
         ]  # fmt: skip
         self._ask_seldom(with_log_dirs=with_log_dirs, counts_hidden=counts_hidden)
         if with_rates:

@@ -80,7 +80,14 @@ class OpenCluster:
         return self._partial(snapshot) if is_late or lacks_settings else snapshot
 
     async def as_reached(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
-        """Mark brokers that refuse connections as missing: the cluster takes seconds to notice that itself."""
+        """Add what direct connections show: that no advertised address is reachable, or that some brokers are gone.
+
+        Brokers that refuse connections are marked as missing, because the cluster takes seconds to notice that.
+        """
+        if (fault := await self._listener_fault()) is not None:
+            return (
+                snapshot if snapshot.listener_fault else replace(snapshot, faults=(fault, *snapshot.faults))
+            )
         refusing = await self._cluster.poll.kind.refusing()
         if not refusing:
             return snapshot
@@ -90,6 +97,12 @@ class OpenCluster:
         )
         topics = ServedTopics().follow(snapshot.topics, refusing)
         return replace(snapshot, brokers=tuple(brokers), topics=topics)
+
+    async def _listener_fault(self) -> Fault | None:
+        """Wait for the check of the advertised addresses. Other commands can work without them and do not wait."""
+        if self._cluster.poll.state.is_oriented.is_set():
+            await self._cluster.poll.advertised.first_round.wait()
+        return self.newest().listener_fault
 
     def _partial(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Add a fault for each part that was not read in time."""

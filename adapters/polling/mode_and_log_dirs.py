@@ -159,6 +159,12 @@ class ModePoller(EachBrokerPoller):
         if self._releases:  # also of brokers that said nothing now, so nobody need have been heard
             self.state.sink([VersionsInferred(self.state.stamp(), dict(self._releases))])
 
+    @property
+    def reaches_any(self) -> bool:
+        """Return whether some broker responded at its advertised address when it was last queried."""
+        failed = set(self.state.troubled(self.what))
+        return any(broker in self._modes and f"broker {broker}" not in failed for broker in self.state.up)
+
     async def refusing(self) -> frozenset[int]:
         """Brokers that are called up and refuse connections, while others answer: their cluster misses them later."""
         up = self.state.up

@@ -68,6 +68,8 @@ class About:
     """A log directory, the day on which certificates end: what tells two problems of one kind apart."""
     shown_at: tuple[str, ...] = ()
     """Who shows such a certificate, the first ones of many."""
+    advertised: str | None = None
+    """The first advertised address, when none of them is reachable."""
 
 
 @frozen
@@ -141,6 +143,8 @@ class Act(StrEnum):
     """`ktui broker unregister`."""
     CLEAR_THROTTLE = "clear-throttle"
     """`ktui partition reassignments --clear-throttle`."""
+    CHECK_LISTENERS = "check-listeners"
+    """Fix `advertised.listeners`, or the route to those addresses."""
 
 
 @frozen

@@ -94,6 +94,8 @@ class Sight:
         if picture.snapshot.is_unanswered or not picture.snapshot.brokers_loaded:
             error = cluster.poll.last_error()
             return NO_ANSWER_YET if error is None else str(error)
+        if (fault := picture.snapshot.listener_fault) is not None:
+            return fault.reason
         return f"no answer for more than {SILENT_S:g} s" if self.silent_s > SILENT_S else None
 
     def wish(self) -> None:

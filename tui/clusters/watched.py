@@ -12,6 +12,7 @@ from functools import partial
 from itertools import islice
 from typing import Final
 
+from ktui.adapters.cluster.problems.brokers import unreachable
 from ktui.adapters.common.errors import AdapterError, LoginRefused, NeedsLogin, WrongCluster
 from ktui.adapters.connections.target import Target
 from ktui.adapters.groups.rounds import LEAST_ROUND_S, ROUND_S
@@ -317,6 +318,8 @@ def _judged(seen: Glance, feed: Feed) -> Glance:
         return _silent(seen, feed.last_error() or str(error), trouble)
     if snapshot.is_unanswered:  # It answers again, and the picture of that is being made.
         return replace(seen, is_answering=False)
+    if (fault := snapshot.listener_fault) is not None:
+        return _silent(seen, fault.reason, what(next(unreachable(snapshot))))
     if heard_at is not None and silence(time.monotonic() - heard_at, PERIOD_S) is not None:
         return _silent(seen, "it has stopped answering")
     are_topics_told = snapshot.is_loaded or any(fault.what == TOPICS for fault in snapshot.faults)

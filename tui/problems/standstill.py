@@ -120,6 +120,14 @@ def _newest(gone: list[AskedController]) -> int | None:
 
 
 def _no_broker(snapshot: ClusterSnapshot, silence: Problem) -> Standstill:
+    if silence.next is Act.CHECK_LISTENERS:
+        check = next_step(silence).words
+        return Standstill(
+            "No broker is reachable at its advertised address.",
+            ("metadata requests to the bootstrap address",),
+            ("producing and consuming from this machine",),
+            (f"{check}, or connect through a host in the cluster's network with --via ssh:HOST", check),
+        )
     all_of_them = "the brokers" if silence.effect.count != 1 else "the broker"
     return Standstill(
         "No broker answers.",

@@ -55,6 +55,8 @@ def headline(problem: Problem, times: Times, now: float, most: int = MOST_OF_TIT
     `most`: cells that a name may fill with it.
     """
     effect = problem.effect
+    if problem.about.advertised is not None:
+        return what(problem)
     if problem.kind is Kind.CLUSTER_UNREACHABLE:
         since = "" if problem.since is None else f" since {times.short(problem.since, now)}"
         return f"{_all(effect.count)}{since}" if effect.count else f"{what(problem)}{since}"

@@ -87,7 +87,11 @@ def _broker(words: str) -> Callable[[Problem], str]:
 
 
 _TITLES: Final[Mapping[Kind, Callable[[Problem], str]]] = {
-    Kind.CLUSTER_UNREACHABLE: lambda problem: "no broker answers",
+    Kind.CLUSTER_UNREACHABLE: lambda problem: (
+        "no broker answers"
+        if problem.about.advertised is None
+        else f"cannot reach advertised {safe(problem.about.advertised)}"
+    ),
     Kind.NO_CONTROLLER: lambda problem: "there is no controller",
     Kind.ZOOKEEPER_UNREACHABLE: lambda problem: "ZooKeeper does not answer",
     Kind.BROKER_MISSING: _broker("is missing"),
@@ -195,6 +199,8 @@ def next_step(problem: Problem) -> NextStep:
             return NextStep(f"start it, or unregister {about.broker}", "unregister")
         case Act.CLEAR_THROTTLE:
             return NextStep("take it off", "clear-throttle")
+        case Act.CHECK_LISTENERS:
+            return NextStep("check advertised.listeners")
         case _:
             return NextStep("look", "open")
 

@@ -63,7 +63,7 @@ def segments(snapshot: ClusterSnapshot, around: Surroundings) -> tuple[StatusSeg
         total = f"{rate(written(around.rates).by_applications)} msg/s"
         parts.append(StatusSegment((Run(total, Tone.TITLE),), rank=4, grow_right=True))
     age_now = around.age
-    if snapshot.is_unanswered:  # Controllers or ZooKeeper may still be heard: that is not enough for green.
+    if snapshot.is_unanswered or snapshot.listener_fault:  # Metadata alone is not enough for green.
         age_now = tuple(Run(run.text, Tone.MUTED) if run.tone is Tone.GOOD else run for run in age_now)
     parts.append(StatusSegment(age_now, grow_right=True))
     return tuple(parts)
@@ -110,7 +110,7 @@ def _brokers(snapshot: ClusterSnapshot) -> Line:
     if not snapshot.brokers_loaded:
         return _muted(f"{UNKNOWN} brokers")
     known = len(snapshot.brokers)
-    if snapshot.is_unanswered:
+    if snapshot.is_unanswered or snapshot.listener_fault:
         return (Run(f"{UNKNOWN}/{known} brokers", Tone.BAD),)
     up = sum(1 for broker in snapshot.brokers if broker.state is BrokerState.UP)
     return (Run(f"{up}/{known} brokers", Tone.MUTED if up == known else Tone.BAD),)

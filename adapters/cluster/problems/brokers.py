@@ -9,9 +9,10 @@ from typing import Final
 
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.health import PartitionClass
-from ktui.adapters.cluster.model import NO_BROKER, Broker, BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import NO_BROKER, Broker, BrokerState, ClusterSnapshot, Fault, Mode
 from ktui.adapters.cluster.problems.lacking import Lack, Lacks, lacks_of, only_topic_with
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.addresses import Address
 from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity, key_of
 
 AWAY: Final = {
@@ -24,6 +25,9 @@ UNREACHABLE: Final = key_of(Kind.CLUSTER_UNREACHABLE, About())
 
 def unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """No broker answers: nothing can be read or written, from here at least."""
+    if (fault := snapshot.listener_fault) is not None:
+        yield _unreachable_listeners(snapshot, fault)
+        return
     since, reason = None, "none is registered"
     if snapshot.is_unanswered:
         silence = next(fault for fault in snapshot.faults if (fault.what, fault.where) == NO_BROKER)
@@ -33,6 +37,16 @@ def unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         return  # without an address none can be asked: then the register says whether any is up
     effect = Effect(offline=snapshot.topics.partition_count, count=len(snapshot.brokers) or None)
     yield Problem(Kind.CLUSTER_UNREACHABLE, About(), Severity.RED, since, effect, Act.START, reason)
+
+
+def _unreachable_listeners(snapshot: ClusterSnapshot, fault: Fault) -> Problem:
+    """Describe a cluster that may well serve other clients, so no partition is counted as offline."""
+    up = (broker for broker in snapshot.brokers if broker.state is BrokerState.UP)
+    addresses = (str(Address(one.host, one.port)) for one in up if one.host and one.port is not None)
+    about = About(advertised=next(addresses, None))
+    return Problem(
+        Kind.CLUSTER_UNREACHABLE, about, Severity.RED, next=Act.CHECK_LISTENERS, reason=fault.reason
+    )
 
 
 def away(snapshot: ClusterSnapshot) -> Iterator[Problem]:

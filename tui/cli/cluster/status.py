@@ -15,18 +15,17 @@ import click
 
 from ktui.adapters.live.advice import with_advice
 from ktui.tui.cli.amounts import Seconds
-from ktui.tui.cli.cluster.status_look import look_at
+from ktui.tui.cli.cluster.status_look import Look, look_at
 from ktui.tui.cli.cluster.status_look import verdict as verdict
 from ktui.tui.cli.connect_option import connect_option, with_connect
-from ktui.tui.cli.exits import complain, run_command
+from ktui.tui.cli.exits import Exit, complain, run_command
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.output import is_read
 
 if TYPE_CHECKING:
     from ktui.adapters.cluster.model import ClusterSnapshot
     from ktui.adapters.connections.target import Target
-    from ktui.adapters.problems.book import ProblemsView
-    from ktui.tui.cli.cluster.status_connectors import ConnectorsSeen, Dated
+    from ktui.tui.cli.cluster.status_connectors import Dated
 
 PROBLEMS_SHOWN: Final = 1_000
 PROBLEMS_PRINTED: Final = 20
@@ -82,7 +81,9 @@ def status(
     """One picture of the cluster: what is wrong, worst first, then mode, controller, brokers, counts, partitions.
 
     Exits 0 when it is healthy, 1 with offline or under-min-ISR partitions, without a controller, with a broker
-    missing or a failed connector (--kafka-connect), 2 without a connection or when time ran out before all was read.
+    missing or a failed connector (--kafka-connect), 2 without a connection, when no broker is reachable at its
+    advertised address, or when time ran out before all was read. Problems that the profile ignores and missing
+    brokers that hold no replicas do not count.
     With --strict it exits 1 for whatever is red. With --all-profiles: 2 if one cannot be reached,
     else 1 if one is unhealthy.
     """
@@ -127,14 +128,15 @@ async def _status(
     async with open_cluster(target, counts_hidden=True, ahead=ahead) as cluster:
         while True:
             look = await look_at(target, cluster, watch, dated, groups_s)
-            snapshot, seen = look.snapshot, look.connectors
+            code = look.code(is_strict=is_strict)
             if watch_s is not None and (silence := cluster.silence) is not None:
                 complain(with_advice(silence))
             else:
-                left_out = _left_out(snapshot, groups=groups_s is not None, connectors=seen is not None)
-                _print(snapshot, seen, look.wrong, left_out, as_json=as_json, limit=limit)
+                has_connectors = look.connectors is not None
+                left_out = _left_out(look.snapshot, groups=groups_s is not None, connectors=has_connectors)
+                _print(look, code, left_out, as_json=as_json, limit=limit)
             if watch_s is None or not is_read():
-                return look.code(is_strict=is_strict)
+                return code
             await asyncio.sleep(watch_s)
 
 
@@ -144,25 +146,18 @@ def _left_out(snapshot: ClusterSnapshot, **looked_at: bool) -> Sequence[str]:
     return [part for part, is_seen in looked_at.items() if not is_seen]
 
 
-def _print(
-    snapshot: ClusterSnapshot,
-    seen: ConnectorsSeen | None,
-    wrong: ProblemsView,
-    left_out: Sequence[str],
-    *,
-    as_json: bool,
-    limit: int | None,
-) -> None:
+def _print(look: Look, code: Exit, left_out: Sequence[str], *, as_json: bool, limit: int | None) -> None:
     from ktui.tui.cli.cluster.status_json import status_document
     from ktui.tui.cli.cluster.status_text import status_lines
     from ktui.tui.cli.cluster.status_wrong import wrong_document, wrong_lines
     from ktui.tui.cli.printing import print_json, print_lines
 
+    snapshot, seen, wrong = look.snapshot, look.connectors, look.wrong
     if as_json:
         document = {**status_document(snapshot, limit=limit), **wrong_document(wrong, left_out)}
         print_json({**document, "connectors": None if seen is None else seen.document()})
     else:
         most = PROBLEMS_PRINTED if limit is not None else None
-        first = wrong_lines(wrong, time.time(), limit=most, not_looked_at=left_out)
+        first = wrong_lines(wrong, time.time(), limit=most, not_looked_at=left_out, passes=code is Exit.DONE)
         lines = status_lines(snapshot, limit=most)
         print_lines([*first, *lines, *(() if seen is None else seen.lines())])

@@ -23,7 +23,7 @@ from ktui.adapters.problems.model import Problem, Severity
 from ktui.adapters.watching.day import State, read_day
 from ktui.tui.cli.cluster.status_connectors import Dated
 from ktui.tui.cli.cluster.status_json import controller_document, counts
-from ktui.tui.cli.cluster.status_look import Look, look_at, worst_code
+from ktui.tui.cli.cluster.status_look import Look, look_at, unreachable_listeners, worst_code
 from ktui.tui.cli.cluster.status_wrong import duration
 from ktui.tui.cli.colour import takes_colour
 from ktui.tui.cli.exits import Exit, run_command
@@ -35,7 +35,7 @@ from ktui.tui.cli.text_table import table_lines
 from ktui.tui.clusters.glance import NEEDS_LOGIN, began
 from ktui.tui.problems.document import problem_document
 from ktui.tui.problems.verdict import gaps
-from ktui.tui.problems.words import SEVERITY_TONE, effect_words, what
+from ktui.tui.problems.words import SEVERITY_TONE, effect_words, shell_step, what
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.opening import unattended_target
 from ktui.tui.profiles.profile import Profile
@@ -71,6 +71,7 @@ class Asked:
     seen_at: float | None = None
     """`time.monotonic()` of the last look that was answered."""
     is_told: asyncio.Event = field(default_factory=asyncio.Event)
+    is_strict: bool = False
 
     def tell(self, look: Look | None, error: str | None = None) -> None:
         self.look, self.error = look, error
@@ -92,7 +93,7 @@ class Asked:
             return "unknown"
         if self.look.wrong.worst is not None:
             return "red" if self.look.wrong.worst.severity is Severity.RED else "amber"
-        if self.look.snapshot.is_partial:
+        if self.look.code(is_strict=self.is_strict) is not Exit.DONE:
             return "unknown"
         return "partly known" if self.look.wrong.not_known else "well"
 
@@ -110,7 +111,8 @@ def status_of_all(given: dict[str, Any]) -> NoReturn:
             given[name] = value
     start_log(given["log_file"], given["log_level"])
     config = read_config()
-    clusters = [Asked(profile) for profile in config.profiles.values() if profile.is_in_all_clusters]
+    profiles = (profile for profile in config.profiles.values() if profile.is_in_all_clusters)
+    clusters = [Asked(profile, is_strict=given["is_strict"]) for profile in profiles]
     if not clusters:
         why = (
             "all its profiles say all_clusters = false"
@@ -170,8 +172,12 @@ async def _look_on(asked: Asked, cluster: OpenCluster, groups_s: float | None, w
         except AdapterError as error:
             asked.tell(None, _why(error, cluster.target))
         else:
-            silence = cluster.silence
-            asked.tell(*((look, None) if silence is None else (None, _why(silence, cluster.target))))
+            if (silence := cluster.silence) is not None:
+                asked.tell(None, _why(silence, cluster.target))
+            elif (unreachable := unreachable_listeners(look.wrong)) is not None:
+                asked.tell(None, f"{unreachable.reason}; try: {shell_step(unreachable)}")
+            else:
+                asked.tell(look)
         if watch_s is None:
             return
         await asyncio.sleep(watch_s)

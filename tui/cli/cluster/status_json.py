@@ -22,7 +22,7 @@ def status_document(snapshot: ClusterSnapshot, *, limit: int | None) -> Json:
     problems = list(islice(worst_first(snapshot), limit))
     return {
         "taken_at": iso(snapshot.taken_at),
-        "complete": not snapshot.is_partial,
+        "complete": not snapshot.is_partial and snapshot.listener_fault is None,
         "cluster_id": snapshot.cluster_id,
         "mode": str(snapshot.mode),
         "metadata_version": snapshot.metadata_version,

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from ktui.adapters.live.one_round import OpenCluster
     from ktui.adapters.live.problems import ProblemWatch
     from ktui.adapters.problems.book import ProblemsView
+    from ktui.adapters.problems.model import Problem
     from ktui.tui.cli.cluster.status_connectors import ConnectorsSeen, Dated
 
 
@@ -28,7 +29,11 @@ class Look(NamedTuple):
     wrong: ProblemsView
 
     def code(self, *, is_strict: bool) -> Exit:
-        codes = {verdict(self.snapshot), Exit.DONE if self.connectors is None else self.connectors.verdict}
+        if unreachable_listeners(self.wrong) is not None:
+            return Exit.NO_CONNECTION
+        codes = {verdict(self.snapshot, self.wrong)}
+        if self.connectors is not None and self.connectors.reason is not None:
+            codes.add(Exit.NO_CONNECTION)
         return worst_code(codes | ({_strict_verdict(self.wrong, self.groups)} if is_strict else set()))
 
 
@@ -82,19 +87,45 @@ def worst_code(codes: Collection[Exit]) -> Exit:
     return Exit.UNHEALTHY if Exit.UNHEALTHY in codes else max(codes)
 
 
-def _lacks_controller(snapshot: ClusterSnapshot) -> bool:
-    """There is none, or nobody said anything; who may not know it, or asks a server that does not tell, is not ill."""
-    is_unheard = snapshot.controller is None and snapshot.controller_reason is None
-    return snapshot.has_no_controller or (is_unheard and not snapshot.is_partial)
+def verdict(snapshot: ClusterSnapshot, wrong: ProblemsView | None = None) -> Exit:
+    """Return the exit code without `--strict`. An incomplete snapshot can only prove that the cluster is unhealthy.
 
+    `wrong` is the list of problems that is printed, so what the profile ignores does not count.
+    """
+    from ktui.adapters.live.problems import ProblemWatch
 
-def verdict(snapshot: ClusterSnapshot) -> Exit:
-    """Healthy enough, or not; a picture that is not whole proves only what is bad."""
-    from ktui.adapters.cluster.model import BrokerState
-
-    health = snapshot.topics.health
-    is_missing = any(broker.state is BrokerState.MISSING for broker in snapshot.brokers)
-    is_missing = is_missing or snapshot.is_unanswered
-    if health.offline or health.under_min_isr or is_missing or _lacks_controller(snapshot):
+    if wrong is None:
+        wrong = ProblemWatch().look(snapshot, now=snapshot.taken_at)
+    if unreachable_listeners(wrong) is not None:
+        return Exit.NO_CONNECTION
+    if any(map(_fails_health_check, wrong.problems)) or _is_controller_unreported(snapshot):
         return Exit.UNHEALTHY
-    return Exit.NO_CONNECTION if snapshot.is_partial else Exit.DONE
+    return Exit.NO_CONNECTION if snapshot.is_partial or snapshot.is_unanswered else Exit.DONE
+
+
+def unreachable_listeners(wrong: ProblemsView) -> Problem | None:
+    """Return the problem that no broker is reachable at its advertised address, if it is listed."""
+    from ktui.adapters.problems.model import Act
+
+    return next((problem for problem in wrong.problems if problem.next is Act.CHECK_LISTENERS), None)
+
+
+def _fails_health_check(problem: Problem) -> bool:
+    """Return whether the problem has a documented exit code of 1. A missing broker without replicas is only a note."""
+    from ktui.adapters.problems.model import Kind
+
+    fatal = (
+        Kind.CLUSTER_UNREACHABLE,
+        Kind.NO_CONTROLLER,
+        Kind.BROKER_MISSING,
+        Kind.CONNECTOR_FAILED,
+        Kind.TASK_FAILED,
+    )
+    stops_clients = problem.effect.offline > 0 or problem.effect.refuse_writes > 0
+    return problem.colours and (problem.kind in fatal or stops_clients)
+
+
+def _is_controller_unreported(snapshot: ClusterSnapshot) -> bool:
+    """Return whether there is neither a controller nor a reason for that, such as a missing permission."""
+    is_unreported = snapshot.controller is None and snapshot.controller_reason is None
+    return is_unreported and not snapshot.has_no_controller and not snapshot.is_partial

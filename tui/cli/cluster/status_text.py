@@ -81,7 +81,8 @@ def _brokers(snapshot: ClusterSnapshot) -> Iterator[str]:
     elif snapshot.is_unanswered:
         yield f"Brokers     none of {len(snapshot.brokers)} answers; what is known of them may be out of date"
     else:
-        yield f"Brokers     {up} of {len(snapshot.brokers)} up"
+        unreachable = ", none reachable at its advertised address" if snapshot.listener_fault else ""
+        yield f"Brokers     {up} of {len(snapshot.brokers)} up{unreachable}"
     width = max((len(_address(broker)) for broker in snapshot.brokers), default=0)
     for broker in snapshot.brokers:
         share = snapshot.shares.get(broker.id, BrokerShare())
@@ -96,6 +97,8 @@ def _brokers(snapshot: ClusterSnapshot) -> Iterator[str]:
 
 
 def _state(broker: Broker, snapshot: ClusterSnapshot) -> str:
+    if snapshot.listener_fault and broker.state is BrokerState.UP:
+        return "not reachable"
     return "no answer" if snapshot.is_unanswered and broker.state is BrokerState.UP else str(broker.state)
 
 

@@ -6,7 +6,8 @@ from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
 from ktui.adapters.problems.book import ProblemsView
-from ktui.adapters.problems.model import Problem
+from ktui.adapters.problems.model import Act, Problem
+from ktui.tui.cli.cluster.status_look import unreachable_listeners
 from ktui.tui.cli.colour import takes_colour, toned
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.problems.document import problem_document
@@ -28,10 +29,15 @@ def wrong_document(view: ProblemsView, not_looked_at: Sequence[str]) -> dict[str
 
 
 def wrong_lines(
-    view: ProblemsView, now: float, *, limit: int | None, not_looked_at: Sequence[str] = ()
+    view: ProblemsView,
+    now: float,
+    *,
+    limit: int | None,
+    not_looked_at: Sequence[str] = (),
+    passes: bool = True,
 ) -> Iterator[str]:
-    """`limit` is the most problems that are shown (None: all); ends with an empty line."""
-    yield _headline(view, not_looked_at)
+    """Yield the headline, at most `limit` problems and an empty line. `passes`: whether the exit code is 0."""
+    yield _headline(view, not_looked_at, passes=passes)
     shown = view.problems[:limit]
     if shown:
         title, *rows = table_lines(_TITLES, [_row(problem, now) for problem in shown])
@@ -47,9 +53,13 @@ def wrong_lines(
     yield ""
 
 
-def _headline(view: ProblemsView, not_looked_at: Sequence[str]) -> str:
+def _headline(view: ProblemsView, not_looked_at: Sequence[str], *, passes: bool) -> str:
+    if (unreachable := unreachable_listeners(view)) is not None:
+        return f"Cluster not reachable: {safe(unreachable.reason or '')}"
     not_known = [part for part in view.not_known if part not in not_looked_at]
     rest = f"; not known: {', '.join(map(safe, not_known))}" if not_known else ""
+    if not view.wrong and not passes:
+        return f"Health could not be confirmed{rest}"
     if not view.wrong:
         return f"Nothing is wrong{' as far as known' if rest else ''}{rest}"
     many = len(view.wrong) > 1
@@ -60,6 +70,8 @@ def _row(problem: Problem, now: float) -> tuple[str, ...]:
     """What another problem explains stands further in, below it."""
     does = effect_words(problem.effect)
     reason = "" if problem.reason is None else safe(problem.reason)
+    if problem.next is Act.CHECK_LISTENERS:  # The headline has the reason.
+        reason = "clients here cannot produce or consume"
     return (
         str(problem.severity),
         f"{'' if problem.explained_by is None else '  '}{what(problem)}",

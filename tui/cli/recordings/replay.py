@@ -127,6 +127,7 @@ def go_before_the_problem(player: Player) -> None:
 
 def _picture(player: Player, given: dict[str, Any]) -> int:
     from ktui.adapters.live.problems import ProblemWatch
+    from ktui.adapters.recordings.shown.views import UNREADABLE
     from ktui.tui.cli.cluster.status import verdict
     from ktui.tui.cli.cluster.status_text import status_lines
     from ktui.tui.cli.cluster.status_wrong import wrong_lines
@@ -146,12 +147,16 @@ def _picture(player: Player, given: dict[str, Any]) -> int:
         lines.append(
             f"            Nothing was heard of the cluster then: what follows is {age(silent_s)} older."
         )
-    wrong = player.shown.problems() or ProblemWatch().look(player.snapshot, now=player.at)
-    lines += ["", *wrong_lines(wrong, player.at, limit=PROBLEMS_PRINTED)]
+    wrong = player.shown.problems()
+    if wrong is None:
+        wrong = ProblemWatch().look(player.snapshot, connectors=player.shown.connectors(), now=player.at)
+    code = verdict(player.snapshot, wrong)
+    if _tell_damage(player) or silent_s >= OLD_S or UNREADABLE in wrong.not_known:
+        code = max(code, Exit.UNHEALTHY)
+    lines += ["", *wrong_lines(wrong, player.at, limit=PROBLEMS_PRINTED, passes=code is Exit.DONE)]
     lines += status_lines(player.snapshot, limit=PROBLEMS_PRINTED, is_replay=True)
     print_lines(lines)
-    code = Exit.UNHEALTHY if player.shown.connectors().failed else verdict(player.snapshot)
-    return max(code, Exit.UNHEALTHY) if _tell_damage(player) or silent_s >= OLD_S else code
+    return code
 
 
 def _tell_damage(player: Player) -> bool:

@@ -74,6 +74,16 @@ def test_an_ill_cluster_stands_first_and_makes_the_exit_code(tmp_path: Path) -> 
     assert "nearly full" in first
 
 
+def test_a_cluster_with_unreachable_advertised_addresses_is_not_reachable(tmp_path: Path) -> None:
+    address = closed_port()
+    ports = dict.fromkeys((1, 2, 3), int(address.rpartition(":")[2]))
+    with Foreign(NOTHING_OPTIONAL, elsewhere=ports) as server:
+        done = status(tmp_path, profile("a", server.address), "status", "--all-profiles")
+    row = done.stdout.splitlines()[1]
+    assert (done.returncode, row.split()[:3]) == (2, ["a", "-", "unknown"])
+    assert f"broker 1 advertises {address}" in row
+
+
 @pytest.mark.parametrize(
     ("words", "said"),
     [

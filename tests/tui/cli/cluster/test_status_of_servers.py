@@ -14,6 +14,7 @@ from ktui.adapters.connections.target import Target
 from ktui.tui.cli.cluster.status import _status
 from ktui.tui.cli.exits import Exit
 from tests.support.clusters.foreign import Foreign, refusing
+from tests.support.network.strangers import black_hole
 
 INVALID_REQUEST = 42
 """Nobody tells of the quorum; that is not a trouble."""
@@ -55,9 +56,20 @@ async def test_where_no_broker_is_reached_at_its_own_address_none_is_called_miss
 ) -> None:
     """As from outside of a network: the way there is missing, and not the brokers."""
     with refusing(INVALID_REQUEST, elsewhere=dict.fromkeys((1, 2, 3), closed_port)) as server:
-        code, document, _ = await status_of(server, capsys)
+        code, document, text = await status_of(server, capsys)
     assert {broker["state"] for broker in document["brokers"]} == {"up"}
-    assert code == Exit.DONE
+    assert (code, document["complete"]) == (Exit.NO_CONNECTION, False)
+    assert document["wrong"][0]["key"] == "cluster-unreachable"
+    assert f"broker 1 advertises 127.0.0.1:{closed_port}" in text.splitlines()[0]
+
+
+async def test_advertised_addresses_that_never_respond_are_named(capsys: pytest.CaptureFixture[str]) -> None:
+    with black_hole() as hole, refusing(INVALID_REQUEST) as server:
+        server.elsewhere.update(dict.fromkeys((1, 2, 3), int(hole.address.rpartition(":")[2])))
+        target = Target(bootstrap_servers=(server.address,), timeout_s=2)
+        code = await _status(target, as_json=False, limit=None, watch_s=None, is_strict=True)
+        assert hole.address in capsys.readouterr().out.splitlines()[0]
+    assert code == Exit.NO_CONNECTION
 
 
 async def test_disks_that_fill_up_are_told_where_brokers_tell_of_them(

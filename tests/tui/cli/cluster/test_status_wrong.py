@@ -69,8 +69,11 @@ async def test_a_broker_that_refuses_connections_serves_nothing() -> None:
     async def refusing() -> frozenset[int]:
         return frozenset({2})
 
-    kind = SimpleNamespace(refusing=refusing)
-    asked: Any = SimpleNamespace(_cluster=SimpleNamespace(poll=SimpleNamespace(kind=kind)))
+    async def no_fault() -> None:
+        """The other brokers are reachable."""
+
+    poll = SimpleNamespace(kind=SimpleNamespace(refusing=refusing))
+    asked: Any = SimpleNamespace(_cluster=SimpleNamespace(poll=poll), _listener_fault=no_fault)
     seen = await OpenCluster.as_reached(
         asked, kraft([topic("a", [partition(0, (2,)), partition(1, (1, 2, 3))])])
     )

@@ -1,0 +1,77 @@
+"""Checks that at least one broker is reachable at its advertised address.
+
+A bootstrap address can answer while no advertised address does, for example after a wrong port mapping. The metadata
+then looks healthy, but no client on this machine can produce or consume.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from contextlib import suppress
+from functools import partial
+from typing import Final
+
+from ktui.adapters.cluster.model import UNREACHABLE_LISTENERS
+from ktui.adapters.common.errors import AdapterError, ConnectFailed
+from ktui.adapters.connections.race import first_success
+from ktui.adapters.polling.mode_and_log_dirs import LATE_S, ModePoller
+from ktui.adapters.polling.poller import Poller, PollState
+
+PERIOD_S: Final = 1.0
+PROBE_PERIOD_S: Final = 5.0
+SPREAD_S: Final = 0.5
+"""The connection attempts of one probe start within this time."""
+
+
+class AdvertisedPoller(Poller):
+    """Sends nothing while some broker responds to `ModePoller`, whose timeout is too short to prove the opposite."""
+
+    what, where = UNREACHABLE_LISTENERS
+    is_vital = True
+
+    def __init__(
+        self, state: PollState, versions: ModePoller, bootstrap_error: Callable[[], AdapterError | None]
+    ) -> None:
+        super().__init__(state)
+        self._versions = versions
+        self._bootstrap_error = bootstrap_error
+        self._has_probed = False
+
+    def period_s(self) -> float:
+        return PROBE_PERIOD_S if self._has_probed else PERIOD_S
+
+    async def ask(self) -> None:
+        await self.state.is_oriented.wait()
+        with suppress(TimeoutError):
+            async with asyncio.timeout(LATE_S):
+                await self._versions.first_round.wait()
+        self._has_probed = self._is_in_doubt()
+        if not self._has_probed:
+            return
+        brokers = sorted(self.state.up)
+        attempts = [partial(self._connect, broker) for broker in brokers]
+        try:
+            await first_success(
+                attempts, AdapterError, stagger_s=SPREAD_S / len(brokers), discard=lambda _: None
+            )
+        except ExceptionGroup as group:
+            if self._is_in_doubt():
+                raise AdapterError(self._reason(brokers, group.exceptions[0])) from None
+        else:
+            if self.state.troubled(self.what):
+                self._versions.hurry()
+
+    def _is_in_doubt(self) -> bool:
+        """Return whether only the bootstrap connection works. A complete outage is reported by `BrokersPoller`."""
+        return bool(self.state.up) and self._bootstrap_error() is None and not self._versions.reaches_any
+
+    async def _connect(self, broker: int) -> None:
+        connection = await self.state.pool.open(broker, timeout_s=self.state.target.timeout_s)
+        connection.abort()
+
+    def _reason(self, brokers: list[int], error: Exception) -> str:
+        address = self.state.pool.address_of(brokers[0])
+        why = f"{error.step}: {error.reason}" if isinstance(error, ConnectFailed) else str(error)
+        others = f"; all {len(brokers)} brokers failed" if len(brokers) > 1 else ""
+        return f"broker {brokers[0]} advertises {address}, which is not reachable from here ({why}){others}"

@@ -1,0 +1,58 @@
+"""A cluster whose bootstrap address responds while no advertised address does is not reachable, on every surface."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.connections.target import Target
+from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.problems import ProblemWatch
+from ktui.tui.clusters.glance import Health
+from ktui.tui.problems.verdict import verdict
+from ktui.widgets.text.cells import Tone
+from tests.support.clusters.foreign import BROKERS, MISSING, Foreign, refusing
+from tests.support.network.strangers import closed_port
+from tests.support.patience import PATIENCE_S
+from tests.support.programs.watch_process import WatchProcess
+from tests.tui.clusters.test_known import Knowing, becomes, profile
+from tests.tui.clusters.test_known import knowing as knowing
+
+
+@pytest.fixture
+def server() -> Iterator[Foreign]:
+    port = int(closed_port().rpartition(":")[2])
+    with refusing(MISSING, elsewhere=dict.fromkeys(BROKERS, port)) as server:
+        yield server
+
+
+async def test_the_header_names_the_advertised_address(server: Foreign) -> None:
+    async with open_cluster(Target(bootstrap_servers=(server.address,), timeout_s=PATIENCE_S)) as cluster:
+        snapshot = await cluster.as_reached(await cluster.snapshot())
+    header = verdict(snapshot, ProblemWatch().look(snapshot, now=time.time()))
+    assert (header.words, header.tone) == (
+        f"cannot reach advertised 127.0.0.1:{server.elsewhere[1]}",
+        Tone.BAD,
+    )
+    assert snapshot.topics.health.offline == 0, "other clients may well be served"
+
+
+def test_the_list_of_clusters_names_the_address_until_one_broker_is_reachable(
+    server: Foreign, knowing: Knowing
+) -> None:
+    known = knowing(profile("a", server.address))
+    silent = becomes(known, "a", lambda glance: glance.health is Health.SILENT)
+    assert silent.trouble == f"cannot reach advertised 127.0.0.1:{server.elsewhere[1]}"
+    del server.elsewhere[3]
+    known.by_name["a"].ask_again(with_login=False)
+    becomes(known, "a", lambda glance: glance.is_answering)
+
+
+def test_the_watcher_reports_the_cluster_as_down(server: Foreign, tmp_path: Path) -> None:
+    with WatchProcess(tmp_path, config=profile("a", server.address)) as watch:
+        problem = 'ktui_problem{key="cluster-unreachable",kind="cluster-unreachable",severity="red"}'
+        watch.wait_for({"ktui_up": 0, problem: 1})
+        assert f"advertises 127.0.0.1:{server.elsewhere[1]}" in watch.printed
