@@ -8,9 +8,9 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field
-from typing import Protocol
+from typing import Final, Protocol
 
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.cluster.partitions import led_by
@@ -19,8 +19,14 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, NotSupported, Refused
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.requests.describe_producers import ActiveProducer, describe_producers
-from ktui.adapters.requests.transactions import Transaction, transactions_of
+from ktui.adapters.requests.transactions import Transaction
+from ktui.adapters.transactions.diagnosis import Diagnosis, PartitionProducer, diagnose
+from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionStatus, TransactionVerdict
 from ktui.frozen import frozen
+
+_MOST_SERIOUS_FIRST: Final = (
+    TransactionStatus.HANGING, TransactionStatus.UNKNOWN, TransactionStatus.COMPLETING, TransactionStatus.LIVE,
+)  # fmt: skip
 
 
 class ProducerLinks(Protocol):
@@ -37,6 +43,12 @@ class TopicProducer:
     on: Mapping[int, ActiveProducer]
     transaction: Transaction | None = None
     """None: it has no transactional id, or that is not told."""
+    verdicts: Mapping[int, TransactionVerdict] = field(default_factory=dict)
+    """By partition, for those on which it has an open transaction."""
+
+    def verdict(self, partition: int) -> TransactionVerdict:
+        """Return the verdict on its open transaction on this partition."""
+        return self.verdicts.get(partition, NO_VERDICT)
 
     @property
     def epoch(self) -> int:
@@ -54,6 +66,14 @@ class TopicProducer:
             for index, one in sorted(self.on.items())
             if one.open_since_offset is not None
         }
+
+    @property
+    def open_by_status(self) -> dict[TransactionStatus, dict[int, int]]:
+        """`open_since` grouped by verdict, the most serious first."""
+        found: dict[TransactionStatus, dict[int, int]] = {status: {} for status in _MOST_SERIOUS_FIRST}
+        for index, offset in self.open_since.items():
+            found[self.verdict(index).status][index] = offset
+        return {status: offsets for status, offsets in found.items() if offsets}
 
 
 @frozen
@@ -77,21 +97,41 @@ async def fetch_topic_producers(
     }
     if errors and len(errors) == len(by_leader):
         raise next(iter(errors.values()))
-    found: dict[int, dict[int, ActiveProducer]] = {}
-    for answer in told:
-        if not isinstance(answer, AdapterError):
-            for index, producers in answer.items():
-                for one in producers:
-                    found.setdefault(one.id, {})[index] = one
-    links = (pool.link(broker, Lane.READ, timeout_s=timeout_s) for broker in brokers)
-    transactions = await transactions_of(links, found)
-    listed = [TopicProducer(id_, on, transactions.get(id_)) for id_, on in found.items()]
-    listed.sort(key=lambda one: (not one.open_since, -one.last_write_ms, one.id))
-    faults = (
-        Fault("producers", f"{topic.name}, broker {leader}", str(error), time.time())
-        for leader, error in errors.items()
+    links = {broker: pool.link(broker, Lane.READ, timeout_s=timeout_s) for broker in {*brokers, *by_leader}}
+    active = [
+        PartitionProducer(topic.name, index, one, links[leader])
+        for leader, answer in zip(by_leader, told, strict=True)
+        if not isinstance(answer, AdapterError)
+        for index, producers in answer.items()
+        for one in producers
+    ]
+    diagnosis = await diagnose(links, active)
+    listed = sorted(
+        _by_id(active, diagnosis), key=lambda one: (not one.open_since, -one.last_write_ms, one.id)
     )
-    return TopicProducers(tuple(listed), tuple(faults))
+    # Brokers before 3.0 never report transactional IDs; the verdicts say so where it matters.
+    failed = {broker: one for broker, one in diagnosis.errors.items() if not isinstance(one, NotSupported)}
+    faults = (
+        Fault(what, f"{topic.name}, broker {broker}", str(error), time.time())
+        for what, by_broker in (("producers", errors), ("transactional IDs", failed))
+        for broker, error in by_broker.items()
+    )
+    reasons = dict.fromkeys(one.reason for one in diagnosis.verdicts.values() if one.reason is not None)
+    unknown = (Fault("transaction status", topic.name, reason, time.time()) for reason in reasons)
+    return TopicProducers(tuple(listed), (*unknown, *faults))
+
+
+def _by_id(active: Sequence[PartitionProducer], diagnosis: Diagnosis) -> Iterator[TopicProducer]:
+    found: dict[int, dict[int, ActiveProducer]] = {}
+    verdicts: dict[int, dict[int, TransactionVerdict]] = {}
+    for one in active:
+        is_open = one.key in diagnosis.verdicts
+        producer = one.producer if is_open else one.producer._replace(open_since_offset=None)
+        found.setdefault(producer.id, {})[one.partition] = producer
+    for (_, partition, id_), verdict in diagnosis.verdicts.items():
+        verdicts.setdefault(id_, {})[partition] = verdict
+    for id_, on in found.items():
+        yield TopicProducer(id_, on, diagnosis.transactions.get(id_), verdicts.get(id_, {}))
 
 
 async def _at_leader(

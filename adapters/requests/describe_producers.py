@@ -23,6 +23,8 @@ class ActiveProducer(NamedTuple):
     """Of its newest batch, by the batch's timestamp."""
     open_since_offset: int | None
     """The first record of its open transaction on this partition; None: it has none here."""
+    coordinator_epoch: int = _NONE
+    """Of the last marker that was written for it, or -1. An abort must not use a higher one."""
 
 
 async def describe_producers(
@@ -45,6 +47,7 @@ async def describe_producers(
                 one.last_sequence,
                 one.last_timestamp,
                 None if one.current_txn_start_offset == _NONE else one.current_txn_start_offset,
+                one.coordinator_epoch,
             )
             for one in part.active_producers
         )

@@ -4,12 +4,23 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Collection, Iterable, Sequence
+from typing import Final
 
-from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connections.kio_requests import Api, exchange
 from ktui.adapters.connections.link import Link
-from ktui.adapters.protocol.error_codes import check
+from ktui.adapters.protocol.error_codes import Code, check
 from ktui.frozen import frozen
+
+_MESSAGES: Final[dict[int, str]] = {
+    Code.COORDINATOR_LOAD_IN_PROGRESS: "the transaction coordinator is still loading",
+    Code.NOT_COORDINATOR: "the transaction coordinator has moved to another broker",
+}
+_NEEDS: Final = "Describe on TransactionalId"
+_AFTER_AUTHORIZATION: Final = frozenset({
+    Code.TRANSACTIONAL_ID_NOT_FOUND, Code.NOT_COORDINATOR, Code.COORDINATOR_LOAD_IN_PROGRESS,
+    Code.COORDINATOR_NOT_AVAILABLE,
+})  # fmt: skip
+"""Errors of DescribeTransactions that a broker returns only for an ID that the principal may describe."""
 
 
 @frozen
@@ -25,16 +36,15 @@ class Transaction:
     """After this long the coordinator aborts it."""
     started_at: float | None
     """Seconds since the epoch; None: none is open."""
+    partitions: frozenset[tuple[str, int]] = frozenset()
+    """The partitions that still await a marker. Kafka omits topics that the principal may not describe."""
 
 
 async def transactions_of(links: Iterable[Link], producers: Collection[int]) -> dict[int, Transaction]:
-    """By producer id. Any broker may coordinate them, so all are asked; those that do not tell are passed over."""
+    """Return the transactions that these brokers coordinate, by producer ID. Raises AdapterError if any fails."""
 
     async def ask(link: Link) -> tuple[Transaction, ...]:
-        try:
-            return await describe_transactions(link, await transactional_ids(link, producers))
-        except AdapterError:
-            return ()
+        return await describe_transactions(link, await transactional_ids(link, producers))
 
     told = await asyncio.gather(*map(ask, links if producers else ()))
     return {one.producer_id: one for answer in told for one in answer}
@@ -49,15 +59,18 @@ async def transactional_ids(link: Link, producers: Collection[int]) -> tuple[str
         "transactional_id_pattern": None,
     }
     answer = await exchange(link, Api.LIST_TRANSACTIONS, request)
-    check(answer.error_code)
+    _check(answer.error_code)
     return tuple(str(one.transactional_id) for one in answer.transaction_states)
 
 
 async def describe_transactions(link: Link, ids: Sequence[str]) -> tuple[Transaction, ...]:
-    """Those that are still there and may be described."""
+    """Describe the IDs, skipping those that have expired. Raises AdapterError for any other error."""
     if not ids:
         return ()
     answer = await exchange(link, Api.DESCRIBE_TRANSACTIONS, {"transactional_ids": list(ids)})
+    for one in answer.transaction_states:
+        if one.error_code != Code.TRANSACTIONAL_ID_NOT_FOUND:
+            _check(one.error_code)
     return tuple(
         Transaction(
             str(one.transactional_id),
@@ -66,7 +79,25 @@ async def describe_transactions(link: Link, ids: Sequence[str]) -> tuple[Transac
             one.transaction_state,
             one.transaction_timeout.total_seconds(),
             started if (started := one.transaction_start_time.timestamp()) > 0 else None,
+            frozenset((str(topic.topic), index) for topic in one.topics for index in topic.partitions),
         )
         for one in answer.transaction_states
         if not one.error_code
     )
+
+
+async def may_describe(link: Link, ids: Sequence[str]) -> bool:
+    """Check whether the principal may describe all of these IDs, which need not exist. Any broker can be queried."""
+    if not ids:
+        return True
+    answer = await exchange(link, Api.DESCRIBE_TRANSACTIONS, {"transactional_ids": list(ids)})
+    codes = {one.error_code for one in answer.transaction_states}
+    if Code.TRANSACTIONAL_ID_AUTHORIZATION_FAILED in codes:
+        return False
+    for code in codes - _AFTER_AUTHORIZATION:
+        _check(code)
+    return len(answer.transaction_states) == len(ids)
+
+
+def _check(code: int) -> None:
+    check(code, _MESSAGES.get(code), needs=_NEEDS)

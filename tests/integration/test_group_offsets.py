@@ -78,6 +78,7 @@ def test_who_writes_to_a_topic_and_whose_transaction_is_open(group: Group) -> No
         f"second-of-{group.topic}", "Ongoing"
     )  # fmt: skip
     assert [(one["partition"], one["open_since_offset"]) for one in second["partitions"]] == [(1, 10)]
+    assert second["partitions"][0]["transaction_status"] == "live"
     assert told["faults"] == []
 
 

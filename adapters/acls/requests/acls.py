@@ -25,10 +25,13 @@ _CHANGES: Final = "Alter on Cluster"
 NO_AUTHORIZER: Final = "no authorizer is configured: everybody may do everything"
 
 
-async def describe_acls(link: Link) -> tuple[AclEntry, ...]:
-    """All rules, sorted. Refused SECURITY_DISABLED: there is no authorizer. NotPermitted needs Describe on Cluster."""
+async def describe_acls(link: Link, kind: ResourceKind | None = None) -> tuple[AclEntry, ...]:
+    """Return all ACLs, or those on one resource type, sorted.
+
+    Raises Refused (SECURITY_DISABLED) if there is no authorizer, and NotPermitted without Describe on Cluster.
+    """
     request = {
-        "resource_type_filter": _ANY,
+        "resource_type_filter": _ANY if kind is None else _code(_KINDS, kind),
         "resource_name_filter": None,
         "pattern_type_filter": _ANY,
         "principal_filter": None,

@@ -23,18 +23,21 @@ from ktui.adapters.records.batches.fetch import FetchedTopic
 from ktui.adapters.requests.describe_producers import describe_producers
 from ktui.adapters.requests.log_dirs import describe_log_dirs
 from ktui.adapters.requests.topic_configs import describe_topic_configs
-from ktui.adapters.requests.transactions import transactions_of
+from ktui.adapters.transactions.diagnosis import PartitionProducer, diagnose
+from ktui.adapters.transactions.verdict import TransactionStatus
 
 MOST: Final = 20
 """Partitions that are looked at closer."""
 FRESH_S: Final = 10.0
 """How often we read the next record of a partition in which the group makes progress."""
+_VERDICT_S: Final = 5.0
+"""How long the verdict on an open transaction is reused."""
 _KEPT_S: Final = 60.0
 _BEGINS_S: Final = 10.0
 """For this long after a rebalance a member may ask where to begin."""
 _NEVER_S: Final = 300.0
 """A group that commits nothing for this long keeps its offsets elsewhere: max.poll.interval.ms ends a stuck member."""
-_OPEN: Final = frozenset({"Ongoing", "PrepareCommit", "PrepareAbort"})
+_OPEN: Final = frozenset({TransactionStatus.LIVE, TransactionStatus.COMPLETING})
 _AGE: Final = "retention.ms"
 _SIZE: Final = "retention.bytes"
 _SEGMENT: Final = "segment.bytes"
@@ -54,6 +57,8 @@ class _Holder(NamedTuple):
     stable: int
     seen_at: float
     transaction: OpenTransaction | None
+    checked_at: float
+    """When the verdict was reached. It can change while the last stable offset stays."""
 
 
 class PartitionInspector:
@@ -131,8 +136,13 @@ class PartitionInspector:
         if part.stable == part.end:
             return replace(part, is_read_up=True)
         try:
-            _, seen_at, transaction = await self._holder(snapshot, leader, part)
-            return replace(part, transaction=transaction, held_s=time.monotonic() - seen_at)
+            holder = await self._holder(snapshot, leader, part)
+            held_s, transaction = time.monotonic() - holder.seen_at, holder.transaction
+            if transaction is not None:
+                # A record's timestamp is set by its producer: one that is missing or in the future must not hide it.
+                first_seen = time.time() - held_s
+                transaction = transaction._replace(since=min(transaction.since or first_seen, first_seen))
+            return replace(part, transaction=transaction, held_s=held_s)
         except AdapterError as error:
             unknown[f"open transaction on {part.topic}-{part.index}"] = str(error)
             return part
@@ -178,13 +188,16 @@ class PartitionInspector:
     async def _holder(self, snapshot: ClusterSnapshot, leader: int, part: PartFacts) -> _Holder:
         assert part.stable is not None
         known = self._holders.get(part.key)
-        if known is not None and known.stable == part.stable:
+        if known is not None and known.stable != part.stable:
+            known = None
+        if known is not None and time.monotonic() - known.checked_at < _VERDICT_S:
             return known
         up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
         links = {broker: self._pool.link(broker, Lane.BULK, timeout_s=self._timeout_s) for broker in up}
         link = self._pool.link(leader, Lane.BULK, timeout_s=self._timeout_s)
-        found = await holder_of(link, list(links.values()), part.topic, part.index)
-        self._holders[part.key] = _Holder(part.stable, time.monotonic(), found)
+        found = await holder_of(link, links, part.topic, part.index)
+        now = time.monotonic()
+        self._holders[part.key] = _Holder(part.stable, now if known is None else known.seen_at, found, now)
         return self._holders[part.key]
 
     async def _read_retention(
@@ -245,9 +258,12 @@ def _is_new(part: PartFacts) -> bool:
 
 # Whose open transaction holds up the readers of a partition.
 async def holder_of(
-    leader: Link, coordinators: Sequence[Link], topic: str, partition: int
+    leader: Link, coordinators: Mapping[int, Link] | Sequence[Link], topic: str, partition: int
 ) -> OpenTransaction | None:
-    """The transaction with the first open record there; None: it has ended by now. AdapterError."""
+    """Return the oldest open transaction of the partition, or None if it has ended. Raises AdapterError.
+
+    `coordinators` are all brokers by ID. Without the IDs, a transaction can never be shown to be hanging.
+    """
     told = (await describe_producers(leader, {topic: [partition]}))[topic, partition]
     if isinstance(told, Refused):
         raise told
@@ -255,10 +271,21 @@ async def holder_of(
     if not open_ones:
         return None
     offset, producer = min(open_ones)
-    known = (await transactions_of(coordinators, {producer.id})).get(producer.id)
-    if known is None or known.state not in _OPEN:
-        return OpenTransaction(producer.id, offset, producer.last_write_ms / 1000)
-    return OpenTransaction(producer.id, offset, known.started_at, known.transactional_id, known.timeout_s)
+    if not isinstance(coordinators, Mapping):
+        coordinators = dict(enumerate(coordinators, -len(coordinators)))
+    diagnosis = await diagnose(coordinators, [PartitionProducer(topic, partition, producer, leader)])
+    verdict = diagnosis.verdicts.get((topic, partition, producer.id))
+    if verdict is None:
+        return None
+    known = diagnosis.transactions.get(producer.id)
+    name = None if known is None else known.transactional_id
+    if known is not None and verdict.status in _OPEN:
+        return OpenTransaction(
+            producer.id, offset, known.started_at, name, known.timeout_s, verdict, known.state
+        )
+    # Any start time and timeout at the coordinator belong to another transaction of this producer.
+    last_write = producer.last_write_ms / 1000 if producer.last_write_ms >= 0 else None
+    return OpenTransaction(producer.id, offset, last_write, name, verdict=verdict)
 
 
 # When a topic's oldest records are deleted: by their age, and by the size of their partition.

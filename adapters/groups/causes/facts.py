@@ -12,6 +12,7 @@ from statistics import median
 from typing import Final, NamedTuple
 
 from ktui.adapters.groups.model import EMPTY_STATES, NEAR_START, Member, PartKey
+from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionVerdict
 
 HABIT: Final = 20
 """The newest commits, which tell how a group commits."""
@@ -60,9 +61,12 @@ class OpenTransaction(NamedTuple):
     """Its first record on the partition."""
     since: float | None
     transactional_id: str | None = None
-    """None: no coordinator has it open, so that it never ends by itself, or this principal may not see it."""
+    """None: no coordinator reported the producer."""
     timeout_s: float | None = None
     """Its coordinator ends it after this time."""
+    verdict: TransactionVerdict = NO_VERDICT
+    state: str | None = None
+    """The coordinator's state of a live or completing transaction, such as PrepareCommit."""
 
 
 class Roster(NamedTuple):

@@ -14,6 +14,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NoAnswer, NotPermitted, NotSupported
 from ktui.adapters.connections.link import Lane, Link, VersionRange
 from ktui.adapters.polling.topic_producers import fetch_topic_producers
+from ktui.adapters.transactions.verdict import TransactionStatus
 from tests.adapters.connections.scripted_link import ScriptedLink, response
 
 DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS = 61, 65, 66
@@ -63,7 +64,8 @@ class Silent:
 async def test_producers_with_their_partitions_and_open_transactions() -> None:
     listed = {"transaction_states": [{"transactional_id": "payer", "producer_id": 7}]}
     seen = {
-        "transactional_id": "payer", "producer_id": 7, "transaction_state": "Ongoing", "topics": [],
+        "transactional_id": "payer", "producer_id": 7, "transaction_state": "Ongoing",
+        "topics": [{"topic": "orders", "partitions": (2,)}],
         "transaction_start_time": datetime(2026, 1, 31, tzinfo=UTC),
     }  # fmt: skip
     coordinator = [(LIST_TRANSACTIONS, listed), (DESCRIBE_TRANSACTIONS, {"transaction_states": [seen]})]
@@ -79,6 +81,7 @@ async def test_producers_with_their_partitions_and_open_transactions() -> None:
     assert (first.epoch, first.open_since) == (5, {2: 12})
     assert first.transaction is not None
     assert first.transaction.transactional_id == "payer"
+    assert first.verdict(2).status is TransactionStatus.LIVE
     assert told.faults == ()
 
 
@@ -89,7 +92,8 @@ async def test_one_silent_leader_costs_only_its_partitions() -> None:
     assert [one.id for one in told.producers] == [7]
     assert [(fault.where, fault.reason) for fault in told.faults] == [
         ("orders, broker 2", "did not answer in 5 s")
-    ]
+    ] * 2
+    assert [fault.what for fault in told.faults] == ["producers", "transactional IDs"]
 
 
 async def test_where_nothing_is_told_it_says_why() -> None:

@@ -6,9 +6,14 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from ktui.adapters.common.errors import NotPermitted, NotSupported
+from ktui.adapters.common.errors import NotPermitted, NotSupported, Refused
 from ktui.adapters.requests.describe_producers import ActiveProducer, describe_producers
-from ktui.adapters.requests.transactions import Transaction, describe_transactions, transactional_ids
+from ktui.adapters.requests.transactions import (
+    Transaction,
+    describe_transactions,
+    transactional_ids,
+    transactions_of,
+)
 from tests.adapters.connections.scripted_link import scripted
 
 AT = datetime(2026, 1, 31, 12, tzinfo=UTC)
@@ -20,7 +25,7 @@ async def test_producers_of_two_partitions() -> None:
         "producer_epoch": 2,
         "last_sequence": 4,
         "last_timestamp": 1_000,
-        "coordinator_epoch": 0,
+        "coordinator_epoch": 3,
     }
     open_one = {**told, "current_txn_start_offset": 12}
     idle = {**told, "producer_id": 8, "current_txn_start_offset": -1}
@@ -30,7 +35,10 @@ async def test_producers_of_two_partitions() -> None:
     ]
     link = scripted(61, 0, {"topics": [{"name": "orders", "partitions": parts}]})
     found = await describe_producers(link, {"orders": [0, 1]})
-    assert found["orders", 0] == (ActiveProducer(7, 2, 4, 1_000, 12), ActiveProducer(8, 2, 4, 1_000, None))
+    assert found["orders", 0] == (
+        ActiveProducer(7, 2, 4, 1_000, 12, 3),
+        ActiveProducer(8, 2, 4, 1_000, None, 3),
+    )
     refused = found["orders", 1]
     assert isinstance(refused, NotPermitted)
     assert "Read on topic orders" in str(refused)
@@ -48,13 +56,24 @@ async def test_transactions_of_producers() -> None:
         "transaction_state": "Ongoing",
         "transaction_timeout": timedelta(minutes=1),
         "transaction_start_time": AT,
-        "topics": [],
+        "topics": [{"topic": "orders", "partitions": (0, 2)}],
     }
     gone = {**seen, "transactional_id": "gone", "error_code": 105}
     link = scripted(65, 0, {"transaction_states": [seen, gone]})
     assert await describe_transactions(link, ["billing", "gone"]) == (
-        Transaction("billing", 7, 2, "Ongoing", 60.0, AT.timestamp()),
+        Transaction(
+            "billing", 7, 2, "Ongoing", 60.0, AT.timestamp(), frozenset({("orders", 0), ("orders", 2)})
+        ),
     )
+
+
+async def test_errors_of_a_coordinator_are_raised() -> None:
+    loading = scripted(66, 1, {"error_code": 14})
+    with pytest.raises(Refused, match="the transaction coordinator is still loading"):
+        await transactions_of([loading], {7})
+    denied = {"transactional_id": "billing", "error_code": 53, "transaction_start_time": AT}
+    with pytest.raises(NotPermitted, match="Describe on TransactionalId"):
+        await describe_transactions(scripted(65, 0, {"transaction_states": [denied]}), ["billing"])
 
 
 async def test_brokers_that_are_too_old() -> None:

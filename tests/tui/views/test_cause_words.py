@@ -21,12 +21,16 @@ from ktui.adapters.groups.causes.finding import (
     Nobody,
     StandsStill,
 )
+from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from ktui.tui.views.causes.words import TITLES, all_is_well, evidence, place, without_masked_keys
 from tests.adapters.groups.causes.made_facts import NOW as NOW_THERE
 from tests.adapters.groups.causes.made_facts import commits, group, part, unread
 from tests.tui.builders import NOW
 
-HELD_BY = OpenTransaction(7, 12, NOW - 60, "billing-tx", 90.0)
+LIVE = OpenTransaction(7, 12, NOW - 60, "billing-tx", 90.0, TransactionVerdict(TransactionStatus.LIVE))
+HANGING = OpenTransaction(
+    7, 12, NOW - 60, "billing-tx", verdict=TransactionVerdict(TransactionStatus.HANGING)
+)
 
 
 @pytest.mark.parametrize(
@@ -37,9 +41,12 @@ HELD_BY = OpenTransaction(7, 12, NOW - 60, "billing-tx", 90.0)
         (LagCause.STUCK_RECORD, StandsStill(2, "app-1", is_pause_known=False), "to tell whether it commits seldom"),
         (LagCause.STUCK_RECORD, StandsStill(2, "app-1", has_begun=False),
          "committed nothing of it for 1m, and 2 records"),
-        (LagCause.OPEN_TRANSACTION, HeldUp(HELD_BY, 4), "It is aborted in 30s"),
-        (LagCause.OPEN_TRANSACTION, HeldUp(HELD_BY, 4), "--topic orders --partition 2 --start-offset 12"),
-        (LagCause.OPEN_TRANSACTION, HeldUp(OpenTransaction(7, 12, None), 4), "may never end by itself"),
+        (LagCause.OPEN_TRANSACTION, HeldUp(LIVE, 4), "It times out in 30s"),
+        (LagCause.OPEN_TRANSACTION, HeldUp(LIVE._replace(timeout_s=55.0), 4), "It has timed out"),
+        (LagCause.OPEN_TRANSACTION, HeldUp(LIVE._replace(timeout_s=2_147_483.647), 4), "It has no timeout"),
+        (LagCause.OPEN_TRANSACTION, HeldUp(HANGING, 4), "--topic orders --partition 2 --start-offset 12"),
+        (LagCause.OPEN_TRANSACTION, HeldUp(HANGING, 4), "permanently hides its records on this partition"),
+        (LagCause.OPEN_TRANSACTION, HeldUp(OpenTransaction(7, 12, None), 4), "live or hanging is unknown: the"),
         (LagCause.MEMBERS_COME_AND_GO, Left("app-1 (10.0.0.1)", 5, 60.0), "left 5 times in 1m"),
         (LagCause.TOO_FEW_MEMBERS, FallsBehind(90, 30, 1, 6, 3), "by 1 member for 6 partitions; 3 would keep up"),
         (LagCause.HOT_PARTITION, FallsBehind(90, 30, 3, 3, share=0.9, key_share=0.8), "80% of them have the same"),
@@ -61,6 +68,14 @@ def test_evidence_is_a_sentence(cause: LagCause, told: Evidence, said: str) -> N
     assert said in evidence(finding, NOW)
     assert TITLES[cause]
     assert place(finding) == "orders-2 @ 12"
+
+
+@pytest.mark.parametrize("status", TransactionStatus)
+def test_only_a_hanging_transaction_gets_the_abort_command(status: TransactionStatus) -> None:
+    transaction = LIVE._replace(verdict=TransactionVerdict(status))
+    text = evidence(Finding(LagCause.OPEN_TRANSACTION, HeldUp(transaction, 4), "orders", 2, 12), NOW)
+    is_hanging = status is TransactionStatus.HANGING
+    assert ("kafka-transactions.sh" in text, "Do not abort" in text) == (is_hanging, not is_hanging)
 
 
 def test_names_from_the_cluster_are_made_safe() -> None:

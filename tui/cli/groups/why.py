@@ -10,7 +10,7 @@ from typing import Any, Final
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.connections.target import Target
 from ktui.adapters.groups.causes.facts import GroupFacts
-from ktui.adapters.groups.causes.finding import Finding
+from ktui.adapters.groups.causes.finding import Finding, HeldUp
 from ktui.adapters.groups.causes.inspection import Inspection
 from ktui.adapters.groups.causes.rules import judge
 from ktui.adapters.groups.causes.unsettled import LONGEST_S
@@ -69,6 +69,7 @@ def why_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:
                 "offset": one.offset,
                 "key": plain_json(one.key),
                 "producer_id": one.producer_id,
+                "transaction_status": _transaction_status(one),
                 "since": _moment(one.since),
                 "evidence": evidence(one, facts.now),
             }
@@ -76,6 +77,11 @@ def why_document(facts: GroupFacts, found: Sequence[Finding]) -> Json:
         ],
         "unknown": [*(f"{what}: {reason}" for what, reason in facts.unknown.items()), *doubts],
     }
+
+
+def _transaction_status(finding: Finding) -> str | None:
+    held_up = finding.evidence
+    return str(held_up.transaction.verdict.status) if isinstance(held_up, HeldUp) else None
 
 
 def why_lines(facts: GroupFacts, found: Sequence[Finding], width: int | None = None) -> Iterator[str]:

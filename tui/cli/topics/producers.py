@@ -67,6 +67,9 @@ def _document(one: TopicProducer) -> dict[str, Any]:
                 "last_sequence": seen.last_sequence,
                 "last_write": _time(seen.last_write_ms),
                 "open_since_offset": seen.open_since_offset,
+                "transaction_status": None
+                if seen.open_since_offset is None
+                else str(one.verdict(index).status),
             }
             for index, seen in sorted(one.on.items())
         ],
@@ -93,5 +96,9 @@ def _lines(told: TopicProducers) -> Iterator[str]:
 
 
 def open_text(one: TopicProducer) -> str:
-    """`0 from 1,234, 3 from 77`: partitions, each with its first offset; `-` for none."""
-    return ", ".join(f"{index} from {number(offset)}" for index, offset in one.open_since.items()) or "-"
+    """Format as `0 from 1,234, 3 from 77 (live)`: partitions with their first open offset, and the status."""
+    texts = (
+        ", ".join(f"{index} from {number(offset)}" for index, offset in offsets.items()) + f" ({status})"
+        for status, offsets in one.open_by_status.items()
+    )
+    return "; ".join(texts) or "-"

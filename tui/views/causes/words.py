@@ -8,7 +8,7 @@ from typing import Final
 
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import Masks
-from ktui.adapters.groups.causes.facts import GroupFacts
+from ktui.adapters.groups.causes.facts import GroupFacts, OpenTransaction
 from ktui.adapters.groups.causes.finding import (
     Beyond,
     BrokerFails,
@@ -25,10 +25,13 @@ from ktui.adapters.groups.causes.finding import (
 from ktui.adapters.groups.causes.standing import has_paused
 from ktui.adapters.groups.causes.unsettled import LONGEST_S, is_unsettled
 from ktui.adapters.groups.model import PartKey
+from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.text.formats import age, counted, number, rate
 from ktui.tui.text.sanitise import safe
 
 _LONGEST_KEY: Final = 60
+_NO_TIMEOUT_S: Final = (2**31 - 1) / 1000
+"""The timeout of a transaction that takes part in a two-phase commit (KIP-939)."""
 _NAMED: Final = 3
 """Partitions in one sentence."""
 TITLES: Final[Mapping[LagCause, str]] = {
@@ -147,22 +150,50 @@ def _held_up(told: HeldUp, finding: Finding, now: float) -> str:
         if name is None
         else f"{safe(name)} (producer {held_by.producer_id})"
     )
-    opened = "" if held_by.since is None else f" for {age(now - held_by.since)}"
-    if name is None:
-        end = "No coordinator tells of it, so it may never end by itself."
-    elif held_by.since is not None and held_by.timeout_s is not None:
-        left_s = max(0.0, held_by.since + held_by.timeout_s - now)
-        end = f"It is aborted in {age(left_s)}, or when its producer starts again."
-    else:
-        end = "It is aborted when its producer starts again."
-    command = (
-        f"kafka-transactions.sh --bootstrap-server … abort --topic {safe(finding.topic or '')}"
-        f" --partition {finding.partition} --start-offset {finding.offset}"
-    )
+    opened = "is open" if held_by.since is None else f"has been open for {age(now - held_by.since)}"
     return (
-        f"The transaction of {whose} has been open{opened}; readers of committed records wait before"
-        f" {counted(told.waiting, 'offset')}. {end} At once: {command}"
+        f"The transaction of {whose} {opened} and holds back {counted(told.waiting, 'offset')} from"
+        f" read_committed consumers. {_transaction_advice(held_by, finding, now)}"
     )
+
+
+def _transaction_advice(transaction: OpenTransaction, finding: Finding, now: float) -> str:
+    """Explain the verdict and what to do. Only a hanging transaction gets the abort command."""
+    match transaction.verdict.status:
+        case TransactionStatus.LIVE:
+            return (
+                f"It is live: its producer can still commit it. {_timeout(transaction, now)} Wait, or check the"
+                " producer. Do not abort it manually: that would break its atomicity."
+            )
+        case TransactionStatus.COMPLETING:
+            return (
+                f"It is completing ({safe(transaction.state or '')}), but the coordinator has not written the marker"
+                " yet. Check that the partition has a leader and enough in-sync replicas. Do not abort it manually."
+            )
+        case TransactionStatus.UNKNOWN:
+            return (
+                f"Whether it is live or hanging is unknown: {safe(transaction.verdict.reason or '')}."
+                " Do not abort it manually: that would break the atomicity of a live transaction."
+            )
+        case TransactionStatus.HANGING:
+            return (
+                "It is hanging: no coordinator will end it. Aborting it permanently hides its records on this"
+                " partition from read_committed consumers, even if it was committed on other partitions. To abort"
+                " it, stop its producer, check that it is still hanging, then run: kafka-transactions.sh"
+                f" --bootstrap-server … abort --topic {safe(finding.topic or '')} --partition {finding.partition}"
+                f" --start-offset {transaction.offset}"
+            )
+
+
+def _timeout(transaction: OpenTransaction, now: float) -> str:
+    if transaction.since is None or transaction.timeout_s is None:
+        return "The coordinator aborts it when it times out."
+    if transaction.timeout_s >= _NO_TIMEOUT_S:
+        return "It has no timeout."
+    left_s = transaction.since + transaction.timeout_s - now
+    if left_s <= 0:
+        return "It has timed out, so the coordinator is about to abort it."
+    return f"It times out in {age(left_s)}, and the coordinator then aborts it."
 
 
 def _falls_behind(told: FallsBehind, finding: Finding) -> str:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.text.formats import age, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import Times
@@ -39,23 +40,28 @@ def _name(one: TopicProducer) -> str:
 
 def _row(one: TopicProducer, times: Times, now: float) -> Row:
     last = _NONE if one.last_write_ms < 0 else times.exact(one.last_write_ms / 1000, now)
-    is_open = bool(one.open_since)
+    statuses = one.open_by_status
+    tone = Tone.BAD if TransactionStatus.HANGING in statuses else Tone.WARN if statuses else Tone.MUTED
     cells = (
         Run(str(one.id)),
         Run(safe(_name(one)), Tone.MUTED if one.transaction is None else Tone.NORMAL),
         Run(number(len(one.on)), Tone.MUTED),
         Run(last, Tone.MUTED),
-        Run(_open_words(one, now), Tone.WARN if is_open else Tone.MUTED),
+        Run(_open_words(one, now), tone),
         Run(str(one.epoch), Tone.MUTED),
     )
     return Row(one.id, cells)
 
 
 def _open_words(one: TopicProducer, now: float) -> str:
-    """`12s: 1 from 200, 2 from 200`: since when, then partitions with their first open offset."""
-    places = [f"{index} from {number(offset)}" for index, offset in one.open_since.items()]
-    if not places:
-        return _NONE
+    """Format as `live 12s: 1 from 200, 2 from 200`: status and age, then partitions with their first open offset."""
     started = None if one.transaction is None else one.transaction.started_at
-    since = "" if started is None else f"{age(max(0.0, now - started))}: "
-    return since + ", ".join(places[:_MOST_NAMED]) + (", …" if len(places) > _MOST_NAMED else "")
+    texts = []
+    for status, offsets in one.open_by_status.items():
+        # The coordinator's start time says nothing about a transaction that the coordinator does not list.
+        is_listed = status in (TransactionStatus.LIVE, TransactionStatus.COMPLETING)
+        since = f" {age(max(0.0, now - started))}" if is_listed and started is not None else ""
+        places = [f"{index} from {number(offset)}" for index, offset in offsets.items()]
+        more = ", …" if len(places) > _MOST_NAMED else ""
+        texts.append(f"{status}{since}: {', '.join(places[:_MOST_NAMED])}{more}")
+    return "; ".join(texts) or _NONE

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from math import inf
 from typing import Any
 
 import pytest
@@ -13,8 +15,9 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NoAnswer, Refused
 from ktui.adapters.groups.causes import closer as module
 from ktui.adapters.groups.causes.closer import Kept, PartitionInspector
-from ktui.adapters.groups.causes.facts import PartFacts, Unread
+from ktui.adapters.groups.causes.facts import OpenTransaction, PartFacts, Unread
 from ktui.adapters.groups.causes.unread_records import Next
+from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
 
 PART = PartFacts(TOPIC, 0, committed=10, start=0, end=100, stable=100)
@@ -79,3 +82,28 @@ async def test_partitions_that_the_group_has_no_more_are_forgotten(
 
 def snapshot() -> ClusterSnapshot:
     return snapshot_of({1: Address("127.0.0.1", 1)})
+
+
+async def test_the_verdict_on_a_transaction_is_refreshed_while_it_stays_open(
+    monkeypatch: pytest.MonkeyPatch, clock: list[float]
+) -> None:
+    statuses = [TransactionStatus.HANGING, TransactionStatus.LIVE]
+    pending = list(statuses)
+
+    async def holder_of(*_: object) -> OpenTransaction:
+        in_the_future = time.time() + 3_600
+        return OpenTransaction(7, 10, in_the_future, verdict=TransactionVerdict(pending.pop(0)))
+
+    async def next_record(*_: object, **__: object) -> Next:
+        return Next(None)
+
+    answers(monkeypatch, Kept())
+    monkeypatch.setattr(module, "holder_of", holder_of)
+    monkeypatch.setattr(module, "next_record", next_record)
+    closer = PartitionInspector(Pool(), timeout_s=5)  # type: ignore[arg-type]
+    for status, held_s in zip(statuses, (0.0, 20.0), strict=True):
+        (part,), _ = await closer.look(snapshot(), [replace(PART, stable=10)], None)
+        assert part.transaction is not None
+        assert (part.transaction.verdict.status, part.held_s) == (status, held_s)
+        assert (part.transaction.since or inf) <= time.time() - held_s
+        clock[0] += 20

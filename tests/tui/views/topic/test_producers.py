@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from types import SimpleNamespace
 from typing import Any
 
@@ -13,6 +14,7 @@ from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducer, TopicProducers
 from ktui.adapters.requests.describe_producers import ActiveProducer
 from ktui.adapters.requests.transactions import Transaction
+from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from ktui.tui.actions.page_stack import Place, ScreenName
 from tests.tui.builders import NOW, small
 from tests.tui.harness import Console, console
@@ -22,6 +24,7 @@ WRITER = TopicProducer(
     7,
     {1: ActiveProducer(7, 2, 0, AT_MS, 1_234), 4: ActiveProducer(7, 2, 0, AT_MS, None)},
     Transaction("payer", 7, 2, "Ongoing", 60.0, NOW - 90),
+    {1: TransactionVerdict(TransactionStatus.LIVE)},
 )
 
 
@@ -49,7 +52,17 @@ async def test_open_transactions_are_told_with_their_age_and_offset(monkeypatch:
         await show(ui)
         line = ui.line_with("payer")
         assert line.split()[:3] == ["7", "payer", "2"]
-        assert "1m: 1 from 1,234" in line
+        assert "live 1m: 1 from 1,234" in line
+
+
+async def test_a_hanging_transaction_does_not_get_the_age_of_a_newer_one(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    hanging = replace(WRITER, verdicts={1: TransactionVerdict(TransactionStatus.HANGING)})
+    answer(monkeypatch, TopicProducers((hanging,)))
+    async with console(small(), cluster=SimpleNamespace(pool=None)) as ui:
+        await show(ui)
+        assert "hanging: 1 from 1,234" in ui.line_with("payer")
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,92 @@
+"""Decide whether a transaction that is open on a partition is live, completing or hanging. Pure.
+
+Only a hanging transaction may be aborted by writing a marker. Neither `kafka-transactions.sh abort` nor the broker
+consults the coordinator, so aborting any other one discards the records of one partition while the rest is committed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import field
+from enum import StrEnum
+from typing import TYPE_CHECKING, Final
+
+from ktui.frozen import frozen
+
+if TYPE_CHECKING:
+    from ktui.adapters.requests.describe_producers import ActiveProducer
+    from ktui.adapters.requests.transactions import Transaction
+
+_ONGOING: Final = "Ongoing"
+_COMPLETING: Final = frozenset({"PrepareCommit", "PrepareAbort", "PrepareEpochFence"})
+_ENDED: Final = frozenset({"Empty", "CompleteCommit", "CompleteAbort"})
+NOT_QUERIED: Final = "the transaction coordinators were not queried"
+
+
+class TransactionStatus(StrEnum):
+    """The values appear in JSON output."""
+
+    LIVE = "live"
+    """Its producer can still commit it, and its coordinator aborts it when it times out."""
+    COMPLETING = "completing"
+    """Its coordinator has decided the outcome and is writing the markers."""
+    HANGING = "hanging"
+    """No coordinator will end it."""
+    UNKNOWN = "unknown"
+
+
+@frozen
+class TransactionVerdict:
+    """The status of one producer's open transaction on one partition."""
+
+    status: TransactionStatus
+    reason: str | None = None
+    """Why the status is unknown."""
+
+
+NO_VERDICT: Final = TransactionVerdict(TransactionStatus.UNKNOWN, NOT_QUERIED)
+
+
+@frozen
+class CoordinatorView:
+    """What the transaction coordinators report about some producers, and what may be missing from it."""
+
+    transactions: Mapping[int, Transaction] = field(default_factory=dict)
+    """By producer ID."""
+    incomplete_reason: str | None = NOT_QUERIED
+    """None only if the leader of every partition of `__transaction_state` responded without an error."""
+    hidden_reason: str | None = NOT_QUERIED
+    """None only if the principal may describe every transactional ID: ListTransactions silently omits the others."""
+
+
+def judge_transaction(
+    partition: tuple[str, int], producer: ActiveProducer, view: CoordinatorView, *, is_still_open: bool
+) -> TransactionVerdict:
+    """Return the verdict on the transaction that `producer` has open on `partition`.
+
+    `producer` must have been read before `view`. `is_still_open` says that the partition's leader reported the same
+    epoch and start offset again afterwards: a transaction that ends in between would look like a hanging one.
+    """
+    transaction = view.transactions.get(producer.id)
+    if transaction is not None and partition in transaction.partitions:
+        if transaction.state == _ONGOING:
+            return TransactionVerdict(TransactionStatus.LIVE)
+        if transaction.state in _COMPLETING:
+            return TransactionVerdict(TransactionStatus.COMPLETING)
+        return _unknown(f"its coordinator lists the partition in the unexpected state {transaction.state}")
+    if view.incomplete_reason is not None:
+        return _unknown(view.incomplete_reason)
+    if transaction is None:
+        if view.hidden_reason is not None:
+            return _unknown(view.hidden_reason)
+    elif transaction.state not in {_ONGOING, *_COMPLETING, *_ENDED}:
+        return _unknown(f"its coordinator reports the unexpected state {transaction.state}")
+    elif transaction.producer_epoch < producer.epoch:
+        return _unknown("its coordinator reports an older producer epoch than the partition")
+    if not is_still_open:
+        return _unknown("the partition's leader did not confirm that it is still open")
+    return TransactionVerdict(TransactionStatus.HANGING)
+
+
+def _unknown(reason: str) -> TransactionVerdict:
+    return TransactionVerdict(TransactionStatus.UNKNOWN, reason)

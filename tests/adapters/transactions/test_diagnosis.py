@@ -1,0 +1,118 @@
+"""Coordinators that fail, move or lag never make a transaction look like a hanging one."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from copy import deepcopy
+from dataclasses import dataclass, field
+from datetime import UTC, datetime
+from typing import Any
+
+import pytest
+
+from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.connections.link import VersionRange
+from ktui.adapters.requests.describe_producers import ActiveProducer
+from ktui.adapters.transactions.diagnosis import PartitionProducer, diagnose
+from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
+from tests.adapters.connections.scripted_link import Sent, response
+
+METADATA = 3
+EPOCH = datetime.fromtimestamp(0, UTC)
+VERSIONS = {
+    METADATA: 9, Api.DESCRIBE_ACLS: 2, Api.DESCRIBE_PRODUCERS: 0, Api.DESCRIBE_TRANSACTIONS: 0,
+    Api.LIST_TRANSACTIONS: 0,
+}  # fmt: skip
+SECURITY_DISABLED, NOT_FOUND, LOADING, NOT_LEADER, TOPIC_DENIED = 54, 105, 14, 6, 29
+
+
+@dataclass(eq=False)
+class Broker:
+    """Has no authorizer and knows no transactional ID; producer 7 has a transaction open on orders-0."""
+
+    coordinators: list[Sequence[int]] = field(default_factory=lambda: [(1, 2), (1, 2)])
+    """The leaders of __transaction_state in each Metadata response."""
+    hidden_topic: str | None = None
+    list_error: int = 0
+    producers_error: int = 0
+    open_offset: int = 12
+    is_silent: bool = False
+    lacks: int | None = None
+
+    async def versions(self) -> Mapping[int, VersionRange]:
+        if self.is_silent:
+            raise NoAnswer("no answer within 5 s")
+        return {api: VersionRange(version, version) for api, version in VERSIONS.items() if api != self.lacks}
+
+    async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
+        return response(
+            api_key, version, self._respond(api_key, Sent(api_key, version, body, is_flexible).read())
+        )
+
+    def _respond(self, api: int, request: Any) -> Mapping[str, Any]:
+        if api == METADATA:
+            parts = [
+                {"partition_index": index, "leader_id": leader, "replica_nodes": (1, 2), "isr_nodes": (1, 2)}
+                for index, leader in enumerate(self.coordinators.pop(0))
+            ]
+            topics = [
+                {"name": one.name, "error_code": TOPIC_DENIED}
+                if one.name == self.hidden_topic
+                else {"name": one.name, "partitions": parts}
+                for one in request.topics
+            ]
+            return {"brokers": [{"node_id": 1, "host": "127.0.0.1", "port": 1}], "topics": topics}
+        if api == Api.DESCRIBE_TRANSACTIONS:
+            states = [
+                {"error_code": NOT_FOUND, "transaction_start_time": EPOCH} for _ in request.transactional_ids
+            ]
+            return {"transaction_states": states}
+        if api == Api.DESCRIBE_PRODUCERS:
+            producer = {"producer_id": 7, "producer_epoch": 2, "current_txn_start_offset": self.open_offset}
+            part = {"error_code": self.producers_error, "active_producers": [producer]}
+            return {"topics": [{"name": "orders", "partitions": [part]}]}
+        return {"error_code": SECURITY_DISABLED if api == Api.DESCRIBE_ACLS else self.list_error}
+
+
+async def verdict(*brokers: Broker) -> TransactionVerdict | None:
+    producer = PartitionProducer("orders", 0, ActiveProducer(7, 2, 0, 1_000, 12), brokers[0])
+    return (await diagnose(dict(enumerate(brokers, 1)), [producer])).verdicts.get(producer.key)
+
+
+async def test_a_producer_that_no_coordinator_knows_is_hanging() -> None:
+    hanging = TransactionVerdict(TransactionStatus.HANGING)
+    assert await verdict(Broker(), Broker()) == hanging
+    assert await verdict(Broker(), Broker(), Broker(is_silent=True)) == hanging, (
+        "broker 3 coordinates nothing"
+    )
+
+
+async def test_a_transaction_that_ended_meanwhile_gets_no_verdict() -> None:
+    assert await verdict(Broker(open_offset=40), Broker()) is None
+
+
+@pytest.mark.parametrize(
+    ("brokers", "reason"),
+    [
+        (
+            (Broker(), Broker(is_silent=True)),
+            "broker 2 did not report its transactions: no answer within 5 s",
+        ),
+        ((Broker(), Broker(list_error=LOADING)), "the transaction coordinator is still loading"),
+        ((Broker(),), "broker 2, a transaction coordinator, was not queried"),
+        ((Broker([(1, -1), (1, -1)]),), "__transaction_state-1 has no leader"),
+        ((Broker(), Broker([(1, 1), (1, 2)])), "the brokers disagree about the leaders"),
+        ((Broker([(1, 1), (1, 2)]),), "the brokers disagree about the leaders"),
+        ((Broker(hidden_topic="__transaction_state"),), "needs Describe on Topic __transaction_state"),
+        ((Broker(hidden_topic="orders"),), "needs Describe on Topic orders"),
+        ((Broker(lacks=Api.LIST_TRANSACTIONS),), "Kafka 3.0"),
+        ((Broker(lacks=Api.DESCRIBE_ACLS), Broker()), "cannot check whether ACLs hide"),
+        ((Broker(producers_error=NOT_LEADER), Broker()), "did not confirm that it is still open"),
+    ],
+)
+async def test_missing_evidence_is_unknown_with_the_reason(brokers: Sequence[Broker], reason: str) -> None:
+    found = await verdict(*deepcopy(brokers))
+    assert found is not None
+    assert found.status is TransactionStatus.UNKNOWN
+    assert reason in (found.reason or "")

@@ -1,0 +1,137 @@
+"""Live and hanging transactions on a real broker: only a provably hanging one gets the abort command."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import time
+from collections.abc import Iterator
+from contextlib import closing
+from datetime import timedelta
+from typing import Any, Final
+from uuid import uuid4
+
+import pytest
+from confluent_kafka import Consumer, Producer, TopicPartition
+
+from ktui.adapters.changes.dead_letters.requests import add_partitions, new_producer, produce
+from ktui.adapters.connections.link import Lane
+from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.records.writing.batch_bytes import ProducerId, batch_bytes
+from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.sandbox.spec import Mode
+from tests.integration.secured import PLAINTEXT, Secured
+from tests.support.clients.independent import wait_until
+from tests.support.clients.sick_groups import Transaction
+from tests.support.patience import PATIENCE_S
+
+pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+
+ABORT: Final = "kafka-transactions.sh"
+TIMEOUT: Final = timedelta(minutes=10)
+UNISSUED_ID: Final = 987_654_321
+
+
+@pytest.fixture(
+    scope="module",
+    params=[pytest.param(mode, id=mode.value, marks=getattr(pytest.mark, mode.value)) for mode in Mode],
+)
+def broker(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Secured]:
+    """One broker with an authorizer. Like brokers before 3.6, it accepts writes that the coordinator does not know."""
+    properties = {"transaction.partition.verification.enable": "false"}
+    folders = tmp_path_factory.mktemp("transactions"), tmp_path_factory.mktemp("state")
+    made = Secured(request.param, *folders, properties=properties)
+    try:
+        made.sandbox.up()
+        settings = {"bootstrap.servers": made.at(PLAINTEXT), "transactional.id": "first", "log_level": 0}
+        Producer(settings).init_transactions(PATIENCE_S)  # Creates __transaction_state.
+        yield made
+    finally:
+        made.sandbox.down(deletes_data=True)
+
+
+@pytest.fixture
+def topic(broker: Secured) -> Iterator[str]:
+    """A topic with two partitions, and a read_committed group of the same name at the start of the first one."""
+    name = f"orders-{uuid4().hex[:8]}"
+    broker.client.create(name, 2, 1)
+    with closing(Consumer({"bootstrap.servers": broker.at(PLAINTEXT), "group.id": name})) as consumer:
+        consumer.commit(offsets=[TopicPartition(name, 0, 0)], asynchronous=False)
+        consumer.subscribe([name])
+        wait_until(lambda: consumer.poll(0.1) or consumer.assignment(), PATIENCE_S, "the consumer has joined")
+        yield name
+
+
+async def hang(broker: Secured, topic: str, *, is_known: bool) -> None:
+    """Write to partition 0 without AddPartitionsToTxn. A known producer then starts a transaction on partition 1."""
+    async with open_cluster(broker.target(PLAINTEXT, None)) as cluster:
+        await cluster.snapshot()
+        link = cluster.pool.link(1, Lane.ADMIN, timeout_s=PATIENCE_S)
+        producer = await new_producer(link, topic, TIMEOUT) if is_known else ProducerId(UNISSUED_ID, 0)
+        batch = batch_bytes([NewRecord(b"v")], producer, 0, round(time.time() * 1000), is_transactional=True)
+        await produce(link, topic, (topic, 0), batch, TIMEOUT)
+        if is_known:
+            await add_partitions(link, topic, producer, [(topic, 1)])
+            await produce(link, topic, (topic, 1), batch, TIMEOUT)
+
+
+def run(broker: Secured, *words: str, as_guest: bool = False) -> Any:
+    listener, config = ("SASL", broker.way("guest")) if as_guest else (PLAINTEXT, None)
+    return json.loads(broker.done(listener, config, *words, "--json"))
+
+
+def cause(broker: Secured, group: str, *, as_guest: bool = False) -> Any:
+    causes = run(broker, "group", "why", group, as_guest=as_guest)["causes"]
+    return next(one for one in causes if one["cause"] == "open-transaction")
+
+
+def statuses(broker: Secured, topic: str, *, as_guest: bool = False) -> list[str]:
+    (producer,) = run(broker, "topic", "producers", topic, as_guest=as_guest)["producers"]
+    return [one["transaction_status"] for one in producer["partitions"]]
+
+
+def add_acl(broker: Secured, *words: str, permission: str = "allow") -> None:
+    broker.done(PLAINTEXT, None, "acl", "create", f"--{permission}-principal", "User:guest", *words)
+
+
+def test_a_live_transaction_is_never_to_be_aborted(broker: Secured, topic: str) -> None:
+    add_acl(broker, "--operation", "Read", "--topic", topic, "--group", topic)
+    with closing(Transaction(broker.at(PLAINTEXT), topic)) as transaction:
+        transaction.begin({0: 2, 1: 2})
+        visible, hidden = cause(broker, topic), cause(broker, topic, as_guest=True)
+        assert ABORT not in visible["evidence"] + hidden["evidence"]
+        assert (visible["transaction_status"], hidden["transaction_status"]) == ("live", "unknown")
+        assert "needs Describe on" in hidden["evidence"]
+        assert statuses(broker, topic) == ["live", "live"]
+
+
+def test_a_hanging_transaction_whose_producer_is_busy_elsewhere(broker: Secured, topic: str) -> None:
+    asyncio.run(hang(broker, topic, is_known=True))
+    found = cause(broker, topic)
+    assert "It is hanging" in found["evidence"]
+    assert found["evidence"].endswith(f"abort --topic {topic} --partition 0 --start-offset 0")
+    assert statuses(broker, topic) == ["hanging", "live"]
+
+
+def test_an_unknown_producer_is_hanging_only_if_no_id_can_be_hidden(broker: Secured, topic: str) -> None:
+    def wait_for_guest(status: str, reason: str = "") -> None:
+        def is_reported() -> bool:
+            told = run(broker, "topic", "producers", topic, as_guest=True)
+            reasons = " ".join(fault["reason"] for fault in told["faults"])
+            return told["producers"][0]["partitions"][0]["transaction_status"] == status and reason in reasons
+
+        wait_until(is_reported, PATIENCE_S, f"the guest sees {status} {reason}")
+
+    asyncio.run(hang(broker, topic, is_known=False))
+    assert statuses(broker, topic) == ["hanging"]
+    add_acl(broker, "--operation", "Read", "--topic", topic)
+    wait_for_guest("unknown", "needs Describe on Topic __transaction_state")
+    add_acl(broker, "--operation", "Describe", "--topic", "__transaction_state")
+    wait_for_guest("unknown", "needs Describe on TransactionalId *")
+    add_acl(broker, "--operation", "Describe", "--transactional-id", "*")
+    wait_for_guest("unknown", "needs Describe on Cluster")
+    add_acl(broker, "--operation", "Describe", "--cluster")
+    wait_for_guest("hanging")
+    prefix = ("--transactional-id", "payments-", "--resource-pattern-type", "prefixed")
+    add_acl(broker, "--operation", "Describe", *prefix, permission="deny")
+    wait_for_guest("unknown", "needs Describe on TransactionalId *")
