@@ -18,6 +18,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.garbage import collect_in_short_steps
 from ktui.tui.cli.exits import complain, exit_code_of, failed_unexpectedly, leave
 from ktui.tui.cli.options import VIEWING_OPTIONS, add_connection_options, ascii_option, with_options
+from ktui.tui.cli.repeated_options import ROOT_ARGUMENTS
 from ktui.tui.cli.screens import SCREENS
 
 _CONSOLE_OPTIONS: Final = (
@@ -107,6 +108,10 @@ class LazyGroup(click.Group):
 
     def list_commands(self, ctx: click.Context) -> list[str]:
         return list(_COMMANDS)
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        ctx.meta[ROOT_ARGUMENTS] = list(args)
+        return super().parse_args(ctx, args)
 
     def invoke(self, ctx: click.Context) -> Any:
         collect_in_short_steps()

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import contextlib
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Any, Final
 
 from ktui.adapters.acls.model import ALL, ANY_HOST, CLUSTER_NAME, AclEntry, Pattern, Permission, ResourceKind
@@ -53,10 +54,11 @@ def _operation(text: str, now: Now) -> str:
 
 RULE_FIELDS: Final = (
     OneOf("who", "Rule", (
-        Field("allow_principal", "Allow", "Whom it allows: User:alice, or User:* for everybody.",
-              option="--allow-principal", metavar="P", hint="User:alice", value_label="Principal"),
-        Field("deny_principal", "Deny", "Whom it denies.", option="--deny-principal", metavar="P",
-              hint="User:* is everybody", value_label="Principal"),
+        Field("allow_principal", "Allow", "Principal to allow: User:alice, or User:* for everybody (repeatable).",
+              option="--allow-principal", metavar="P", is_many=True, split=whole_line, hint="User:alice",
+              value_label="Principal"),
+        Field("deny_principal", "Deny", "Principal to deny (repeatable).", option="--deny-principal", metavar="P",
+              is_many=True, split=whole_line, hint="User:* is everybody", value_label="Principal"),
     )),
     Field("operations", "Operations", "Read, Write, …, All.", option="--operation", metavar="OP", read=_operation,
           is_many=True, hint="Read, Write, Describe, …, All; or one of the next"),
@@ -74,9 +76,10 @@ RULE_FIELDS: Final = (
     Field("resource_pattern_type", "Names are", "Whether the name is a whole one or the beginning of names.",
           option="--resource-pattern-type", metavar="[literal|prefixed]", choices=tuple(Pattern), first=Pattern.LITERAL,
           hint="prefixed: every name that begins so"),
-    Field("allow_host", "From host", "From this host only.", option="--allow-host", metavar="H",
-          hint="an address; empty: from anywhere"),
-    Field("deny_host", "From host", "From this host only.", option="--deny-host", metavar="H", is_for_shell=True),
+    Field("allow_host", "From host", "Allow only from this host (repeatable).", option="--allow-host", metavar="H",
+          is_many=True, hint="an address; empty: from anywhere"),
+    Field("deny_host", "From host", "Deny only from this host (repeatable).", option="--deny-host", metavar="H",
+          is_many=True, is_for_shell=True),
     Field("cluster", "The cluster", "The cluster itself.", option="--cluster", is_flag=True,
           hint="for operations on the cluster itself"),
     Field("idempotent", "Idempotent", "With --producer: IdempotentWrite on the cluster too, for brokers before 2.8.",
@@ -90,7 +93,7 @@ RULE_FIELDS: Final = (
 
 def rules_asked(values: Values) -> tuple[AclEntry, ...]:
     """The rules that these values of the fields name. BadSettings."""
-    way, principal = values["who"]
+    way, principals = values["who"]
     permission = Permission.ALLOW if way == "allow_principal" else Permission.DENY
     named: dict[ResourceKind, Sequence[str]] = {kind: values[name] for kind, name in _NAMES.items()}
     named[ResourceKind.CLUSTER] = (CLUSTER_NAME,) if values["cluster"] else ()
@@ -108,12 +111,14 @@ def rules_asked(values: Values) -> tuple[AclEntry, ...]:
                 "Name an operation and what it is done to, such as a topic; or ask for all that a consumer or producer "
                 "needs."
             )
-    host, pattern = _host(values, permission), values["resource_pattern_type"]
+    hosts, pattern = _hosts(values, permission), values["resource_pattern_type"]
     return tuple(
         AclEntry(
             principal, kind, name, Pattern.LITERAL if roles and kind is ResourceKind.CLUSTER else pattern, operation,
             permission, host,
         )
+        for principal in _distinct(principals)
+        for host in hosts
         for kind, operations in wanted.items()
         for name in named[kind]
         for operation in dict.fromkeys(operations)
@@ -141,24 +146,57 @@ def _needed(
     return wanted
 
 
-def _host(values: Values, permission: Permission) -> str:
-    """A form asks for one host, whatever is done."""
+def _hosts(values: Values, permission: Permission) -> tuple[str, ...]:
+    """Return the hosts. A form has one field for them, whatever the permission."""
     allowed, denied = values["allow_host"], values.get("deny_host")
-    if "deny_host" in values and (denied if permission is Permission.ALLOW else allowed) is not None:
+    if "deny_host" in values and (denied if permission is Permission.ALLOW else allowed):
         raise BadSettings("--allow-host goes with --allow-principal, --deny-host with --deny-principal.")
-    return allowed or denied or ANY_HOST
+    return _distinct(allowed or denied or ANY_HOST)
+
+
+def _distinct(names: str | Iterable[str]) -> tuple[str, ...]:
+    return (names,) if isinstance(names, str) else tuple(dict.fromkeys(names))
 
 
 def rule_words(entries: Iterable[AclEntry]) -> list[tuple[str, ...]]:
     """The options that name exactly these rules, ours and those of kafka-acls; one command where one can."""
-    by_whom: dict[tuple[str, str, str], list[AclEntry]] = {}
+    by_whom: dict[tuple[str, str], list[AclEntry]] = {}
     for entry in entries:
-        by_whom.setdefault((entry.principal, entry.permission, entry.host), []).append(entry)
-    return [tuple(_words(values)) for own in by_whom.values() for values in _askings(own)]
+        by_whom.setdefault((entry.principal, entry.permission), []).append(entry)
+    commands: dict[tuple[frozenset[AclEntry], tuple[str, ...]], tuple[list[AclEntry], list[str]]] = {}
+    for (principal, _), own in by_whom.items():
+        for alike, hosts in _by_hosts(own):
+            commands.setdefault((_anonymous(alike), hosts), (alike, []))[1].append(principal)
+    return [
+        tuple(_words(_for_whom(values, principals, hosts)))
+        for (_, hosts), (alike, principals) in commands.items()
+        for values in _askings(alike)
+    ]
+
+
+def _by_hosts(entries: Iterable[AclEntry]) -> Iterator[tuple[list[AclEntry], tuple[str, ...]]]:
+    """Group the hosts that have the same ACLs. Yields the ACLs of the first host, and all hosts of the group."""
+    by_host: dict[str, list[AclEntry]] = {}
+    for entry in entries:
+        by_host.setdefault(entry.host, []).append(entry)
+    groups: dict[frozenset[AclEntry], list[str]] = {}
+    for host, own in by_host.items():
+        groups.setdefault(_anonymous(own), []).append(host)
+    return ((by_host[hosts[0]], tuple(hosts)) for hosts in groups.values())
+
+
+def _anonymous(entries: Iterable[AclEntry]) -> frozenset[AclEntry]:
+    return frozenset(replace(entry, principal="", host="") for entry in entries)
+
+
+def _for_whom(values: Values, principals: Sequence[str], hosts: tuple[str, ...]) -> Values:
+    way, _ = values["who"]
+    named_hosts = () if hosts == (ANY_HOST,) else hosts
+    return {**values, "who": (way, principals), way.replace("principal", "host"): named_hosts}
 
 
 def _askings(entries: Sequence[AclEntry]) -> Iterator[Values]:
-    """Values that ask for these rules of one principal, which `rules_asked` reads."""
+    """Values that ask for these rules of one principal and host, which `rules_asked` reads."""
     patterns = [entry.pattern for entry in entries if entry.kind != ResourceKind.CLUSTER]
     whole = _values(entries, (), next(iter(patterns), Pattern.LITERAL))
     for roles in _ROLES:
@@ -183,17 +221,16 @@ def _values(entries: Sequence[AclEntry], operations: Operations, pattern: str) -
     for entry in entries:
         names.setdefault(entry.kind, {})[entry.name] = None
     verb = "deny" if entries[0].permission == Permission.DENY else "allow"
-    host = None if entries[0].host == ANY_HOST else entries[0].host
     return {
-        "who": (f"{verb}_principal", entries[0].principal),
+        "who": (f"{verb}_principal", (entries[0].principal,)),
         "operations": operations,
         **dict.fromkeys(_NEEDED, False),
         **{name: tuple(names.get(kind, ())) for kind, name in _NAMES.items()},
         "cluster": ResourceKind.CLUSTER in names,
         "resource_pattern_type": pattern,
-        "allow_host": None,
-        "deny_host": None,
-        f"{verb}_host": host,
+        "allow_host": (),
+        "deny_host": (),
+        f"{verb}_host": (entries[0].host,),
     }
 
 

@@ -12,6 +12,7 @@ from ktui.adapters.changes.acls.rules import (
     denial_warnings,
     first_of_resource,
     kafka_rule_words,
+    principals,
     rules_now,
     texts,
 )
@@ -58,8 +59,9 @@ class CreateAclsOperation(RulesOperation[CreateAcls]):
         if not new:
             raise NothingToDo("Nothing was changed: the cluster has these rules already.")
         undo = "; ".join(
-            ktui_line(("acl", "delete", *words, "--confirm", words[1]), context.target)
-            for words in rule_words(new)
+            ktui_line(("acl", "delete", *words, "--confirm", principal), context.target)
+            for principal in principals(new)
+            for words in rule_words(entry for entry in new if entry.principal == principal)
         )
         return Draft(
             CreateAcls(new, change.entries),

@@ -70,6 +70,16 @@ def test_a_rule_on_the_cluster_drops_no_name_that_was_typed() -> None:
     assert [entry.name for entry in change.entries] == ["payments", "kafka-cluster"]
 
 
+def test_the_acl_form_takes_one_principal_with_commas_and_several_hosts() -> None:
+    acls = BY_NAME["create-acls"]
+    texts = {"who": "Deny", "who principal": "User:CN=a, O=b", "operations": "Read", "topic": "payments"}
+    change = acls.asked(values_typed(acls, {**texts, "allow_host": "10.0.0.1, ::1"}, NOW))
+    assert [(entry.principal, entry.host) for entry in change.entries] == [
+        ("User:CN=a, O=b", "10.0.0.1"),
+        ("User:CN=a, O=b", "::1"),
+    ]
+
+
 def test_signs_alone_do_not_mean_all() -> None:
     for signs in (",", " , ", ";"):
         assert form().faults({**typed(partitions=signs), "until offset": "5"}) == {

@@ -9,6 +9,7 @@ from ktui.tui.cli.amounts import Seconds
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.repeated_options import StrictCommand
 
 
 @click.group()
@@ -24,7 +25,7 @@ unregister = ChangeCommand(
 broker.add_command(unregister)
 
 
-@broker.command("may-stop")
+@broker.command("may-stop", cls=StrictCommand)
 @click.argument("ids", metavar="[ID]...", nargs=-1, type=click.IntRange(min=0))
 @click.option("--rack", metavar="R", help="All brokers of this rack, together.")
 @click.option(

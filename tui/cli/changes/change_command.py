@@ -13,6 +13,7 @@ import click
 from ktui.adapters.common.errors import BadSettings
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.repeated_options import StrictCommand
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.operation import Operation
@@ -28,7 +29,7 @@ _SOURCES: Final = {
 }
 
 
-class ChangeCommand(click.Command):
+class ChangeCommand(StrictCommand):
     """The operation is loaded when the options are needed, so that the list of commands needs none."""
 
     def __init__(

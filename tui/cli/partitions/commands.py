@@ -8,6 +8,7 @@ from ktui.adapters.connections.target import Target
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.options import connection_options, require_address
+from ktui.tui.cli.repeated_options import StrictCommand
 
 
 @click.group()
@@ -35,7 +36,12 @@ reassign = ChangeCommand(
 partition.add_command(reassign)
 
 
-@partition.command("reassignments")
+class _Reassignments(StrictCommand):
+    def is_strict(self, ctx: click.Context) -> bool:
+        return bool(ctx.params["clear_throttle"])
+
+
+@partition.command("reassignments", cls=_Reassignments)
 @click.option("--clear-throttle", is_flag=True, help="Take off a throttle that a move has left behind.")
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options

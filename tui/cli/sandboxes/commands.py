@@ -17,6 +17,7 @@ from ktui.adapters.sandbox.releases import NEWEST, VERSIONS
 from ktui.adapters.sandbox.spec import Fault, Mode, Security
 from ktui.tui.cli.options import with_options
 from ktui.tui.cli.printing import print_lines, tell_change
+from ktui.tui.cli.repeated_options import StrictCommand
 from ktui.tui.cli.sandboxes.choice import Asked, asked_spec, existing, the_one_with, to_look_at
 from ktui.tui.cli.sandboxes.prompts import offer_to_end, say, write_traffic
 from ktui.tui.cli.sandboxes.text import as_document, status_lines
@@ -103,7 +104,7 @@ def sandbox(context: click.Context, /, asked: Asked) -> int | None:
     return run_console_on_sandbox(asked)
 
 
-@sandbox.command()
+@sandbox.command(cls=StrictCommand)
 @_with_options
 def up(asked: Asked) -> None:
     """Bring a cluster up and leave it running; does nothing to one that runs."""
@@ -117,7 +118,7 @@ def up(asked: Asked) -> None:
     tell_change("\n".join(status_lines(box.status())))
 
 
-@sandbox.command()
+@sandbox.command(cls=StrictCommand)
 @click.option("--delete", "deletes_data", is_flag=True, help="Remove its data and logs, too.")
 @_with_options
 def down(asked: Asked, deletes_data: bool) -> None:
@@ -147,7 +148,7 @@ def status(asked: Asked, as_json: bool) -> None:
         offer_to_end(box)
 
 
-@sandbox.command()
+@sandbox.command(cls=StrictCommand)
 @click.argument("action", type=click.Choice([fault.value for fault in Fault]))
 @click.argument("node")
 @_with_options

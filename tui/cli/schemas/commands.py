@@ -116,6 +116,10 @@ class _SchemaChange(ChangeCommand):
 class _Check(_SchemaChange):
     """Takes what `register` takes, and only asks."""
 
+    def is_strict(self, ctx: click.Context) -> bool:
+        del ctx
+        return False
+
     async def make(self, operation: Operation[Any], target: Target, values: Values, given: Values) -> int:
         from ktui.adapters.changes.operations.register_schema import kind_of
         from ktui.tui.cli.schemas.checking import check
@@ -128,6 +132,9 @@ class _Check(_SchemaChange):
 
 class _Compatibility(_SchemaChange):
     """Without `--set` it only shows the rule."""
+
+    def is_strict(self, ctx: click.Context) -> bool:
+        return ctx.params["rule"] is not None
 
     async def make(self, operation: Operation[Any], target: Target, values: Values, given: Values) -> int:
         from ktui.tui.cli.schemas.reading import show_rule

@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import shlex
 from dataclasses import replace
+from itertools import product
 from pathlib import Path
 
 import pytest
 
 from ktui.adapters.acls.model import AclEntry
+from ktui.adapters.changes.acls.rule_fields import rule_words
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.create_acls import CreateAcls
 from ktui.adapters.changes.operations.delete_acls import DeleteAcls
@@ -108,6 +110,26 @@ async def test_the_way_back_of_a_rule_is_about_the_same_thing(
     assert plan.command == f"ktui acl delete {words} --confirm User:a"
     assert plan.kafka_command == f"kafka-acls.sh --bootstrap-server HOST:PORT --remove {words}"
     assert asked(words) == (rule,)
+
+
+@pytest.mark.parametrize("verb", ["allow", "deny"])
+async def test_every_principal_gets_an_acl_for_every_host(stage: Stage, verb: str) -> None:
+    principals, hosts = ("User:ann", "User:CN=bob,O=shop"), ("10.0.0.1", "10.0.0.2")
+    whom = [f"--{verb}-principal {one}" for one in principals] + [f"--{verb}-host {one}" for one in hosts]
+    entries = asked(f"{' '.join(whom)} {whom[0]} --operation Read --topic orders")
+    assert [(entry.principal, entry.host) for entry in entries] == [*product(principals, hosts)]
+    plan = await stage.plan(CreateAcls(entries))
+    assert asked(plan.command.removeprefix("ktui acl create ")) == entries
+    assert all(option in " ".join(CREATE.kafka_words(CreateAcls(entries))) for option in whom)
+    for undo, principal in zip(plan.undo.split("; "), principals, strict=True):
+        undone = asked(undo.removeprefix("ktui acl delete ").removesuffix(f" --confirm {principal}"))
+        assert undone == tuple(entry for entry in entries if entry.principal == principal)
+
+
+def test_commands_for_acls_that_differ_by_principal_name_no_other_acl() -> None:
+    entries = [READ, WRITE, replace(READ, principal="User:bob"), replace(READ, host="10.0.0.1")]
+    named = [entry for words in rule_words(entries) for entry in asked(shlex.join(words))]
+    assert sorted(named) == sorted(entries)
 
 
 ON_TOPIC = "on Topic orders"

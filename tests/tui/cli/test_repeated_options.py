@@ -1,0 +1,107 @@
+"""No command that changes something silently drops a value of a repeated option."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+import click
+import pytest
+
+from ktui.tui.cli.root import command_line
+
+NOT_STRICT: Final = {
+    "status", "events", "completion", "doctor", "tail", "watch", "record", "replay", "demo", "serve",
+    "topic describe", "topic list", "topic producers", "config get", "dlq causes", "schema check", "schema diff",
+    "schema list", "schema show", "group describe", "group history", "group list", "group why", "connector describe",
+    "connector list", "connector offsets", "connector validate", "acl check", "acl list", "user list", "quota list",
+    "sandbox status",
+}  # fmt: skip
+"""Commands that change no cluster. Every other one is tested, so a new command has to be strict or be listed."""
+MAKES_IT_A_CHANGE: Final = {
+    "partition reassignments": ["--clear-throttle"],
+    "schema compatibility": ["--set", "NONE"],
+}
+MAY_BE_OVERRIDDEN: Final = {"--timeout", "--log-file", "--log-level"}
+
+
+def commands(group: click.Group, *path: str) -> Iterator[tuple[str, click.Command]]:
+    context = click.Context(group)
+    for name in group.list_commands(context):
+        command = group.get_command(context, name)
+        assert command is not None
+        if isinstance(command, click.Group):
+            yield from commands(command, *path, name)
+        else:
+            yield " ".join((*path, name)), command
+
+
+def parse(words: Sequence[str]) -> click.Context:
+    """Parse a whole command line without running it."""
+    context = command_line().make_context("ktui", list(words))
+    rest = list(words[next(place for place, word in enumerate(words) if word in TOP_LEVEL) :])
+    while isinstance(group := context.command, click.Group):
+        name, command, rest = group.resolve_command(context, rest)
+        assert command is not None
+        context = command.make_context(name, list(rest), parent=context)
+    return context
+
+
+def two_values(parameter: click.Parameter) -> Sequence[str]:
+    return parameter.type.choices[:2] if isinstance(parameter.type, click.Choice) else ("1", "2")
+
+
+COMMANDS: Final = dict(commands(command_line()))
+TOP_LEVEL: Final = {name.split()[0] for name in COMMANDS}
+
+
+def test_the_list_of_exceptions_names_only_commands() -> None:
+    assert COMMANDS.keys() >= NOT_STRICT
+
+
+@pytest.mark.parametrize("name", sorted(COMMANDS.keys() - NOT_STRICT))
+def test_every_option_keeps_both_values_or_refuses_them(name: str) -> None:
+    parameters = COMMANDS[name].get_params(click.Context(COMMANDS[name]))
+    words = [*name.split(), *MAKES_IT_A_CHANGE.get(name, ())]
+    for needed in (one for one in parameters if one.required):
+        words += [*(needed.opts[:1] if isinstance(needed, click.Option) else ()), two_values(needed)[0]]
+    options = [one for one in parameters if isinstance(one, click.Option) and not one.is_flag]
+    assert options
+    for option in (one for one in options if MAY_BE_OVERRIDDEN.isdisjoint(one.opts)):
+        first, second = two_values(option)
+        repeated = [*words, option.opts[0], first, option.opts[-1], second]
+        if option.multiple:
+            assert parse(repeated).params[option.name or ""][-2:] == (first, second)
+        else:
+            with pytest.raises(click.UsageError, match=f"{option.opts[-1]} was given more than once"):
+                parse(repeated)
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "-p prod topic create orders -p staging",
+        "-p prod --profile=staging topic create orders",
+        "-ba:1 -bb:1 produce orders",
+        "--kafka-connect http://a --kafka-connect http://b connector pause sink",
+        "--schema-registry http://a schema delete orders --schema-registry http://b",
+    ],
+)
+def test_options_before_the_command_count_too(line: str) -> None:
+    with pytest.raises(click.UsageError, match="was given more than once"):
+        parse(line.split())
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "-p prod topic create orders --profile prod",
+        "topic create orders --timeout 5 --timeout 9 --validate-only --validate-only",
+        "produce orders --key --key --partition 1",
+        "-p prod topic list -p staging",
+        "partition reassignments -p prod -p staging",
+        "schema compatibility -p prod -p staging",
+    ],
+)
+def test_repeats_that_drop_nothing_from_a_change_are_accepted(line: str) -> None:
+    assert not isinstance(parse(line.split()).command, click.Group)
