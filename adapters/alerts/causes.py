@@ -10,7 +10,7 @@ from ktui.adapters.cluster.disks import copies, growth
 from ktui.adapters.cluster.health import SEVERITY, Health, PartitionClass
 from ktui.adapters.cluster.model import HIDDEN, MIN_ISR, BrokerState, ClusterSnapshot
 from ktui.adapters.groups.availability import Availability
-from ktui.adapters.groups.judgement import UNKNOWN_PATIENCE_S
+from ktui.adapters.groups.judgement import UNKNOWN_PATIENCE_S, has_age
 from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
 from ktui.adapters.groups.view import GroupsView
 from ktui.adapters.live.picture import ClusterPicture
@@ -198,7 +198,7 @@ def _is_group_seen(name: str, groups: GroupsView, watched_s: float) -> bool:
     if detail is None or detail.parts is None or groups.is_stale(listed):
         return False
     if detail.status is LagStatus.OK:
-        return detail.behind_s is not None or not detail.lag  # Otherwise it may still be an hour behind.
+        return has_age(detail) or not detail.lag  # Otherwise it may still be an hour behind.
     if (listed.state if detail.seen is None else detail.seen.state) in EMPTY_STATES:
         # Its consumers are gone: it is not listed as stuck any more, but records wait unless its topics are gone too.
         return not detail.parts and not detail.is_partial and detail.reason is None

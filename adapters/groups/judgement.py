@@ -66,9 +66,14 @@ def may_be_stuck(detail: GroupDetail) -> bool:
     return any(part.standing is not None and part.status is not LagStatus.OK for part in detail.parts or ())
 
 
+def has_age(detail: GroupDetail) -> bool:
+    """Return whether the time lag is known, and not only a lower bound."""
+    return detail.behind_s is not None and not detail.is_behind_at_least
+
+
 def is_late_since_ever(detail: GroupDetail) -> bool:
     """Whether it may wait for records from before we watched: only these records can tell how old they are."""
-    if detail.behind_s is not None:
+    if has_age(detail):
         return is_far_behind(detail)
     return not is_quiet(detail) or (is_manned(detail) and detail.status is LagStatus.OK)
 

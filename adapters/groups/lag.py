@@ -17,7 +17,16 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.common.steps import StepPace, Steps, portions
 from ktui.adapters.groups.judgement import settled, usual_pause_s
-from ktui.adapters.groups.model import STILL, GroupPart, LagStatus, Member, Pace, PartKey, Standing
+from ktui.adapters.groups.model import (
+    CLOCK_SKEW_S,
+    STILL,
+    GroupPart,
+    LagStatus,
+    Member,
+    Pace,
+    PartKey,
+    Standing,
+)
 from ktui.adapters.groups.ranges import Ranges, Written
 from ktui.adapters.groups.unread import FirstRecord
 
@@ -110,14 +119,16 @@ class Series:
     """
 
     __slots__ = (
-        "_asked", "_moved_ms", "_numbers", "_paused_s", "_read", "_still_ms", "_was_at_end", "_watched_at",
-        "first_unread",
+        "_asked", "_moved_ms", "_numbers", "_paused_s", "_read", "_seen_end", "_seen_ms", "_still_ms",
+        "_was_at_end", "_watched_at", "first_unread",
     )  # fmt: skip
 
     def __init__(self) -> None:
         self._numbers = array("q")
         self._asked = _NOT_KNOWN
         self._read: _Read | None = None
+        self._seen_end = self._seen_ms = 0
+        """An end offset beyond the first unread record, and when it was first seen."""
         self._still_ms = 0
         """The first look at which it had something to read and its newest offset."""
         self._moved_ms = _NOT_KNOWN
@@ -135,7 +146,7 @@ class Series:
         if numbers and sample.end < numbers[_END - _WIDTH]:
             # Another topic of that name.
             del numbers[:]
-            self._read, self._was_at_end = None, False
+            self._read, self._was_at_end, self._seen_end = None, False, 0
         self._was_at_end |= sample.committed == sample.end > 0
         self._time_pause(sample, row[0])
         last, last_but_one = numbers[-_WIDTH:], numbers[-2 * _WIDTH : -_WIDTH]
@@ -198,7 +209,7 @@ class Series:
         if lag and not self.has_unread:
             samples = samples.without_lag()
         has_unread = self.has_unread and not self._may_be_marker
-        behind_s = self._behind_s(ranges.written(key, self.first_unread)) if has_unread else 0.0
+        behind_s, is_at_least = self._age(key, ranges) if has_unread else (0.0, False)
         standing = self._standing(behind_s) if committed > end or has_unread else None
         status = judged(samples, is_held=is_held, behind_s=behind_s, waits=self.waits)
         status = settled(status, standing, behind_s)
@@ -206,7 +217,7 @@ class Series:
             return GroupPart(*key, committed, end, owner, status=status, start=known, standing=standing)
         return GroupPart(
             *key, committed, end, owner, trend(samples), status, samples.lags[-1], known, lost(samples),
-            behind_s, self._pace(), standing=standing,
+            behind_s, self._pace(), standing=standing, is_behind_at_least=is_at_least,
         )  # fmt: skip
 
     def _pace(self) -> Pace | None:
@@ -243,6 +254,8 @@ class Series:
         offset, read = max(self.committed, self._numbers[-1]), self._read
         is_known = read is not None and read.asked <= offset <= read.record.offset
         self.first_unread = read.record.offset if read is not None and is_known else offset
+        if self.first_unread >= self._seen_end:
+            self._seen_end, self._seen_ms = self._numbers[_END - _WIDTH], self._numbers[-_WIDTH]
 
     def ask(self, written: Written | None) -> int | None:
         """The offset from which on a record is to be read, to know how old it is; `written`: what is known of it."""
@@ -290,16 +303,22 @@ class Series:
             return False
         return self.has_unread and read.record.stable <= read.record.offset
 
-    def _behind_s(self, written: Written | None) -> float | None:
-        """The age of the first unread record; None: not known."""
-        offset, read = self.first_unread, self._read
-        is_known = read is not None and read.record.offset == offset
-        at = read.written_at if read is not None and is_known else None
-        if at is None and written is not None:
+    def _age(self, key: PartKey, ranges: Ranges) -> tuple[float | None, bool]:
+        """Return the age of the first unread record, None if unknown, and whether it is only a lower bound."""
+        now, offset = time.monotonic(), self.first_unread
+        read = self._read if self._read is not None and self._read.asked <= offset else None
+        seen_at = min(self._seen_ms / 1000, ranges.seen_at(key, offset))
+        at = None if read is None else read.written_at
+        if at is not None and at > seen_at + CLOCK_SKEW_S:
+            at = None  # The record existed before its timestamp: its producer's clock is ahead.
+        is_exact = at is not None and read is not None and read.record.offset == offset
+        if not is_exact and (written := ranges.written(key, offset)) is not None:
             at = written.at
-        if at is None and read is not None and read.asked <= offset:
-            at = read.written_at
-        return None if at is None else max(0.0, time.monotonic() - at)
+        if at is not None:
+            return max(0.0, now - min(at, seen_at)), False
+        # A short lower bound would pass for a group that keeps up.
+        is_late = read is not None and now - seen_at >= LATE_S
+        return (now - seen_at, True) if is_late else (None, False)
 
 
 def trend(samples: Samples) -> float | None:

@@ -164,6 +164,8 @@ class Standing(NamedTuple):
     """Whether its beginning was seen, or the log tells it."""
 
 
+CLOCK_SKEW_S: Final = 5.0
+"""The clocks of producers, brokers and this machine may differ by this much without being wrong."""
 NEAR_START: Final = 0.1
 """Of what a partition keeps: retention takes the oldest first."""
 NEAR_AGE: Final = 0.8
@@ -199,6 +201,8 @@ class GroupPart:
     """What was committed is not told, as this principal may not describe the topic."""
     standing: Standing | None = None
     """None: it moves, or there is nothing to read."""
+    is_behind_at_least: bool = False
+    """Whether `behind_s` is only how long the record was seen waiting, because it has no usable timestamp."""
 
     def may_lose(self, kept_s: float | None) -> bool:
         """Whether retention is about to delete records that are not read. `kept_s`: their age then, if it counts."""
@@ -217,6 +221,7 @@ class Totals(NamedTuple):
     behind_s: float | None = None
     trend: float | None = None
     status: LagStatus | None = None
+    is_behind_at_least: bool = False
 
 
 class SummedParts(tuple[GroupPart, ...]):
@@ -277,6 +282,7 @@ class GroupDetail:
     trend: float | None = field(init=False)
     status: LagStatus | None = field(init=False)
     """The worst; None while that is not known or there is nothing to judge."""
+    is_behind_at_least: bool = field(init=False)
 
     def __post_init__(self) -> None:
         parts = self.parts
@@ -319,7 +325,8 @@ def continued(past: Past, now: float, lag: int) -> Past:
 
 
 def _together(some: Sequence[GroupPart] | Sequence[Totals]) -> Totals:
-    lags, lost, ages, trends, statuses = (list(map(attrgetter(name), some)) for name in Totals._fields)
+    columns = (list(map(attrgetter(name), some)) for name in Totals._fields)
+    lags, lost, ages, trends, statuses, at_least = columns
     worst = max(set(statuses) - {None}, key=_BADNESS.__getitem__, default=None)
     return Totals(
         None if None in lags else sum(lags),
@@ -327,6 +334,7 @@ def _together(some: Sequence[GroupPart] | Sequence[Totals]) -> Totals:
         None if None in ages else max(ages),
         None if None in trends else sum(trends),
         None if worst is LagStatus.OK and None in statuses else worst,
+        any(at_least),
     )
 
 

@@ -25,6 +25,7 @@ from ktui.adapters.groups.judgement import (
     LATE_S,
     LEFT_S,
     catches_up,
+    has_age,
     has_members,
     held,
     is_far_behind,
@@ -115,8 +116,10 @@ def _hides(detail: GroupDetail, view: GroupsView) -> bool:
     """Whether something may be wrong with it that cannot be seen; who looks for some seconds cannot tell all."""
     is_unread = detail.is_partial or (detail.parts is None and detail.reason is not None)
     # Until the age of what waits is known, it may be an hour behind.
-    lacks_age = is_manned(detail) and detail.behind_s is None and detail.status in (None, LagStatus.OK)
-    is_unjudged = lacks_age or (view.watched_s is not None and detail.status is None)
+    lacks_age = is_manned(detail) and not has_age(detail) and detail.status in (None, LagStatus.OK)
+    is_unjudged = (lacks_age and not is_far_behind(detail)) or (
+        view.watched_s is not None and detail.status is None
+    )
     return is_unread or (is_unjudged and bool(detail.lag))
 
 

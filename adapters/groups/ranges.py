@@ -6,6 +6,7 @@ from array import array
 from bisect import bisect_right
 from collections.abc import Collection, Iterable, Mapping
 from itertools import filterfalse
+from math import inf
 from typing import Any, Final, NamedTuple
 
 from ktui.adapters.common.steps import StepPace, Steps, portions
@@ -51,6 +52,11 @@ class EndTimes:
             return None
         (first, last), (since, until) = self._ends[after - 1 : after + 1], self._ats[after - 1 : after + 1]
         return Written(since + (offset - first) / (last - first) * (until - since), until - since)
+
+    def seen_at(self, offset: int) -> float:
+        """Return a time at which the offset already existed, or infinity."""
+        after = bisect_right(self._ends, offset)
+        return self._ats[after] if after < len(self._ats) else inf
 
 
 class Ranges:
@@ -104,6 +110,11 @@ class Ranges:
         """When the record there was written, if its partition was watched then."""
         times = self._times.get(key)
         return None if times is None else times.written(offset)
+
+    def seen_at(self, key: PartKey, offset: int) -> float:
+        """Return a time at which the record there already existed, or infinity."""
+        times = self._times.get(key)
+        return inf if times is None else times.seen_at(offset)
 
 
 def keep_only(table: dict[PartKey, Any], keys: Collection[PartKey]) -> Steps[None]:

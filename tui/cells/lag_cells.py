@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from ktui.adapters.groups.judgement import has_members
 from ktui.adapters.groups.lag import LATE_S
 from ktui.adapters.groups.model import PAST_STEPS, GroupDetail, GroupPart, LagStatus, Past
 from ktui.tui.text.formats import UNKNOWN, age, number, rate
@@ -38,6 +39,7 @@ STATUS_WORDS: Final = {
 }
 CATCHES_UP: Final = "catches up"
 LATE: Final = "late"
+NO_MEMBERS: Final = "no members"
 
 
 def lag_cell(detail: GroupDetail | None) -> Run:
@@ -72,7 +74,13 @@ def is_late(seen: GroupDetail | GroupPart) -> bool:
 
 def is_behind(detail: GroupDetail) -> bool:
     """What is counted as behind wherever groups are counted: in trouble, or late while it is watched for longer."""
-    return detail.status not in (None, LagStatus.OK) or is_late(detail)
+    return detail.status not in (None, LagStatus.OK) or is_late(detail) or bool(detail.lost)
+
+
+def keeps_up(detail: GroupDetail) -> bool:
+    """Return whether there is evidence that the group has members and is not late."""
+    is_fresh = not detail.lag or (detail.behind_s is not None and not is_late(detail))
+    return detail.status is LagStatus.OK and is_fresh and not detail.lost and has_members(detail)
 
 
 def behind_cell(seen: GroupDetail | GroupPart | None) -> Run:
@@ -85,6 +93,7 @@ def behind_cell(seen: GroupDetail | GroupPart | None) -> Run:
         is_asked = seen.lag is not None or seen.status is LagStatus.BEYOND_END
         return Run(UNKNOWN if is_asked else "", Tone.MUTED)
     text = "<1s" if 0 < seen.behind_s < 1 else age(seen.behind_s)
+    text += "+" if seen.is_behind_at_least else ""
     return Run(text, Tone.NORMAL if is_late(seen) else Tone.MUTED)
 
 
@@ -117,15 +126,14 @@ def catch_up_cell(detail: GroupDetail | None) -> Run:
     if trend is None:
         return Run(READING, Tone.MUTED)
     if abs(trend) < STANDS_STILL or seconds is None:
-        keeps_up = detail.status is LagStatus.OK and not is_late(
-            detail
-        )  # Its lag goes up and down between commits.
-        return Run("never", Tone.WARN) if trend >= STANDS_STILL and not keeps_up else Run(NONE, Tone.MUTED)
+        # The lag of a healthy group goes up and down between commits.
+        is_ok = detail.status is LagStatus.OK and not is_late(detail)
+        return Run("never", Tone.WARN) if trend >= STANDS_STILL and not is_ok else Run(NONE, Tone.MUTED)
     return Run(age(seconds), Tone.MUTED)
 
 
-def status_cell(seen: GroupDetail | GroupPart | None) -> Run:
-    """Whether it keeps up, in words."""
+def status_cell(seen: GroupDetail | GroupPart | None, *, is_empty: bool = False) -> Run:
+    """Whether it keeps up, in words. `is_empty`: for a partition, whether its group has no members."""
     status = None if seen is None else seen.status
     if seen is None or (status is None and seen.lag is None):
         return Run("", Tone.MUTED)
@@ -133,6 +141,14 @@ def status_cell(seen: GroupDetail | GroupPart | None) -> Run:
         return Run(LATE, Tone.WARN) if is_late(seen) else Run(READING, Tone.MUTED)
     if status is LagStatus.OK and is_late(seen):
         return Run(CATCHES_UP if (seen.trend or 0) < 0 else LATE, Tone.NORMAL)
+    if status is LagStatus.OK:
+        if seen.lost:
+            return Run("RECORDS LOST", Tone.BAD)
+        if is_empty or (isinstance(seen, GroupDetail) and not has_members(seen)):
+            return Run(NO_MEMBERS, Tone.MUTED)
+        if seen.lag and seen.behind_s is None:
+            # The lag dipped, but the group may still be hours behind.
+            return Run(CATCHES_UP if (seen.trend or 0) < 0 else READING, Tone.MUTED)
     return Run(STATUS_WORDS[status], STATUS_TONE[status])
 
 

@@ -43,7 +43,9 @@ def copied_words(snapshot: ClusterSnapshot, now: float) -> tuple[str, Tone]:
         words[0] += f" of {number(last)}"
     if migration.copied_at is None:
         return ", ".join(words), Tone.NORMAL
-    copy_age_s = max(0.0, now - migration.copied_at)
+    copy_age_s = now - migration.copied_at
+    if copy_age_s < -KEEPS_UP_S:
+        return ", ".join([*words, "age unknown: the controller's clock is ahead"]), Tone.WARN
     is_old = copy_age_s > KEEPS_UP_S
     if last is not None:
         words.append(f"{counted(behind, 'record')} behind" if is_old else "keeps up")

@@ -11,7 +11,7 @@ from math import inf
 from statistics import median
 from typing import Final, NamedTuple
 
-from ktui.adapters.groups.model import EMPTY_STATES, NEAR_START, Member, PartKey
+from ktui.adapters.groups.model import CLOCK_SKEW_S, EMPTY_STATES, NEAR_START, Member, PartKey
 from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionVerdict
 
 HABIT: Final = 20
@@ -200,7 +200,14 @@ class PartFacts:
         """From when on the group left a record that it could have read; None: there is none."""
         if self.unread is None or not self.lag:
             return None
-        return min(now, max(self.moved_at, self.unread.at or 0.0))
+        written_at = self.unread.at or 0.0
+        if self.is_dated_ahead(now):
+            written_at = next((end.at for end in self.ends if end.offset > self.unread.offset), now)
+        return min(now, max(self.moved_at, written_at))
+
+    def is_dated_ahead(self, now: float) -> bool:
+        """Return whether the first unread record has a timestamp in the future, which says nothing about its age."""
+        return self.unread is not None and (self.unread.at or 0.0) > now + CLOCK_SKEW_S
 
     def end_at(self, at: float) -> float | None:
         """Where it ended at a moment, between the two nearest that are known; None: before all that is known."""

@@ -33,7 +33,7 @@ def is_left(part: PartFacts, now: float) -> bool:
 
 def has_paused(part: PartFacts, now: float) -> bool:
     """For longer than usual, which says nothing yet."""
-    since = part.stands_since(now)
+    since = part.moved_at if part.is_dated_ahead(now) else part.stands_since(now)
     return since is not None and now - since > _long_pause_s(part)
 
 

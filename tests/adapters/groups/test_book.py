@@ -173,7 +173,8 @@ def test_a_screen_that_is_opened_after_ten_minutes_shows_ten_minutes(monkeypatch
 def test_the_first_unread_record_is_asked_for_once_while_the_group_stands_still() -> None:
     book = GroupStore()
     take(book, "g", None, {("t", 0): Committed(5), ("t", 1): Committed(10)})
-    take_ends(book, "g", {("t", 0): (10, 1.0), ("t", 1): (10, 1.0)})
+    now = time.monotonic()
+    take_ends(book, "g", {("t", 0): (10, now - 1), ("t", 1): (10, now - 1)})
     place = PartitionOffset("t", 0, 5)
     assert book.ask_records(["g"]) == {place}
     written_ms = round(1_000 * (time.time() - 90))
@@ -181,7 +182,7 @@ def test_the_first_unread_record_is_asked_for_once_while_the_group_stands_still(
     detail = book.view.details["g"]
     assert detail.behind_s == pytest.approx(90, abs=2)
     assert [part.behind_s for part in detail.parts or ()] == [detail.behind_s, 0.0]
-    take_ends(book, "g", {("t", 0): (12, 2.0), ("t", 1): (10, 2.0)})
+    take_ends(book, "g", {("t", 0): (12, now), ("t", 1): (10, now)})
     assert book.ask_records(["g"]) == set()
 
 

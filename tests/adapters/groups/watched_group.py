@@ -58,8 +58,13 @@ class WatchedGroup:
         *,
         has_log: bool = False,
         log_s: int = 3_600,
+        ahead_s: float = 0.0,
     ) -> None:
-        """`has_log`: whether the log of its commits may be read; `log_s`: how far back."""
+        """`has_log`: whether the log of its commits may be read; `log_s`: how far back.
+
+        `ahead_s`: how far the clock of the producer is ahead.
+        """
+        self._ahead_s = ahead_s
         self._has_log, self._log_s, self._turns = has_log, log_s, HabitTurns()
         self.logs_read = 0
         self.clock = Clock()
@@ -104,7 +109,7 @@ class WatchedGroup:
         for place in (
             book.ask_records(["g"]) if is_close or is_late_since_ever(book.view.details["g"]) else ()
         ):
-            written_ms = round(1000 * (self._begins + place.offset / PER_S - 10_000))
+            written_ms = round(1000 * (self._begins + place.offset / PER_S - 10_000 + self._ahead_s))
             book.take_records(["g"], {place: FirstRecord(place.offset, written_ms, end)})
         self._turns.offer(book.view.details.values())
         if self._has_log and self._turns.next():

@@ -11,3 +11,18 @@ from tests.tui.made_up_groups import detail, part
 def test_a_group_that_keeps_up_is_not_said_to_catch_up_never(behind_s: float, words: tuple[str, str]) -> None:
     group = detail("billing", part(0, 900, 1_000, trend=2.0, status=LagStatus.OK, behind_s=behind_s))
     assert (status_cell(group).text, catch_up_cell(group).text) == words
+
+
+@pytest.mark.parametrize("committed", [995, 1_000])
+def test_an_empty_group_does_not_keep_up(committed: int) -> None:
+    group = detail("billing", part(0, committed, 1_000, status=LagStatus.OK, behind_s=1.0), members=())
+    assert status_cell(group).text == "no members"
+
+
+def test_a_lag_of_unknown_age_is_no_evidence_of_keeping_up() -> None:
+    assert status_cell(detail("billing", part(0, 5, 1_000, status=LagStatus.OK, trend=2.0))).text == "…"
+
+
+def test_a_group_whose_unread_records_were_all_deleted_does_not_keep_up() -> None:
+    overtaken = part(0, 5, 1_000, status=LagStatus.OK, lag=0, lost=995, behind_s=0.0)
+    assert status_cell(detail("billing", overtaken)).text == "RECORDS LOST"

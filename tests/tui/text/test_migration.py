@@ -59,3 +59,8 @@ def test_the_shell_says_the_same() -> None:
         "copied_at": "2026-11-23T13:59:58.000Z", "zookeeper_brokers": [1, 2],
     }  # fmt: skip
     assert "migration" not in status_document(small(), limit=10)
+
+
+def test_a_copy_that_is_dated_in_the_future_is_not_said_to_keep_up() -> None:
+    lines = list(migration_lines(migrating(replace(MIGRATION, copied_at=NOW + 600)), NOW))
+    assert plain(lines[2]).endswith("4,981 of 4,999, age unknown: the controller's clock is ahead")

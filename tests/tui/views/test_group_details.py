@@ -58,9 +58,9 @@ def test_rows_of_partitions_are_made_when_they_come_into_sight(monkeypatch: pyte
     made: list[GroupPart] = []
     make = group_rows._partition_row
 
-    def counted(one: GroupPart) -> Row:
+    def counted(one: GroupPart, *, is_empty: bool) -> Row:
         made.append(one)
-        return make(one)
+        return make(one, is_empty=is_empty)
 
     monkeypatch.setattr(group_rows, "_partition_row", counted)
     parts = [replace(part(index, 5, 9), topic=topic) for topic in ("orders", "other") for index in range(900)]

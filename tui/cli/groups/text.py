@@ -7,6 +7,7 @@ from typing import Final
 
 from ktui.adapters.acls.model import exact
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
+from ktui.adapters.groups.judgement import has_members
 from ktui.adapters.groups.model import GroupDetail, GroupListed, LagStatus
 from ktui.tui.cells.lag_cells import READING, behind_cell, lag_cell
 from ktui.tui.cli.text_table import table_lines
@@ -66,8 +67,9 @@ def describe_lines(
     yield f"{safe(exact(group.name))}  {type_word(group)}  {first}"
     yield from (f"  {line}" for line in others)
     parts = () if detail is None else detail.parts or ()
-    if parts:
-        yield from _table(rows.PARTITION_COLUMNS, rows.partition_rows(parts, _all), is_coloured=is_coloured)
+    if detail is not None and parts:
+        made = rows.partition_rows(parts, _all, is_empty=not has_members(detail))
+        yield from _table(rows.PARTITION_COLUMNS, made, is_coloured=is_coloured)
     members = () if detail is None or detail.seen is None else detail.seen.members
     if members:
         yield from _table(rows.MEMBER_COLUMNS, rows.member_rows(members, _all), is_coloured=is_coloured)

@@ -237,7 +237,7 @@ def began_at(facts: GroupFacts, findings: Sequence[Finding]) -> float | None:
     unread = [
         part.unread.at for part in facts.parts if part.unread is not None and part.unread.at is not None
     ]
-    return min(known or unread, default=None) if findings else None
+    return min(known or (at for at in unread if at <= facts.now), default=None) if findings else None
 
 
 def so_far(facts: GroupFacts) -> str:
@@ -265,6 +265,8 @@ def all_is_well(facts: GroupFacts) -> str:
         return f"No cause is known yet: {where} has not moved for {age(for_s)}, and {wait}."
     if lag:
         return f"No cause was found: it reads, and {wait}."
+    if facts.is_awaited or any(part.committed is not None and part.end is None for part in facts.parts):
+        return "The lag is unknown: a broker did not return the offsets."
     if facts.is_partial:
         return "Whether it is behind is not known: this principal may not describe all of its topics."
     if all(part.committed is None for part in facts.parts):

@@ -52,7 +52,11 @@ _BEHIND: Final = frozenset(LagStatus) - {LagStatus.OK}
 
 
 def facts(
-    group: GroupListed, detail: GroupDetail | None, kept_for: KeptFor = lambda topic: None
+    group: GroupListed,
+    detail: GroupDetail | None,
+    kept_for: KeptFor = lambda topic: None,
+    *,
+    is_stale: bool = False,
 ) -> tuple[Line, ...]:
     """State and lag in two lines; then what is wrong, and why something is missing."""
     seen = None if detail is None else detail.seen
@@ -73,7 +77,7 @@ def facts(
             trend_cell(None if detail is None else detail.trend, lag),
             *((Run("   catches up ", Tone.MUTED), catch_up_cell(detail)) if lag else ()),
             Run("   status ", Tone.MUTED),
-            status_cell(detail),
+            Run("unknown: coordinator unavailable", Tone.WARN) if is_stale else status_cell(detail),
         ),
         *notes(() if detail is None else detail.parts or (), kept_for),
     ]
@@ -90,7 +94,10 @@ def title(name: str, group: GroupListed | None) -> Line:
 class PartitionRows:
     """Made as they come into sight: a group may have thousands. The key of a row is topic and index."""
 
-    def __init__(self, parts: Sequence[GroupPart], matches: Callable[[str], bool]) -> None:
+    def __init__(
+        self, parts: Sequence[GroupPart], matches: Callable[[str], bool], *, is_empty: bool = False
+    ) -> None:
+        self._is_empty = is_empty
         topics = set(filter(matches, {part.topic for part in parts}))
         self._parts = [part for part in parts if part.topic in topics]
 
@@ -99,7 +106,7 @@ class PartitionRows:
         return len(self._parts)
 
     def row(self, index: int) -> Row:
-        return _partition_row(self._parts[index])
+        return _partition_row(self._parts[index], is_empty=self._is_empty)
 
     def index_of(self, key: Hashable) -> int | None:
         return self._places.get(key)
@@ -109,9 +116,11 @@ class PartitionRows:
         return {(part.topic, part.index): place for place, part in enumerate(self._parts)}
 
 
-def partition_rows(parts: Iterable[GroupPart], matches: Callable[[str], bool]) -> list[Row]:
+def partition_rows(
+    parts: Iterable[GroupPart], matches: Callable[[str], bool], *, is_empty: bool = False
+) -> list[Row]:
     """All of them."""
-    rows = PartitionRows(tuple(parts), matches)
+    rows = PartitionRows(tuple(parts), matches, is_empty=is_empty)
     return [rows.row(index) for index in range(rows.count)]
 
 
@@ -120,7 +129,7 @@ def those_behind_first(parts: Iterable[GroupPart]) -> list[GroupPart]:
     return sorted(parts, key=lambda part: not (is_late(part) or part.status in _BEHIND))
 
 
-def _partition_row(part: GroupPart) -> Row:
+def _partition_row(part: GroupPart, *, is_empty: bool) -> Row:
     member = part.member
     cells = (
         Run(safe(part.topic)),
@@ -130,7 +139,7 @@ def _partition_row(part: GroupPart) -> Row:
         part_lag_cell(part),
         behind_cell(part),
         trend_cell(part.trend, part.lag),
-        _never(part) if part.committed is None else status_cell(part),
+        _never(part) if part.committed is None else status_cell(part, is_empty=is_empty),
         Run(NONE if member is None else safe(member.client_id), Tone.MUTED),
         Run(NONE if member is None else safe(member.host), Tone.MUTED),
     )

@@ -10,6 +10,7 @@ from textual import on
 
 from ktui.adapters.changes.groups.offsets_file import offsets_text
 from ktui.adapters.cluster.model import Fault
+from ktui.adapters.groups.judgement import has_members
 from ktui.adapters.groups.model import GroupDetail, GroupListed, GroupPart
 from ktui.adapters.groups.view import Wanted
 from ktui.tui.actions.page_stack import Place, ScreenName
@@ -82,7 +83,8 @@ class GroupView(TabbedView):
     def update_view(self) -> None:
         group, detail = self._group, self._detail
         kept_for = kept_in(self.state.snapshot.topics)
-        lines = group_rows.facts(group, detail, kept_for) if group is not None else ()
+        is_stale = group is not None and self.state.groups.is_stale(group)
+        lines = group_rows.facts(group, detail, kept_for, is_stale=is_stale) if group is not None else ()
         self.show_facts(lines)
         self.show_tabs()
         self.table.empty_text = self._empty_text(group, detail)
@@ -96,7 +98,8 @@ class GroupView(TabbedView):
         if self.tab == GroupTab.MEMBERS:
             members = detail.seen.members if detail.seen is not None else ()
             return TupleModel(group_rows.member_rows(members, matches))
-        return group_rows.PartitionRows(group_rows.those_behind_first(detail.parts or ()), matches)
+        parts = group_rows.those_behind_first(detail.parts or ())
+        return group_rows.PartitionRows(parts, matches, is_empty=not has_members(detail))
 
     def _empty_text(self, group: GroupListed | None, detail: GroupDetail | None) -> str:
         if group is None:

@@ -11,6 +11,7 @@ from ktui.adapters.common.steps import sorted_in_steps
 from ktui.adapters.groups.model import EMPTY_STATES, GroupDetail, GroupListed, LagStatus
 from ktui.adapters.groups.view import GroupsView
 from ktui.tui.cells.lag_cells import (
+    NO_MEMBERS,
     READING,
     behind_cell,
     catch_up_cell,
@@ -120,8 +121,7 @@ def reading_cell(group: GroupListed, detail: GroupDetail | None) -> Run:
     if all(part.committed is None for part in detail.parts):
         return state if detail.is_partial else Run("no commits", Tone.MUTED)
     status = status_cell(detail)
-    is_well = detail.status is LagStatus.OK and not is_late(detail)
-    return state if status.text in ("", READING) or (is_well and state.text in EMPTY_STATES) else status
+    return state if status.text in ("", READING, NO_MEMBERS) else status
 
 
 def state_cell(state: str | None) -> Run:

@@ -6,10 +6,11 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import Final
 
+from ktui.adapters.groups.judgement import has_members
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.view import GroupsView, Wanted
 from ktui.tui.actions.page_stack import Place, ScreenName
-from ktui.tui.cells.lag_cells import CATCHES_UP, behind_cell, is_behind
+from ktui.tui.cells.lag_cells import CATCHES_UP, behind_cell, is_behind, keeps_up
 from ktui.tui.text.formats import counted, number, rate
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.overview.facts import Opens, OverviewFacts
@@ -87,6 +88,8 @@ def _unsaid(view: GroupsView) -> str:
     if any(one is not None and one.parts is None for one in told):
         return "offsets could not be read"
     has_committed = any(part.committed is not None for one in told if one for part in one.parts or ())
+    if has_committed and not any(has_members(one) for one in told if one):
+        return "no members"
     return "being read…" if has_committed else "nothing committed"
 
 
@@ -95,12 +98,14 @@ def _opens(detail: GroupDetail) -> Opens:
 
 
 def _keeps_up(detail: GroupDetail | None) -> bool:
-    return detail is not None and detail.status is LagStatus.OK and not is_behind(detail)
+    return detail is not None and keeps_up(detail)
 
 
 def _late(detail: GroupDetail, width: int) -> Line:
     is_gaining = detail.status is LagStatus.OK and (detail.trend or 0) < 0
     words, tone = _TROUBLE.get(detail.status, (CATCHES_UP if is_gaining else "behind", Tone.NORMAL))
+    if detail.status is LagStatus.OK and detail.lost:
+        words, tone = "records lost", Tone.BAD
     if detail.status is LagStatus.WARNING and detail.trend and detail.trend > 0:
         words += f", +{rate(detail.trend)}/s"
     lag, time = number(detail.lag), fit(behind_cell(detail).text, _BEHIND, Align.RIGHT)

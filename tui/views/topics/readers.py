@@ -113,7 +113,8 @@ class Readers:
                 continue
             sign, tone = reader.sign.text, reader.sign.tone
             runs.append(Run(f"{sign} {safe(reader.name)}", tone))
-            runs.append(Run(_WORDS.get(reader.problem.kind, ""), tone, is_spare=True))
+            words = " stopped" if reader.problem.effect.members == 0 else _WORDS.get(reader.problem.kind, "")
+            runs.append(Run(words, tone, is_spare=True))
         left = len(found) - MOST_NAMED
         return (*runs, Run(f" and {left:,} more")) if left > 0 else tuple(runs)
 

@@ -234,6 +234,18 @@ def test_a_late_group_catches_up_only_while_its_lag_shrinks(trend: float, said: 
     assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == [f"billing {said} 50 1m"]
 
 
+def test_empty_and_unreachable_groups_are_not_said_to_keep_up() -> None:
+    fresh = part(0, 5, 9, status=LagStatus.OK, behind_s=1.0)
+    details = {
+        "dead": detail("dead", fresh, members=()),
+        "live": detail("live", fresh),
+        "stale": detail("stale", fresh),
+    }
+    names = listed("dead", "Empty"), listed("live"), listed("stale", coordinator=2)
+    groups = view(*names, details=details, stale_coordinators=frozenset({2}))
+    assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == ["keep up: live"]
+
+
 def test_groups_that_are_behind_come_first_then_the_names_of_those_that_keep_up() -> None:
     groups = view(
         listed("billing"), listed("calm"), listed("report", "Empty"), listed("unread"),
