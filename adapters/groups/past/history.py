@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
@@ -14,7 +15,8 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.groups.ends import by_leader
-from ktui.adapters.groups.model import PartitionOffset, PartKey
+from ktui.adapters.groups.lag import LATE_S
+from ktui.adapters.groups.model import CLOCK_SKEW_S, PartitionOffset, PartKey
 from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.log_reading import read_past
 from ktui.adapters.groups.past.model import GroupPast
@@ -80,6 +82,8 @@ class GroupHistory:
     behind: tuple[Behind, ...] = ()
     errors: tuple[str, ...] = ()
     """Why the lag of some partitions is not known."""
+    doubts: tuple[str, ...] = ()
+    """Why an empty `behind` does not prove that the group keeps up."""
 
 
 async def read_history(
@@ -102,7 +106,35 @@ async def history_of(
     points = await lags.of(_moments(first, past))
     lags.most_asked = lags.ends.asked + MOST_SEARCHED
     behind = await _stretches(lags, points)
-    return GroupHistory(past, since_ms, points, behind, (*lags.ends.errors, *_unseen(past, topics)))
+    newest, doubts = await _check_newest(lags, past, points[-1])
+    if past.read_at - first < grace_ms:
+        seconds = max(0, past.read_at - first) // 1000
+        doubts.append(f"only {seconds}s of history, and at least {grace_ms // 1000}s are needed")
+    errors = (*lags.ends.errors, *_unseen(past, topics))
+    return GroupHistory(past, since_ms, (*points[:-1], newest), behind, errors, tuple(doubts))
+
+
+async def _check_newest(lags: _Lags, past: GroupPast, point: LagPoint) -> tuple[LagPoint, list[str]]:
+    """Compare the newest point with the real log offsets. Return it corrected, and what a lookup by time misses."""
+    ends = lags.ends
+    committed = {key: offset for key, some in past.commits.items() if (offset := some[-1].offset) is not None}
+    last = {key: end for key in committed if (end := ends.last(key)) is not None}
+    # A lookup by time stops at the first record that is dated in the future, and hides all that follow it.
+    future_ms = max(past.read_at, round(1000 * time.time())) + round(1000 * CLOCK_SKEW_S)
+    await ends.ask([future_ms], {key for key in last if ends.at(point.at_ms).get(key, -1) < last[key]})
+    ahead = {key for key, end in ends.at(future_ms).items() if end < last[key]}
+    real = {key: max(0, last[key] - max(committed[key], ends.first(key))) for key in ahead}
+    recent_ms = min(lags.grace_ms, round(1000 * LATE_S))
+    lagging = {key for key, lag in point.lags.items() if lag}
+    doubts = {
+        "the end offset of some partitions is unknown": len(last) < len(committed),
+        "records have timestamps in the future, so the past lag is unknown": bool(ahead),
+        "records were deleted before they were read": any(committed[key] < ends.first(key) for key in last),
+        "a committed offset is beyond the end of its partition": any(committed[k] > last[k] for k in last),
+        f"records older than {recent_ms // 1000}s are not committed yet": not point.is_behind
+        and await lags.is_behind(point.at_ms, lagging, recent_ms),
+    }
+    return point._replace(lags={**point.lags, **real}), [doubt for doubt, holds in doubts.items() if holds]
 
 
 async def behind_since(pool: BrokerPool, topics: TopicMap, past: GroupPast) -> float | None:
@@ -182,9 +214,9 @@ class _Lags:
         """Whether it is known of all of these partitions how far they were read."""
         return all(self._commits[key][0].at_ms <= at_ms for key in keys)
 
-    async def is_behind(self, at_ms: int, keys: Collection[PartKey]) -> bool:
+    async def is_behind(self, at_ms: int, keys: Collection[PartKey], grace_ms: int | None = None) -> bool:
         """Whether one of these partitions was."""
-        early = at_ms - self.grace_ms
+        early = at_ms - (self.grace_ms if grace_ms is None else grace_ms)
         await self.ends.ask([early], keys)
         before = self.ends.at(early)
         known = {key: self._committed(key, at_ms) for key in before.keys() & keys}

@@ -45,6 +45,10 @@ class PastEnds:
         """Where a partition begins now, if its end is known of any moment."""
         return self._first[key]
 
+    def last(self, key: PartKey) -> int | None:
+        """Return the end offset now, whatever the timestamps of the records, or None if it is unknown."""
+        return self._last.get(key) if key in self._first else None
+
     async def ask(self, moments: Iterable[int], keys: Collection[PartKey] | None = None) -> None:
         """Have the ends of these moments, in ms since the epoch; `keys`: of these partitions alone."""
         wanted = [at_ms for at_ms in moments if at_ms not in self._found]

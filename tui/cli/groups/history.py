@@ -81,6 +81,7 @@ def history_document(history: GroupHistory) -> Json:
         "whole_from": _iso(past.whole_from),
         "reason": past.reason,
         "errors": list(history.errors),
+        "doubts": list(history.doubts),
         "behind": [
             {
                 "since": _iso(behind.began_ms),

@@ -48,6 +48,8 @@ def facts(history: GroupHistory, times: Times, since: float | None = None) -> tu
     if past.reason:
         lines.append((Run(f"▲ {safe(past.reason)}", Tone.WARN),))
     lines += [(Run(f"▲ {safe(error)}", Tone.WARN),) for error in history.errors]
+    if not history.errors and not (history.points and history.points[-1].is_behind):
+        lines += [(Run(f"▲ {doubt}", Tone.WARN),) for doubt in history.doubts]
     return tuple(lines)
 
 
@@ -58,11 +60,9 @@ def _verdict(history: GroupHistory, times: Times, now: float, since: float | Non
     if not history.points:
         return (Run("It committed nothing.", Tone.MUTED), whole)
     lag = Run(f", lag {number(None if history.errors else history.points[-1].lag)}")
-    if not history.behind and history.errors:
-        return (Run("Whether it kept up all the time is not known", Tone.WARN), lag, whole)
-    if not history.behind:
-        return (Run("It kept up all the time", Tone.GOOD), lag, whole)
-    newest = history.behind[-1]
+    newest = history.behind[-1] if history.behind else None
+    if newest is None:
+        return (_not_behind(history, since), lag, whole)
     if newest.ended_ms is None:
         began = newest.began_ms / 1000 if since is None else since
         known = _since(newest, times, now) if since is None else _moment(since, times, now)
@@ -70,7 +70,23 @@ def _verdict(history: GroupHistory, times: Times, now: float, since: float | Non
         return (Run(text, Tone.BAD), lag, whole)
     until = _moment(newest.ended_ms / 1000, times, now)
     was = f"   was behind from {_since(newest, times, now)} to {until}, lag up to {number(newest.peak.lag)}"
-    return (Run("It keeps up", Tone.GOOD), lag, Run(was, Tone.WARN), whole)
+    return (_not_behind(history, since), lag, Run(was, Tone.WARN), whole)
+
+
+def _not_behind(history: GroupHistory, since: float | None) -> Run:
+    """Describe a group that the history does not show as behind now. That alone does not make it healthy."""
+    if history.errors:
+        return Run("Whether it kept up all the time is not known", Tone.WARN)
+    members = members_at(history.past.generations, history.past.read_at)
+    lag = history.points[-1].lag
+    if members == 0:
+        return Run("No members", Tone.MUTED if lag == 0 else Tone.WARN)
+    if history.doubts or lag is None or since is not None:
+        return Run("Unknown whether it keeps up", Tone.WARN)
+    if members is None:
+        return Run("Not behind now")
+    is_whole = not history.behind and all(point.lag is not None for point in history.points)
+    return Run("It kept up all the time" if is_whole else "It keeps up", Tone.GOOD)
 
 
 def _moment(at: float, times: Times, now: float) -> str:

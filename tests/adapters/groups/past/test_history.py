@@ -43,6 +43,9 @@ class Ends:
     def first(self, key: PartKey) -> int:
         return 0
 
+    def last(self, key: PartKey) -> int:
+        return 0
+
     async def ask(self, moments: Iterable[int], keys: Collection[PartKey] | None = None) -> None:
         for at_ms in moments:
             if at_ms not in self.found:

@@ -1,0 +1,93 @@
+"""The history of a group says that it kept up only with evidence."""
+
+from __future__ import annotations
+
+import time
+from array import array
+from collections.abc import Mapping, Sequence
+
+import pytest
+
+from ktui.adapters.groups.model import PartKey
+from ktui.adapters.groups.past import history as module
+from ktui.adapters.groups.past.commits import Commits
+from ktui.adapters.groups.past.model import Generation, GroupPast
+from ktui.adapters.groups.past.past_ends import PastEnds
+from ktui.adapters.requests.list_offsets import At
+from ktui.tui.cli.groups.history import history_lines
+from tests.adapters.groups.coordinators import TOPIC, snapshot_of
+from tests.adapters.groups.past.test_history import Following
+from tests.tui.made_up_groups import READER
+
+KEY = (TOPIC, 0)
+STEADY = [(age_s, (600 - age_s) // 5 + 1) for age_s in range(600, 0, -5)]
+"""Commits of a group that reads one record every five seconds: age and offset."""
+READ = [age_s + 1 for age_s, _ in STEADY]
+"""The ages of these records."""
+
+
+async def verdict(
+    patch: pytest.MonkeyPatch,
+    records: Sequence[int] | None,
+    commits: Sequence[tuple[int, int]] = STEADY,
+    *,
+    start: int = 0,
+    has_members: bool = True,
+) -> str:
+    """Return the text of `group history`. `records`: their ages in seconds; None: the leader returns an error."""
+    now_ms = round(1000 * time.time())
+
+    async def offsets(_ends: object, _leader: int, _parts: object, at: At | int) -> Mapping[PartKey, int]:
+        if records is None:
+            return {}
+        if isinstance(at, At):
+            return {KEY: start if at is At.EARLIEST else len(records)}
+        young = (offset for offset in range(start, len(records)) if now_ms - 1000 * records[offset] >= at)
+        return {KEY: next(young, -1)}
+
+    patch.setattr(PastEnds, "_offsets", offsets)
+    patch.setattr(module, "NextRecords", Following)
+    times = array("q", (now_ms - 1000 * age_s for age_s, _ in commits))
+    generation = Generation(times[0], 1, (READER,) if has_members else ())
+    log = {KEY: Commits(times, array("q", (offset for _, offset in commits)))}
+    past = GroupPast("g", log, (generation,), times[0], now_ms)
+    history = await module.history_of(None, snapshot_of({}).topics, past, 0)  # type: ignore[arg-type]
+    return "\n".join(history_lines(history, 100))
+
+
+async def test_a_group_that_commits_what_is_written_kept_up(monkeypatch: pytest.MonkeyPatch) -> None:
+    assert (await verdict(monkeypatch, [*READ, 1])).startswith("It kept up all the time, lag 1 ")
+
+
+async def test_seconds_of_history_prove_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
+    text = await verdict(monkeypatch, [9] * 3_000, [(8, 10)])
+    assert text.startswith("Unknown whether it keeps up, lag 2,990 ")
+    assert "▲ only 8s of history" in text
+
+
+@pytest.mark.parametrize(
+    ("records", "commits", "start", "lag", "reason"),
+    [
+        (READ, STEADY[:-8], 0, "8", "older than 30s are not committed"),
+        ([-1_800] * 500, STEADY, 0, "380", "timestamps in the future"),
+        (None, STEADY, 0, "?", "end offset of some partitions is unknown"),
+        (READ[:50], STEADY, 0, "0", "beyond the end"),
+        ([*READ, 3, 2, 1], STEADY, 122, "1", "deleted before they were read"),
+    ],
+    ids=["just got stuck", "future timestamps", "no leader", "beyond the end", "records lost"],
+)
+async def test_no_all_clear_without_evidence(
+    monkeypatch: pytest.MonkeyPatch,
+    records: Sequence[int] | None,
+    commits: Sequence[tuple[int, int]],
+    start: int,
+    lag: str,
+    reason: str,
+) -> None:
+    text = await verdict(monkeypatch, records, commits, start=start)
+    assert text.startswith(f"Unknown whether it keeps up, lag {lag} ")
+    assert reason in text
+
+
+async def test_an_empty_group_does_not_keep_up(monkeypatch: pytest.MonkeyPatch) -> None:
+    assert (await verdict(monkeypatch, [*READ, 1], has_members=False)).startswith("No members, lag 1 ")
