@@ -17,6 +17,11 @@ groups:
         for: 5m
         labels: {severity: red}
         annotations: {summary: "{{ $labels.receiver }} takes no alerts"}
+      - alert: KtuiReceiverUnreadable
+        expr: ktui_receivers_unreadable > 0
+        for: 5m
+        labels: {severity: red}
+        annotations: {summary: "ktui watch cannot read the address of an alert receiver; see its log"}
       - alert: KtuiWriteFails
         expr: ktui_write_fails == 1
         for: 5m

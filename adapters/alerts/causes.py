@@ -102,6 +102,7 @@ def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]
                 problem.since if problem.kind in _LISTED_LATE else None,
                 is_explained=not problem.counts,
                 is_planned=is_away and about.broker in leaving,
+                is_capped=about.group is not None or about.connector is not None,
             )
 
 

@@ -12,7 +12,7 @@ from functools import partial
 from math import inf
 from typing import Final
 
-from ktui.adapters.alerts.book import AlertBook, Entry
+from ktui.adapters.alerts.book import AlertBook, Entry, Receipt
 from ktui.adapters.alerts.documents import fingerprint
 from ktui.adapters.alerts.model import Alert
 from ktui.adapters.alerts.receivers import AlertRefused, NotDelivered, Receiver
@@ -20,6 +20,8 @@ from ktui.adapters.common import daemon_thread
 
 REPEAT_S: Final = 60.0
 """An Alertmanager that was restarted knows nothing."""
+REPEAT_RESOLVED_S: Final = 300.0
+"""The Alerts API expects this: an Alertmanager may be restarted before it has passed a resolution on."""
 FIRST_PAUSE_S: Final = 1.0
 LONGEST_PAUSE_S: Final = 30.0
 LONGEST_REFUSED_S: Final = 300.0
@@ -31,7 +33,7 @@ LAST_S: Final = 3.0
 
 
 class Courier:
-    """`keep` writes the book down; `say` takes a sentence for the watcher's log."""
+    """`keep` saves the book's receipts; `say` takes a sentence for the watcher's log."""
 
     def __init__(
         self, receiver: Receiver, book: AlertBook, keep: Callable[[], None], say: Callable[[str], None]
@@ -78,7 +80,11 @@ class Courier:
             await self._each_change()
         elif self.owed or time.monotonic() - self._all_told_at >= REPEAT_S:
             owed, self._all_told_at = set(self.owed), -inf
-            entries = [one for one in self._book.entries if one.alert.ends_at is None or one in owed]
+            entries = [
+                one
+                for one in self._book.entries
+                if one.alert.ends_at is None or one in owed or time.time() < one.repeat_until
+            ]
             began = time.monotonic()
             await self._send([(entry, entry.alert) for entry in entries])
             self._all_told_at = began
@@ -88,19 +94,49 @@ class Courier:
 
         Any failure may be due to the alert: a webhook may answer 500 to one of them, or hang on it.
         """
-        refused: dict[str, NotDelivered] = {}
-        for entry in self._least_refused_first():
-            if len(refused) < MOST_REFUSED and fingerprint(entry.alert) not in refused:
-                try:
-                    if self.receiver.id not in entry.knows_start:
-                        await self._send([(entry, replace(entry.alert, ends_at=None))])
-                    if entry.alert.ends_at is not None:
-                        await self._send([(entry, entry.alert)])
-                except NotDelivered as error:
-                    refused[fingerprint(entry.alert)] = error
+        # Counted separately, so that refused resolutions never use up the round before a firing alert.
+        refused_starts: dict[str, NotDelivered] = {}
+        refused_ends: dict[str, NotDelivered] = {}
+        self._drop_superseded()  # the previous round may have been interrupted
+        entries = self._least_refused_first()
+        newest = {fingerprint(entry.alert): entry for entry in entries}
+        for entry in entries:
+            mark = fingerprint(entry.alert)
+            if len(refused_starts) >= MOST_REFUSED or mark in refused_starts:
+                continue
+            if self.receiver.id not in entry.knows_start:
+                if error := await self._try(entry, replace(entry.alert, ends_at=None)):
+                    refused_starts[mark] = error
+                    continue
+                refused_ends.pop(mark, None)
+            may_try = len(refused_ends) < MOST_REFUSED or newest[mark] is not entry
+            if entry.alert.ends_at is not None and may_try and (error := await self._try(entry, entry.alert)):
+                refused_ends[mark] = error
+        self._drop_superseded()
+        refused = refused_ends | refused_starts
         self._refusals.update(refused.keys())
         if refused:
             raise next(iter(refused.values()))
+
+    async def _try(self, entry: Entry, alert: Alert) -> NotDelivered | None:
+        try:
+            await self._send([(entry, alert)])
+        except NotDelivered as error:
+            return error
+        return None
+
+    def _drop_superseded(self) -> None:
+        """Give up on resolutions whose alert has fired again at this receiver: they would resolve the new alert."""
+        fired_again: set[str] = set()
+        superseded: list[tuple[Entry, Alert]] = []
+        for entry in reversed(self._book.entries):
+            mark = fingerprint(entry.alert)
+            if mark in fired_again and entry.is_owed_to(self.receiver.id):
+                superseded.append((entry, entry.alert))
+            if self.receiver.id in entry.knows_start:
+                fired_again.add(mark)
+        if superseded:
+            self._mark(superseded)
 
     def _least_refused_first(self) -> list[Entry]:
         """Else a few that it never takes would use up every round."""
@@ -124,9 +160,9 @@ class Courier:
 
     def _mark(self, told: Sequence[tuple[Entry, Alert]]) -> None:
         for entry, alert in told:
-            knows = entry.knows_start if alert.ends_at is None else entry.knows_end
-            self._book.is_changed |= self.receiver.id not in knows
-            knows.add(self.receiver.id)
+            is_resolved = alert.ends_at is not None
+            repeat_until = time.time() + REPEAT_RESOLVED_S if is_resolved and self.receiver.wants_all else 0.0
+            self._book.mark_delivered(entry, Receipt(entry.id, self.receiver.id, is_resolved, repeat_until))
         self._keep()
 
     def _note(self, failure: str | None) -> None:

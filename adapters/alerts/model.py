@@ -32,6 +32,8 @@ class Sighting:
     is_explained: bool = False
     is_planned: bool = False
     """Whether its broker said that it would leave."""
+    is_capped: bool = False
+    """Whether it counts towards the limit of alerts per kind: thousands of groups or connectors can fail at once."""
 
 
 @frozen

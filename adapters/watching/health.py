@@ -16,6 +16,7 @@ PROBLEM: Final = Family("ktui_problem", "1 for each problem that no other one ex
 NOT_KNOWN: Final = Family("ktui_not_known", "1 for each part of the cluster that cannot be seen.")
 FIRING: Final = Family("ktui_alerts_firing", "Alerts that are firing.")
 WAITING: Final = Family("ktui_alerts_waiting", "Alerts that a receiver has not taken yet.")
+UNREADABLE: Final = Family("ktui_receivers_unreadable", "Alert receivers whose address cannot be read.")
 WRITE_FAILS: Final = Family("ktui_write_fails", "1 while the memory or the recording cannot be written.")
 LAG_UP: Final = Family("kafka_lag_exporter_up", UP.help, names_cluster=True)
 LAG_LAST_LOOK: Final = Family(
@@ -35,6 +36,7 @@ class Health:
     waiting: Sequence[tuple[str, int]] = ()
     """By the name of the receiver, which two may share."""
     write_fails: Sequence[tuple[str, bool]] = ()
+    unreadable_receivers: int | None = None
 
     def page(self) -> Page:
         writer = PageWriter()
@@ -49,6 +51,7 @@ class Health:
         writer.add(FIRING, "", self.firing)
         for receiver, count in _summed(self.waiting).items():
             writer.add(WAITING, labels(receiver=receiver), count)
+        writer.add(UNREADABLE, "", self.unreadable_receivers)
         for what, fails in self.write_fails:
             writer.add(WRITE_FAILS, labels(what=what), int(fails))
         return writer.page()

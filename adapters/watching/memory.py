@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+import contextlib
 import fcntl
 import json
 import logging
 import os
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from pathlib import Path
 from typing import Any, Final, TypeVar
 from urllib.parse import quote
@@ -79,6 +80,29 @@ class Memory:
             return False
         self._failures.pop(name, None)
         return True
+
+    def append(self, name: str, rows: Iterable[object]) -> bool:
+        """Append rows to a journal and return whether that worked. They survive a crash, but not a power loss."""
+        try:
+            with (self.folder / f"{name}.jsonl").open("a", encoding="ascii") as file:
+                # The line break comes first, so that a row that was cut off does not corrupt the next one.
+                file.write("".join(f"\n{json.dumps(row)}" for row in rows))
+        except OSError:
+            return False
+        return True
+
+    def read_journal(self, name: str, parse: Callable[[Any], T]) -> list[T]:
+        """Return the rows of a journal, skipping any that are damaged."""
+        rows: list[T] = []
+        with contextlib.suppress(OSError):
+            for line in (self.folder / f"{name}.jsonl").read_bytes().splitlines():
+                with contextlib.suppress(ValueError, TypeError, RecursionError):
+                    rows.append(parse(json.loads(line)))
+        return rows
+
+    def delete_journal(self, name: str) -> None:
+        with contextlib.suppress(OSError):
+            (self.folder / f"{name}.jsonl").unlink()
 
 
 def _reason(error: OSError) -> str:

@@ -5,15 +5,14 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import replace
+from dataclasses import field, replace
 from functools import partial
 from math import inf
 from typing import Final
 
 from ktui.adapters.alerts import causes
-from ktui.adapters.alerts.book import AlertBook
+from ktui.adapters.alerts.book import AlertBook, receipt_of
 from ktui.adapters.alerts.causes import NO_ANSWER_YET
-from ktui.adapters.alerts.courier import Courier
 from ktui.adapters.alerts.model import BLIND, Alert, Sighting
 from ktui.adapters.alerts.receivers import Receiver
 from ktui.adapters.connections.target import Target
@@ -24,10 +23,12 @@ from ktui.adapters.metrics.exporter import Exporter
 from ktui.adapters.metrics.ranges import KEPT_S
 from ktui.adapters.metrics.text import PackedPage, pack_page
 from ktui.adapters.problems.book import ProblemsView
+from ktui.adapters.problems.limits import NO_LIMITS
 from ktui.adapters.problems.model import Kind, Severity
 from ktui.adapters.watching import day
 from ktui.adapters.watching.active_groups import ActiveGroups
 from ktui.adapters.watching.day import Day, State
+from ktui.adapters.watching.dispatch import Dispatch, Loaders
 from ktui.adapters.watching.health import Health
 from ktui.adapters.watching.memory import Memory
 from ktui.adapters.watching.recording import Recording
@@ -36,6 +37,8 @@ from ktui.frozen import frozen
 
 BEAT_S: Final = 1.0
 ALERTS: Final = "alerts"
+RECEIPTS: Final = "receipts"
+"""The journal of deliveries since the alerts were last saved."""
 _SAYS_WHY: Final = (Kind.CLUSTER_UNREACHABLE, Kind.ZOOKEEPER_UNREACHABLE)
 """Why nothing else is seen."""
 
@@ -53,6 +56,8 @@ class Orders:
     on_alert: Callable[[Alert], None]
     each_partition: bool = False
     recording: Recording | None = None
+    receiver_loaders: Loaders = field(default_factory=dict)
+    """Further receivers, whose addresses are read while the watcher runs."""
 
 
 class Watcher:
@@ -63,11 +68,15 @@ class Watcher:
         self._memory = memory = Memory(orders.name)
         self.lock = memory.claim()
         self._book = memory.read(ALERTS, partial(AlertBook.of, orders.name)) or AlertBook(orders.name)
+        self._book.replay(memory.read_journal(RECEIPTS, receipt_of))
+        self._limits = NO_LIMITS
         self._day = memory.read(day.FILE, day.day_of) or Day()
         self._day_kept_at = -inf
         self._active_groups = ActiveGroups(memory)
         self.sight = Sight(orders.open_target, memory, self._beside, with_rates=orders.recording is not None)
-        self._couriers = [Courier(one, self._book, self._keep, orders.say) for one in orders.receivers]
+        self.dispatch = Dispatch(
+            orders.receivers, orders.receiver_loaders, self._book, self._keep_receipts, orders.say
+        )
         self._exporter: Exporter | None = None
         self._health = Health()
         self._sighted: tuple[ProblemsView | None, list[Sighting]] = (None, [])
@@ -85,8 +94,7 @@ class Watcher:
         """Until it is cancelled."""
         async with asyncio.TaskGroup() as tasks:
             tasks.create_task(self.sight.run())
-            for courier in self._couriers:
-                tasks.create_task(courier.run())
+            tasks.create_task(self.dispatch.run())
             while True:
                 await asyncio.sleep(BEAT_S)
                 self.beat(time.time())
@@ -112,16 +120,21 @@ class Watcher:
             hidden = self.sight.hidden_topics
             return blindness is None and causes.is_seen_well(kind, subject, picture, watched_s, hidden)
 
-        news = self._book.take(sighted, is_seen_well, now)
-        self._book.forget_told([one.id for one in self.orders.receivers], now)
+        news = [*self._resolve_ignored(now), *self._book.take(sighted, is_seen_well, now)]
+        self._book.forget_told(self.dispatch.receiver_ids, now)
         self._keep()
         for alert in news:
             self.orders.on_alert(alert)
-        for courier in self._couriers if news else ():
-            courier.wake()
+        if news:
+            self.dispatch.wake()
         if blindness != NO_ANSWER_YET:
             self._continue_day(sighted, now, is_blind=blindness is not None)
         self._tell_health(picture, blindness, now)
+
+    def _resolve_ignored(self, now: float) -> list[Alert]:
+        """Resolve the alerts that fired before their problem was added to `ignore`."""
+        before, self._limits = self._limits, self.sight.limits
+        return [] if before == self._limits else self._book.resolve_ignored(self._limits.ignores_key, now)
 
     def _sightings(self, picture: ClusterPicture, blindness: str | None) -> Iterator[Sighting]:
         if self._sighted[0] is not picture.problems:
@@ -137,8 +150,16 @@ class Watcher:
         yield from (one for one in own if not (limits.ignores_key(BLIND) or limits.ignores_key(one.key)))
 
     def _keep(self) -> None:
-        if self._book.is_changed:
-            self._book.is_changed = not self._memory.write(ALERTS, self._book.document())
+        """Save the book if it changed, before any of its new alerts is printed or sent."""
+        if self._book.is_changed and self._memory.write(ALERTS, self._book.document()):
+            self._book.is_changed = False
+            self._memory.delete_journal(RECEIPTS)
+
+    def _keep_receipts(self) -> None:
+        """Append new deliveries to the journal: rewriting the book for each would take quadratic time."""
+        receipts, self._book.receipts = self._book.receipts, []
+        if receipts and not self._memory.append(RECEIPTS, receipts):
+            self._book.is_changed = True  # the next beat saves them with the book, or reports why it cannot
 
     def _continue_day(self, sighted: Sequence[Sighting], now: float, *, is_blind: bool) -> None:
         """After a restart an alert knows of a stuck group before the list does."""
@@ -146,13 +167,19 @@ class Watcher:
         wrong += self._book.unhealed
         of_cluster = (one for one in wrong if is_blind or one.kind != BLIND)
         worst = min(of_cluster, key=lambda one: one.severity is not Severity.RED, default=None)
-        calm = State.PARTLY_KNOWN if any(one.kind == BLIND for one in sighted) else State.WELL
+        has_gap = any(one.kind == BLIND for one in sighted) or self._has_gap_without_alert()
+        calm = State.PARTLY_KNOWN if has_gap else State.WELL
         state = State.BLIND if is_blind else calm if worst is None else State(worst.severity)
         named = () if worst is None else (worst.key, worst.annotations.get("summary"))
         self._day = self._day.continued(now, state, *named)
         if self._day.stretches[-1].since == now or not 0 <= now - self._day_kept_at < day.WRITTEN_S:
             self._day_kept_at = now
             self._memory.write(day.FILE, self._day.document())
+
+    def _has_gap_without_alert(self) -> bool:
+        """Return whether something is unknown that has no `watcher-blind` alert, such as the controller."""
+        gaps = set(self.sight.picture.problems.not_known).difference(*causes.PARTS.values())
+        return bool(gaps) and not self._limits.ignores_key(BLIND)
 
     def _tell_health(self, picture: ClusterPicture, blindness: str | None, now: float) -> None:
         recording, is_up = self.orders.recording, blindness is None
@@ -163,8 +190,9 @@ class Watcher:
             () if self.sight.shut_out else picture.problems.problems,
             (*picture.problems.not_known, *(self._exporter.not_known if self._exporter else ())),
             sum(entry.alert.ends_at is None for entry in self._book.entries),
-            [(courier.receiver.name, len(courier.owed)) for courier in self._couriers],
+            self.dispatch.waiting,
             [(what, failure is not None) for what, failure in failures.items()],
+            len(self.dispatch.errors),
         )
         self._say_changes("sight", blindness, "the cluster answers")
         for what, failure in failures.items():

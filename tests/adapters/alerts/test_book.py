@@ -31,7 +31,7 @@ def told(*course: tuple[Sighting | str, int]) -> list[tuple[int, str]]:
             continue
         for _ in range(seconds):
             seen = [state] if isinstance(state, Sighting) else []
-            alerts = book.take(seen, (lambda *_: True) if state == WELL else (lambda *_: False), now)
+            alerts = book.take(seen, (lambda *_: False) if state == UNKNOWN else (lambda *_: True), now)
             news += [(now - BEGIN, f"{one.severity}{' over' if one.ends_at else ''}") for one in alerts]
             if book.is_changed:
                 kept, book.is_changed = json.dumps(book.document()), False
@@ -70,9 +70,40 @@ def test_what_was_found_late_is_held_from_when_it_began() -> None:
 
 
 def test_what_gets_worse_is_told_and_nothing_is_called_over_before_it_is() -> None:
-    assert told((GONE, 100), (RED, 100), (GONE, 100), (WELL, 100)) == [
+    assert told((GONE, 100), (RED, 100), (GONE, 50), (RED, 50), (WELL, 100)) == [
         (60, "amber"), (130, "red"), (360, "amber over"), (360, "red over"),
     ]  # fmt: skip
+
+
+def test_each_red_episode_fires_while_the_amber_alert_stays() -> None:
+    assert told((GONE, 100), (RED, 40), (GONE, 160), (RED, 100), (WELL, 100)) == [
+        (60, "amber"), (130, "red"), (200, "red over"), (330, "red"), (460, "amber over"), (460, "red over"),
+    ]  # fmt: skip
+
+
+def test_an_alert_that_began_red_is_replaced_by_an_amber_one() -> None:
+    assert told((RED, 100), (GONE, 100), (RED, 100)) == [
+        (60, "red"), (160, "red over"), (160, "amber"), (230, "red"),
+    ]  # fmt: skip
+
+
+def test_a_red_alert_is_not_downgraded_by_a_minute_that_includes_blindness() -> None:
+    assert told((RED, 100), (GONE, 40), (UNKNOWN, 40), (GONE, 40)) == [(60, "red")]
+
+
+def test_the_pending_period_pauses_while_a_problem_is_not_sighted() -> None:
+    assert told((GONE, 10), (UNKNOWN, 200), (GONE, 100)) == [(260, "amber")]
+    assert told((GONE, 10), (UNKNOWN, 100), (RESTART, 100), (GONE, 100)) == [(260, "amber")]
+
+
+@pytest.mark.parametrize("absence", [UNKNOWN, RESTART])
+def test_the_pending_period_starts_again_after_a_long_absence(absence: str) -> None:
+    assert told((GONE, 50), (absence, 1_000), (GONE, 100)) == [(1_110, "amber")]
+
+
+def test_finding_a_problem_again_after_restarts_does_not_delay_its_alert() -> None:
+    restart = [(RESTART, 5), (UNKNOWN, 15)]
+    assert told((GONE, 10), *restart, *restart, (GONE, 100)) == [(60, "amber")]
 
 
 def test_a_broker_that_said_goodbye_has_ten_minutes_unless_somebody_is_stopped() -> None:

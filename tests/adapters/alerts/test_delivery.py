@@ -7,10 +7,14 @@ import json
 import shlex
 import sys
 import threading
+import time
 from collections.abc import Iterator, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime
+from functools import partial
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
@@ -164,7 +168,7 @@ async def test_a_webhook_hears_each_change_once_and_in_order_however_long_it_was
     ]
 
 
-async def test_an_alertmanager_hears_what_lasts_again_and_an_end_once(
+async def test_an_alertmanager_is_sent_firing_and_resolved_alerts_again(
     hook: Webhook, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     course = Course()
@@ -183,7 +187,59 @@ async def test_an_alertmanager_hears_what_lasts_again_and_an_end_once(
         }
         for posted in hook.posted
     ]
-    assert lasts == [{"a": True, "b": True}, {"a": True, "b": False}, {"a": True}]
+    assert lasts == [{"a": True, "b": True}, {"a": True, "b": False}, {"a": True, "b": False}]
+
+
+async def test_a_resolved_alert_is_repeated_for_five_minutes_even_across_a_restart(
+    hook: Webhook, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    course, receiver = Course(), web(f"http://{hook.place}/api/v2/alerts")
+    course.wrong("a")
+    course.wrong()
+    posts = []
+    for now in (BEGIN + 3_600, BEGIN + 3_890, BEGIN + 3_910):
+        monkeypatch.setattr(
+            courier, "time", SimpleNamespace(time=partial(float, now), monotonic=time.monotonic)
+        )
+        course.book.forget_told([receiver.id], now)
+        await course.deliver(receiver)
+        posts.append(len(hook.posted))
+    assert (posts, course.book.entries) == ([1, 2, 2], [])
+
+
+class PagesOnly(Receiver):
+    """Refuses resolved alerts, like `grep -q firing && page`."""
+
+    def __init__(self) -> None:
+        super().__init__("pager", "pager")
+        self.refuses_resolved = True
+        self.taken: list[tuple[str, str]] = []
+
+    def send(self, alerts: Sequence[Alert]) -> None:
+        (alert,) = alerts
+        if alert.ends_at is not None and self.refuses_resolved:
+            raise AlertRefused("it ended with 1")
+        self.taken.append(("firing" if alert.ends_at is None else "resolved", alert.key))
+
+
+async def test_a_new_outage_supersedes_a_refused_resolution() -> None:
+    course, receiver = Course(), PagesOnly()
+    for keys in (["a"], [], ["a"]):
+        course.wrong(*keys)
+        with suppress(AlertRefused):
+            await course.deliver(receiver)
+    receiver.refuses_resolved = False
+    await course.deliver(receiver)
+    assert receiver.taken == [("firing", "a"), ("firing", "a")]
+
+
+async def test_many_refused_resolutions_do_not_delay_a_firing_alert() -> None:
+    course, receiver = Course(), PagesOnly()
+    for keys in ("abcdefgh", "", "hz"):
+        course.wrong(*keys)
+        with suppress(AlertRefused):
+            await course.deliver(receiver)
+    assert receiver.taken[8:] == [("firing", "h"), ("firing", "z")]
 
 
 class Picky(Receiver):

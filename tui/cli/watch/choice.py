@@ -21,6 +21,7 @@ from ktui.tui.profiles.alert_table import alert_addresses
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.opening import unattended_target
 from ktui.tui.profiles.profile import Profile
+from ktui.tui.profiles.values import Table
 
 _OF_ONE_CLUSTER: Final = (
     *NO_ADDRESS, "via", "live_log", "expect_cluster_id",
@@ -35,8 +36,18 @@ class Chosen:
 
     def receivers(self) -> list[Receiver]:
         """Those of its profile. BadSettings."""
-        addresses = () if self.profile is None else alert_addresses(self.profile.alerts)
-        return [WebReceiver(address, f"profiles.{self.name}.alerts") for address in addresses]
+        return [load() for load in self.receiver_loaders().values()]
+
+    def receiver_loaders(self) -> dict[str, Callable[[], Receiver]]:
+        """Return a function for each receiver of the profile that reads its address and creates it."""
+        setting = f"profiles.{self.name}.alerts"
+        tables = () if self.profile is None else self.profile.alerts
+        return {f"{setting}[{index}]": partial(_receiver, one, setting) for index, one in enumerate(tables)}
+
+
+def _receiver(table: Table, setting: str) -> Receiver:
+    (address,) = alert_addresses([table])
+    return WebReceiver(address, setting)
 
 
 def choose(names: Sequence[str], given: dict[str, Any], connect: str | None) -> list[Chosen]:

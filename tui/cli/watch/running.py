@@ -80,14 +80,17 @@ async def watch(chosen: Sequence[Chosen], plan: Plan) -> None:
 
 async def _begin(watchers: Sequence[Watcher], address: Address) -> None:
     """One profile that cannot be used is an alert, and stops no other."""
-    await asyncio.gather(*(watcher.sight.has_tried.wait() for watcher in watchers))
-    errors = [watcher.sight.bad_settings for watcher in watchers]
+    await asyncio.gather(*(part.has_tried.wait() for one in watchers for part in (one.sight, one.dispatch)))
+    errors = [one.sight.bad_settings or next(iter(one.dispatch.errors.values()), None) for one in watchers]
     if errors[0] is not None and all(errors):
         raise errors[0]
     say(None, f"metrics are at http://{address}{PATH}")
-    for orders in (watcher.orders for watcher in watchers):
-        names = ", ".join(receiver.name for receiver in orders.receivers)
-        orders.say(f"alerts go to {names}" if names else "alerts are only printed; --alert URL sends them")
+    for watcher in watchers:
+        orders = watcher.orders
+        if names := ", ".join(receiver.name for receiver in watcher.dispatch.receivers):
+            orders.say(f"alerts go to {names}")
+        elif not watcher.dispatch.errors:
+            orders.say("alerts are only printed; --alert URL sends them")
         if orders.recording is not None:
             orders.say(f"it is recorded to {orders.recording.path}")
 
@@ -96,31 +99,28 @@ def _wish(watchers: Sequence[Watcher]) -> None:
     say(None, "refused logins are tried again")
     for watcher in watchers:
         watcher.sight.wish()
+        watcher.dispatch.reload()
 
 
 def _orders(chosen: Chosen, plan: Plan) -> Orders:
     return Orders(
         chosen.name,
         chosen.open_target,
-        _receivers(chosen, plan.receivers),
+        plan.receivers,
         partial(annotate, None if chosen.profile is None else chosen.name),
         partial(say, chosen.name),
         partial(print_alert, as_json=plan.as_json),
         plan.each_partition,
         None if plan.recordings is None else Recording(plan.recordings, chosen.name, plan.keeping),
+        chosen.receiver_loaders(),
     )
-
-
-def _receivers(chosen: Chosen, common: Sequence[Receiver]) -> list[Receiver]:
-    """One that is named twice is told once."""
-    return list({receiver.id: receiver for receiver in (*common, *chosen.receivers())}.values())
 
 
 async def send_test_alerts(chosen: Sequence[Chosen], common: Sequence[Receiver], *, as_json: bool) -> int:
     """One to each receiver, in the name of the first cluster that it is for; no cluster is asked."""
     found: dict[str, tuple[Receiver, str]] = {}
     for one in chosen:
-        for receiver in _receivers(one, common):
+        for receiver in (*common, *one.receivers()):
             found.setdefault(receiver.id, (receiver, one.name))
     if not found:
         raise BadSettings("--test-alert: there is nobody to tell; give --alert URL or --alert-command CMD")

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import os
 import signal
+import subprocess
 import sys
 from collections.abc import Callable, Sequence
 from pathlib import Path
@@ -19,7 +20,8 @@ from ktui.tui.cli.watch.choice import Chosen
 from ktui.tui.cli.watch.words import annotate
 from ktui.tui.profiles.config import config_path, read_config
 from tests.support.network.strangers import closed_port
-from tests.support.programs.watch_process import WatchProcess, Webhook
+from tests.support.patience import PATIENCE_S
+from tests.support.programs.watch_process import WatchProcess, Webhook, free_port
 
 CONFIG = """
 [profiles.a]
@@ -161,3 +163,30 @@ def test_a_dead_cluster_and_one_that_needs_a_person_are_told_of_and_end_nothing(
         assert watch.end(signal.SIGTERM) == 128 + signal.SIGTERM
     assert "has to be typed" in watch.printed
     assert "Traceback" not in watch.printed
+
+
+def test_an_unreadable_receiver_stops_no_cluster_and_is_read_again(tmp_path: Path) -> None:
+    at = f'bootstrap_servers = ["{closed_port()}"]'
+    config = f'[profiles.prod]\n{at}\n[profiles.staging]\n{at}\nalerts = [{{ file = "staging.url" }}]'
+    unreadable = 'ktui_receivers_unreadable{cluster_name="%s"}'
+    with WatchProcess(tmp_path, config=config) as watch:
+        watch.wait_for({unreadable % "prod": 0, unreadable % "staging": 1})
+        address = watch.config.with_name("staging.url")
+        address.touch(0o600)
+        address.write_text(f"http://{closed_port()}/s3cret")
+        os.kill(watch.pid, signal.SIGUSR1)
+        watch.wait_for({unreadable % "staging": 0})
+    assert "staging: cannot send alerts to profiles.staging.alerts[0]: " in watch.printed
+    assert "s3cret" not in watch.printed
+
+
+def test_the_watcher_exits_if_every_profile_has_an_unreadable_receiver() -> None:
+    profile = f'[profiles.a]\nbootstrap_servers = ["{closed_port()}"]\nalerts = [{{ file = "absent.url" }}]'
+    config_path().parent.mkdir(parents=True)
+    config_path().write_text(profile)
+    words = ("-m", "ktui", "watch", "--listen", f"127.0.0.1:{free_port()}")
+    done = subprocess.run(
+        [sys.executable, *words], capture_output=True, text=True, timeout=PATIENCE_S, check=False
+    )
+    assert done.returncode == 2
+    assert "absent.url cannot be read" in done.stderr

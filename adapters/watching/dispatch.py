@@ -1,0 +1,108 @@
+"""Runs a courier for each receiver of one cluster, including those whose address cannot be read at first."""
+
+from __future__ import annotations
+
+import asyncio
+import contextlib
+from collections.abc import Callable, Mapping, Sequence
+from typing import Final, TypeAlias
+
+from ktui.adapters.alerts.book import AlertBook
+from ktui.adapters.alerts.courier import Courier
+from ktui.adapters.alerts.receivers import Receiver
+from ktui.adapters.common import daemon_thread
+from ktui.adapters.common.errors import BadSettings
+
+RELOAD_S: Final = 60.0
+"""The pause before an unreadable address is read again."""
+
+Loaders: TypeAlias = Mapping[str, Callable[[], Receiver]]
+"""Functions that create a receiver, by the setting that names it. They may block and raise BadSettings."""
+
+
+class Dispatch:
+    """`keep` and `say` are passed to each courier."""
+
+    def __init__(
+        self,
+        receivers: Sequence[Receiver],
+        loaders: Loaders,
+        book: AlertBook,
+        keep: Callable[[], None],
+        say: Callable[[str], None],
+    ) -> None:
+        self._book = book
+        self._keep = keep
+        self._say = say
+        self._couriers = {receiver.id: Courier(receiver, book, keep, say) for receiver in receivers}
+        self._unloaded = dict(loaders)
+        self._reloads = {setting: asyncio.Event() for setting in loaders}
+        self.errors: dict[str, BadSettings] = {}
+        """Why receivers cannot be created, by setting."""
+        self.has_tried = asyncio.Event()
+        """Set once every loader has returned or failed."""
+
+    @property
+    def receivers(self) -> list[Receiver]:
+        return [courier.receiver for courier in self._couriers.values()]
+
+    @property
+    def receiver_ids(self) -> list[str]:
+        """Return whom to keep resolved alerts for. An unloaded receiver has no id yet, so every alert waits for it."""
+        return [*self._couriers, *self._unloaded]
+
+    @property
+    def waiting(self) -> list[tuple[str, int]]:
+        """Return the name of each receiver and the number of alerts that it has not accepted yet."""
+        loaded = [(courier.receiver.name, len(courier.owed)) for courier in self._couriers.values()]
+        return [*loaded, *((setting, len(self._book.entries)) for setting in self.errors)]
+
+    def wake(self) -> None:
+        """Deliver new alerts now."""
+        for courier in self._couriers.values():
+            courier.wake()
+
+    def reload(self) -> None:
+        """Read unreadable addresses again now."""
+        for event in self._reloads.values():
+            event.set()
+
+    async def run(self) -> None:
+        """Deliver alerts until cancelled."""
+        self._note_tries()
+        async with asyncio.TaskGroup() as tasks:
+            for courier in self._couriers.values():
+                tasks.create_task(courier.run())
+            for setting in self._unloaded:
+                tasks.create_task(self._load_and_run(setting))
+
+    async def _load_and_run(self, setting: str) -> None:
+        receiver = await self._load(setting)
+        del self._unloaded[setting]
+        if self.errors.pop(setting, None) is not None:
+            self._say(f"{setting} can be read now; alerts go to {receiver.name}")
+        self._note_tries()
+        if receiver.id not in self._couriers:  # a receiver that is named twice gets each alert once
+            courier = self._couriers[receiver.id] = Courier(receiver, self._book, self._keep, self._say)
+            await courier.run()
+
+    async def _load(self, setting: str) -> Receiver:
+        """Call a loader until it succeeds."""
+        while True:
+            self._reloads[setting].clear()
+            outcome = await daemon_thread.start(self._unloaded[setting], "ktui-receiver")
+            if isinstance(outcome, Receiver):
+                return outcome
+            if not isinstance(outcome, BadSettings):
+                raise outcome
+            if str(outcome) != str(self.errors.get(setting)):
+                self._say(f"cannot send alerts to {setting}: {outcome}")
+            self.errors[setting] = outcome
+            self._note_tries()
+            with contextlib.suppress(TimeoutError):
+                async with asyncio.timeout(RELOAD_S):
+                    await self._reloads[setting].wait()
+
+    def _note_tries(self) -> None:
+        if self._unloaded.keys() <= self.errors.keys():
+            self.has_tried.set()

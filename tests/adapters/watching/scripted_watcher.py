@@ -1,0 +1,118 @@
+"""A real Watcher that is shown made-up pictures on a clock of the test's own. It connects to nothing."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager
+from functools import partial
+from math import inf
+from typing import Any, Self, cast
+
+from ktui.adapters.alerts.model import Alert
+from ktui.adapters.alerts.receivers import Receiver
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.problems.book import ProblemsView
+from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
+from ktui.adapters.problems.model import About, Kind, Problem, Severity
+from ktui.adapters.watching.watcher import Orders, Watcher
+from ktui.tui.cli.watch.words import annotate
+from tests.support.patience import PATIENCE_S
+from tests.tui.builders import NOW, small
+from tests.tui.made_up_groups import view
+
+
+class Pager(Receiver):
+    """Accepts every alert at once."""
+
+    def __init__(self) -> None:
+        super().__init__("pager", "pager")
+        self.id = "pager"
+        self.alerts: list[Alert] = []
+
+    def send(self, alerts: Sequence[Alert]) -> None:
+        self.alerts += alerts
+
+    async def wait_for(self, count: int) -> None:
+        async with asyncio.timeout(PATIENCE_S):
+            while len(self.alerts) < count:  # noqa: ASYNC110 - they arrive on other threads
+                await asyncio.sleep(0.005)
+
+
+class ScriptedSight:
+    def __init__(self, limits: OwnLimits) -> None:
+        self.limits = limits
+        self.picture = ClusterPicture()
+        self.blindness: str | None = None
+        self.shut_out = None
+        self.hidden_topics: set[str] = set()
+        self.silent_s = 0.0
+
+    async def run(self) -> None:
+        """Read no cluster."""
+
+
+class ScriptedWatcher(Watcher):
+    """Leaving the `with` block saves nothing, like `kill -9`."""
+
+    def __init__(
+        self,
+        *receivers: Receiver,
+        name: str = "prod",
+        ignore: Sequence[str] = (),
+        now: float = NOW,
+        **more: Any,
+    ) -> None:
+        self.now, self.news, self.said = now, list[Alert](), list[str]()
+        target = cast(Any, None)
+        super().__init__(
+            Orders(
+                name, target, receivers, partial(annotate, None), self.said.append, self.news.append, **more
+            )
+        )
+        self.script = ScriptedSight(OwnLimits(ignore=tuple(ignore)) if ignore else NO_LIMITS)
+        self.sight = cast(Any, self.script)
+        self._blind_at = -inf
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        os.close(self.lock)
+
+    def beat(self, now: float) -> None:
+        """Ignore the real clock: only `show` advances the watcher."""
+
+    def show(self, shown: ClusterSnapshot | ClusterPicture, seconds: int) -> list[Alert]:
+        """Show a cluster for some time, and return the alerts that fire or resolve."""
+        if isinstance(shown, ClusterSnapshot):
+            judge = ProblemWatch()
+            judge.limits = self.script.limits
+            shown = ClusterPicture(shown, problems=judge.look(shown, now=self.now))
+        self.script.picture, before = shown, len(self.news)
+        for _ in range(0, seconds, 10):
+            super().beat(self.now)
+            self.now += 10
+        return self.news[before:]
+
+    @asynccontextmanager
+    async def delivering(self) -> AsyncIterator[None]:
+        running = asyncio.create_task(self.run())
+        try:
+            yield
+        finally:
+            running.cancel()
+            await asyncio.wait([running])
+
+
+def with_problems(*problems: Problem) -> ClusterPicture:
+    return ClusterPicture(small(), groups=view(), problems=ProblemsView(problems))
+
+
+def failed_disks(count: int) -> ClusterPicture:
+    """Return a picture with many problems of a kind whose alerts are not limited."""
+    disks = (About(broker=1, place=f"/data/{number}") for number in range(count))
+    return with_problems(*(Problem(Kind.LOG_DIRECTORY_FAILED, disk, Severity.RED) for disk in disks))

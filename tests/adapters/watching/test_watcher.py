@@ -1,0 +1,164 @@
+"""The alerts of a whole watcher: downgrades, `ignore`, limits, receivers and the saved state."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import shutil
+from collections.abc import Iterable
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.alerts.model import Alert
+from ktui.adapters.alerts.receivers import Receiver
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.problems.model import About, Kind, Problem, Severity
+from ktui.adapters.watching.day import State, read_day
+from ktui.adapters.watching.memory import Memory
+from tests.adapters.watching.scripted_watcher import Pager, ScriptedWatcher, failed_disks, with_problems
+from tests.support.patience import PATIENCE_S
+from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, small, topic
+
+RELEASED_STATE = Path(__file__).with_name("released_state")
+"""Written by the first release of `ktui watch`, 200 s after NOW."""
+UNDER_MIN_ISR = kraft([topic("test-1", [partition(0, (1, 2, 3), (1,))])])
+
+
+def without_broker_3(*isr: int, min_isr: int | None = 2) -> ClusterSnapshot:
+    orders = topic("orders", [partition(0, (1, 2, 3), isr)], settings=replace(SETTINGS, min_isr=min_isr))
+    return kraft([orders], brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
+
+
+def stuck(numbers: Iterable[int]) -> ClusterPicture:
+    return with_problems(*(Problem(Kind.GROUP_STUCK, About(group=f"g{n}"), Severity.RED) for n in numbers))
+
+
+def rows(alerts: Iterable[Alert]) -> list[str]:
+    return [f"{'resolved' if one.ends_at else 'firing'} {one.severity} {one.key}" for one in alerts]
+
+
+def test_a_second_outage_fires_while_a_broker_is_still_missing() -> None:
+    with ScriptedWatcher() as watcher:
+        watcher.show(without_broker_3(1, 2), 120)
+        watcher.show(without_broker_3(1), 40)
+        downgraded = watcher.show(without_broker_3(1, 2), 120)
+        assert rows(watcher.show(without_broker_3(1), 40)) == ["firing red broker-missing:3"]
+    assert rows(downgraded) == ["resolved red broker-missing:3"]
+    assert downgraded[0].annotations["summary"] == "broker 3 is missing (downgraded to amber)"
+
+
+def test_a_red_alert_is_not_downgraded_without_evidence() -> None:
+    with ScriptedWatcher() as watcher:
+        watcher.show(without_broker_3(1), 120)
+        assert watcher.show(without_broker_3(1, min_isr=None), 120) == []
+        watcher.script.blindness = "no answer"
+        assert rows(watcher.show(without_broker_3(1, 2), 120)) == ["firing red watcher-blind"]
+
+
+@pytest.mark.parametrize("pattern", ["under-min-isr:test-*", "under-min-isr"])
+def test_ignoring_a_problem_resolves_its_alert_and_clears_the_day(pattern: str) -> None:
+    with ScriptedWatcher() as watcher:
+        watcher.show(UNDER_MIN_ISR, 60)
+    with ScriptedWatcher(ignore=["under-min-isr:other"], now=watcher.now) as watcher:
+        assert watcher.show(UNDER_MIN_ISR, 60) == []
+    with ScriptedWatcher(ignore=[pattern], now=watcher.now) as watcher:
+        news = watcher.show(UNDER_MIN_ISR, 120)
+    assert rows(news) == ["resolved red under-min-isr:test-1"]
+    assert news[0].annotations["summary"].endswith("(now ignored)")
+    assert [one.state for one in read_day("prod").stretches] == [State.RED, State.WELL]
+
+
+def test_a_day_with_an_unknown_controller_is_not_recorded_as_healthy() -> None:
+    with ScriptedWatcher() as watcher:
+        assert watcher.show(replace(small(), controller=None), 600) == []
+    assert [one.state for one in read_day("prod").stretches] == [State.PARTLY_KNOWN]
+
+
+def test_one_summary_alert_covers_the_groups_beyond_the_first_fifty() -> None:
+    with ScriptedWatcher() as watcher:
+        news = watcher.show(stuck(range(60)), 400)
+    assert [one.key for one in news] == [*(f"group-stuck:g{n}" for n in range(50)), "group-stuck:*"]
+    assert news[-1].annotations["summary"] == "10 more group-stuck problems"
+    with ScriptedWatcher(ignore=["watcher-blind"], now=watcher.now) as watcher:
+        assert watcher.show(ClusterPicture(), 1_000) == []
+        assert watcher.show(stuck(reversed(range(60))), 100) == []
+        assert rows(watcher.show(stuck(range(1, 51)), 200)) == [
+            "resolved red group-stuck:g0", "firing red group-stuck:g50", "resolved red group-stuck:*",
+        ]  # fmt: skip
+
+
+async def test_deliveries_do_not_rewrite_the_book_and_survive_a_crash(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    pager, writes, write = Pager(), list[str](), Memory.write
+    with ScriptedWatcher(pager) as watcher:
+        watcher.show(failed_disks(40), 60)
+        monkeypatch.setattr(Memory, "write", lambda *args: writes.append(args[1]) or write(*args))
+        async with watcher.delivering():
+            await pager.wait_for(40)
+    assert writes == []
+    journal = Memory("prod").folder / "receipts.jsonl"
+    journal.write_text(journal.read_text() + '\n["cut o')
+    with ScriptedWatcher(pager, now=watcher.now) as watcher:
+        assert watcher.dispatch.waiting == [("pager", 0)]
+        watcher.show(failed_disks(41), 60)
+    assert not journal.exists()
+    with ScriptedWatcher(pager, now=watcher.now) as watcher:
+        assert watcher.dispatch.waiting == [("pager", 1)]
+
+
+async def test_deliveries_are_saved_with_the_book_if_the_journal_cannot_be_written() -> None:
+    pager = Pager()
+    with ScriptedWatcher(pager) as watcher:
+        watcher.show(UNDER_MIN_ISR, 60)
+        (Memory("prod").folder / "receipts.jsonl").mkdir()
+        async with watcher.delivering():
+            await pager.wait_for(1)
+        watcher.show(UNDER_MIN_ISR, 10)
+    with ScriptedWatcher(pager, now=watcher.now) as watcher:
+        assert watcher.dispatch.waiting == [("pager", 0)]
+
+
+async def test_alerts_wait_for_a_receiver_whose_address_cannot_be_read_yet() -> None:
+    pager, is_readable = Pager(), False
+
+    def load() -> Receiver:
+        if not is_readable:
+            raise BadSettings("no such file")
+        return pager
+
+    with ScriptedWatcher(receiver_loaders={"alerts[0]": load, "alerts[1]": load}) as watcher:
+        async with watcher.delivering():
+            await asyncio.wait_for(watcher.dispatch.has_tried.wait(), PATIENCE_S)
+            watcher.show(UNDER_MIN_ISR, 60)
+            watcher.show(small(), 120)
+            assert "cannot send alerts to alerts[0]: no such file" in watcher.said
+            is_readable = True
+            watcher.dispatch.reload()
+            await pager.wait_for(2)
+    assert rows(pager.alerts) == ["firing red under-min-isr:test-1", "resolved red under-min-isr:test-1"]
+
+
+async def test_the_state_of_the_first_release_opens_whole() -> None:
+    folder, pager = Memory("prod").folder, Pager()
+    shutil.copytree(RELEASED_STATE, folder)
+    assert [one.key for one in read_day("prod").stretches] == ["under-min-isr:test-1", "broker-missing:3"]
+    with ScriptedWatcher(pager, now=NOW + 200) as watcher:
+        async with watcher.delivering():
+            await pager.wait_for(2)
+    assert rows(pager.alerts) == ["resolved red under-min-isr:test-1", "firing red broker-missing:3"]
+    stored = json.loads((RELEASED_STATE / "alerts.json").read_text())["ended"][0]
+    assert all(
+        stored[name] == getattr(pager.alerts[0], name) for name in ("starts_at", "ends_at", "annotations")
+    )
+    slow = topic("slow", [partition(0, (1, 2), (1,))], settings=replace(SETTINGS, min_isr=1))
+    with ScriptedWatcher(pager, now=NOW + 200) as watcher:
+        assert watcher.dispatch.waiting == [("pager", 0)]
+        # The pending period of `slow` began 100 s before the state was saved.
+        assert rows(watcher.show(kraft([slow]), 210)) == [
+            "resolved amber broker-missing:3", "resolved red broker-missing:3", "firing amber under-replicated:slow",
+        ]  # fmt: skip
