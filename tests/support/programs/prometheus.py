@@ -37,11 +37,11 @@ def promtool_complaints(page: str) -> list[str]:
 
 
 @contextmanager
-def _running(words: Sequence[str], folder: Path, config: object) -> Iterator[int]:
-    """JSON is YAML."""
-    folder.mkdir()
-    (folder / "config.yml").write_text(json.dumps(config))
-    port = free_port()
+def _running(words: Sequence[str], folder: Path, config: object, port: int | None = None) -> Iterator[int]:
+    """Run a server. `config` is YAML text, or a value that is written as JSON."""
+    folder.mkdir(exist_ok=True)
+    (folder / "config.yml").write_text(config if isinstance(config, str) else json.dumps(config))
+    port = port or free_port()
     command = [*words, f"--config.file={folder / 'config.yml'}", f"--web.listen-address={HOST}:{port}"]
     with (folder / "log").open("wb") as log:
         process = subprocess.Popen(command, cwd=folder, stdout=log, stderr=log)
@@ -50,8 +50,11 @@ def _running(words: Sequence[str], folder: Path, config: object) -> Iterator[int
         assert process.poll() is None, (folder / "log").read_text()
         yield port
     finally:
-        process.kill()
-        process.wait(PATIENCE_S)
+        process.terminate()  # an Alertmanager saves its notification log
+        try:
+            process.wait(PATIENCE_S)
+        finally:
+            process.kill()
 
 
 class Prometheus:
@@ -88,6 +91,15 @@ def alertmanager(folder: Path, webhook: str) -> Iterator[str]:
         "route": {"receiver": "hook", "group_by": ["..."], "group_wait": "0s", "group_interval": "1s"},
         "receivers": [{"name": "hook", "webhook_configs": [{"url": webhook, "send_resolved": True}]}],
     }
+    with alertmanager_with(config, folder) as url:
+        yield url
+
+
+@contextmanager
+def alertmanager_with(config: object, folder: Path, port: int | None = None) -> Iterator[str]:
+    """Run an Alertmanager and yield its alerts URL. Pass the same folder and port again to restart it."""
     name = program("prometheus-alertmanager", "alertmanager")
-    with _running([name, "--cluster.listen-address=", f"--storage.path={folder}"], folder, config) as port:
-        yield f"http://{HOST}:{port}/api/v2/alerts"
+    with _running(
+        [name, "--cluster.listen-address=", f"--storage.path={folder}"], folder, config, port
+    ) as own:
+        yield f"http://{HOST}:{own}/api/v2/alerts"
