@@ -56,7 +56,10 @@ _BY_WORDS: Final = (
     ("is not valid for", "use a name that the certificate was made for"),
     ("certificate is refused", "trust the authority of the server's certificate (ssl.truststore.*, PEM)"),
     ("speaks TLS", "SSL or SASL_SSL as security.protocol"),
-    ("does not speak TLS", "PLAINTEXT or SASL_PLAINTEXT as security.protocol, or another port"),
+    (
+        "does not speak TLS",
+        "a TLS port; PLAINTEXT or SASL_PLAINTEXT as security.protocol would connect unencrypted",
+    ),
     ("is not offered there", "one of those that are offered as sasl.mechanism"),
     ("takes no login", "SSL or PLAINTEXT as security.protocol, or another port"),
     ("a login is wanted", "SASL_SSL or SASL_PLAINTEXT as security.protocol, with sasl.mechanism and a login"),
@@ -86,7 +89,10 @@ _ZOOKEEPER_BY_WORDS: Final = (
         "wants TLS",
         "check that most servers run; for their secureClientPort, zookeeper.ssl.client.enable=true",
     ),
-    ("does not speak TLS", "the servers' secureClientPort, or zookeeper.ssl.client.enable=false"),
+    (
+        "does not speak TLS",
+        "the servers' secureClientPort; zookeeper.ssl.client.enable=false would connect unencrypted",
+    ),
 )
 
 

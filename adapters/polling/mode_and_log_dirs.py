@@ -62,7 +62,11 @@ class MovesPoller(Poller):
             self.state.is_moving = bool(self._snapshot().topics.health.moving)
 
     async def ask(self) -> None:
-        moving = await list_reassignments(await self._link_to_controller())
+        try:
+            moving = await list_reassignments(await self._link_to_controller())
+        except AdapterError:
+            self.state.is_moving = True  # Unknown, so no throttle may be reported as left over.
+            raise
         told = {topic: tuple(sorted(by_index)) for topic, by_index in moving.items()}
         self.state.is_moving = bool(told)
         self.state.tell(MovingChanged(self.state.stamp(), told))

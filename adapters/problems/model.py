@@ -168,6 +168,10 @@ class Problem:
     """Whether it may have begun before `since`."""
     is_put_off: bool = False
     """Whether somebody knows of it and leaves it for later."""
+    start_first: tuple[int, ...] | None = None
+    """For a missing broker that may hold stale replicas: the brokers to start before it; empty if they are unknown."""
+    replication_factor: int = 2
+    """The one that `Act.REASSIGN` suggests."""
     key: str = field(init=False)
     """The same as long as the problem is the same: what heals and breaks again keeps it."""
 

@@ -78,7 +78,7 @@ def reason_of(error: object) -> str:
             text = "name its authority in ssl.truststore.location, as for brokers"
             return f"its certificate is not trusted here ({error.verify_message}); {text}"
         case ssl.SSLError() if error.reason in _NO_TLS:
-            return "it does not take HTTPS; try http://"
+            return "it does not take HTTPS; try http://, which sends credentials unencrypted"
         case ssl.SSLError():
             return f"HTTPS failed ({(error.reason or str(error)).replace('_', ' ').lower()})"
         case TimeoutError():

@@ -63,7 +63,11 @@ def next_runs(problem: Problem, key: HintOf) -> Line:
 def next_line(problem: Problem, snapshot: ClusterSnapshot, key: HintOf, width: int) -> Line:
     """`Next: start broker 3. All of this then heals by itself; E gives back 12 leaders.`, as far as it fits."""
     told = (Run("Next: ", Tone.TITLE), *next_runs(problem, key))
-    if problem.next is not Act.START or problem.about.controller is not None:
+    if (
+        problem.next is not Act.START
+        or problem.about.controller is not None
+        or problem.start_first is not None
+    ):
         return told
     strayed, elect = snapshot.topics.health.not_preferred_leader, key("elect")
     back: Line = (Run("; "), Run(elect or "", Tone.KEY), Run(f" gives back {counted(strayed, 'leader')}"))

@@ -179,10 +179,13 @@ def next_step(problem: Problem) -> NextStep:
     """The one thing that helps."""
     about = problem.about
     match problem.next:
+        case Act.START if problem.start_first:
+            first = [*map(str, problem.start_first)]
+            return NextStep(f"start broker{'s' if len(first) > 1 else ''} {listing(first, 'and')} first")
         case Act.START:
             return NextStep(f"start {_who(problem)}")
         case Act.FREE_SPACE:
-            return NextStep("make room on it")
+            return NextStep("grow disk or reassign")
         case Act.RENEW:
             return NextStep("renew it")
         case Act.WAIT:
@@ -257,7 +260,8 @@ def _shell_words(problem: Problem) -> Sequence[str]:
         case Act.ELECT:
             return ("partition", "elect", "--all-topic-partitions")
         case Act.REASSIGN if about.topic is not None:
-            return ("partition", "reassign", "--topic", about.topic, "--replication-factor", "2")
+            factor = str(problem.replication_factor)
+            return ("partition", "reassign", "--topic", about.topic, "--replication-factor", factor)
         case Act.CLEAR_THROTTLE:
             return ("partition", "reassignments", "--clear-throttle")
         case _:

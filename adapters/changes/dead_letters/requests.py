@@ -21,6 +21,10 @@ _HIGHEST_PRODUCE: Final = 9
 _HIGHEST_FIND: Final = 3
 _TRANSACTION: Final = 1
 _ALL_IN_SYNC: Final = -1
+_NO_COORDINATOR: Final = (
+    "no transaction coordinator is available; try again when all brokers are up, or use --no-transactions, "
+    "with which an interrupted run may send records twice"
+)
 _FENCED: Final = frozenset({Code.INVALID_PRODUCER_EPOCH, Code.PRODUCER_FENCED})
 
 
@@ -47,7 +51,7 @@ async def coordinator_of(link: Link, transactional_id: str) -> int:
     request = {"key": transactional_id, "key_type": _TRANSACTION}
     answer = await exchange(link, Api.FIND_COORDINATOR, request, lowest=1, highest=_HIGHEST_FIND)
     if answer.error_code == Code.COORDINATOR_NOT_AVAILABLE:
-        raise refusal(answer.error_code, "no broker coordinates transactions; --no-transactions does without")
+        raise refusal(answer.error_code, _NO_COORDINATOR)
     _check(answer.error_code, transactional_id)
     return int(answer.node_id)
 

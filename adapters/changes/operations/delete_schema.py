@@ -122,7 +122,10 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         if user is not UNKNOWN and user is not None:
             raise Refused(422, "REFERENCE_EXISTS", f"{undone}: {user} refers to it.")
         if change.registry.deletes_for_good_only and not change.for_good:
-            text = f"{undone}: this registry can only delete for good (--permanent)."
+            text = (
+                f"{undone}: this registry can only delete for good (--permanent), after which records written "
+                "with the schema can no longer be decoded."
+            )
             raise Refused(0, "ONLY_FOR_GOOD", text)
         if user is UNKNOWN and change.for_good:
             text = f"{undone}: whether others refer to it is not known, for the registry does not tell."

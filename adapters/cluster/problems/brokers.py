@@ -20,6 +20,10 @@ AWAY: Final = {
     BrokerState.FENCED: Kind.BROKER_FENCED,
 }
 """Who is shutting down leaves on purpose, and has given its leaders away."""
+_STALE: Final = "its replicas are stale: if it starts first, an unclean leader election would lose records"
+_MAYBE_STALE: Final = (
+    "start the broker that stopped last first, or an unclean leader election could lose records"
+)
 UNREACHABLE: Final = key_of(Kind.CLUSTER_UNREACHABLE, About())
 
 
@@ -62,6 +66,7 @@ def away(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         elif _is_emptied(snapshot, broker.id):
             # ZooKeeper forgets a broker by itself.
             severity, act = Severity.NOTE, act if snapshot.mode is Mode.ZOOKEEPER else Act.UNREGISTER
+        first = _start_first(broker.id, harmed, lacks.keys()) if act is Act.START else None
         yield Problem(
             AWAY[broker.state],
             About(broker=broker.id),
@@ -69,8 +74,25 @@ def away(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             broker.since,
             harm,
             act,
+            None if first is None else _STALE if first else _MAYBE_STALE,
             may_follow_from=(UNREACHABLE,),
+            start_first=first,
         )
+
+
+def _start_first(broker: int, harmed: Lacks, gone: Collection[int]) -> tuple[int, ...] | None:
+    """Return the stopped brokers with newer data of this broker's offline partitions.
+
+    None if starting it cannot lose records; empty if it is unknown which replica was in sync last.
+    """
+    stale = [
+        lack
+        for lack in harmed
+        if lack.which is PartitionClass.OFFLINE and len(lack.out) > 1 and broker not in lack.last_in_sync
+    ]
+    if not stale:
+        return None
+    return tuple(sorted({other for lack in stale for other in lack.last_in_sync if other in gone}))
 
 
 def _is_emptied(snapshot: ClusterSnapshot, broker: int) -> bool:

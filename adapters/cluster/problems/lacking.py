@@ -25,6 +25,8 @@ class Lack(NamedTuple):
     """Copies that are left; 0 where there is no leader."""
     out: tuple[int, ...]
     """Brokers whose copy is out of sync; of a partition without a leader all that have one."""
+    last_in_sync: tuple[int, ...] = ()
+    """The ISR of a partition without a leader. It can be empty where eligible leader replicas are enabled."""
 
 
 Lacks: TypeAlias = Mapping[Lack, int]
@@ -109,5 +111,5 @@ def _lack(
         return None
     replicas, in_sync = replicas_of(replicas_number), replicas_of(isr_number)
     if which is PartitionClass.OFFLINE:
-        return Lack(which, 0, tuple(sorted(replicas)))
+        return Lack(which, 0, tuple(sorted(replicas)), tuple(sorted(in_sync)))
     return Lack(which, len(in_sync), tuple(sorted(set(replicas) - set(in_sync))))

@@ -14,7 +14,7 @@ from ktui.adapters.cluster.partitions import Column, column, joined_columns
 from ktui.adapters.cluster.problems.brokers import AWAY, keys_of_away
 from ktui.adapters.cluster.problems.partitions import MOST_TOPICS
 from ktui.adapters.cluster.replica_sets import may_have_one_copy, replicas_of
-from ktui.adapters.cluster.topics import Chunk
+from ktui.adapters.cluster.topics import Chunk, Topic
 from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
 from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity, key_of
 
@@ -30,9 +30,21 @@ def one_copy(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> Iterat
     if limits.chooses_among(Kind.ONE_COPY):
         found = [_not_ignored(names, limits) for names in found]
     for name in islice(chain.from_iterable(found), MOST_TOPICS):
-        yield _note(Kind.ONE_COPY, About(topic=name), next=Act.REASSIGN)
+        topic = snapshot.topics.get(name)
+        assert topic is not None
+        factor = safe_replication_factor(topic)
+        act = Act.REASSIGN if factor <= len(snapshot.brokers) else Act.LOOK
+        yield _note(Kind.ONE_COPY, About(topic=name), next=act, replication_factor=factor)
     if (left := sum(map(len, found)) - MOST_TOPICS) > 0:
         yield _note(Kind.ONE_COPY, About(place="*"), effect=Effect(count=left), next=Act.REASSIGN)
+
+
+def safe_replication_factor(topic: Topic) -> int:
+    """Return the lowest factor at which `acks=all` writes survive a restart and no partition loses a replica."""
+    largest = max(
+        (len(replicas_of(number)) for number in set(column(topic.table, Column.REPLICAS))), default=0
+    )
+    return max(largest, (topic.settings.min_isr or 1) + 1)
 
 
 @lru_cache(maxsize=4_096)

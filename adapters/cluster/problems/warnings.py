@@ -43,6 +43,7 @@ def _place(fault: Fault) -> str:
 def throttles(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """One for all brokers: the same command takes them off."""
     count = sum(fault.what == THROTTLE for fault in snapshot.faults)
-    if count:
+    # The faults can be older than a reassignment, whose throttle must stay.
+    if count and not snapshot.topics.health.moving:
         effect = Effect(count=count)
         yield Problem(Kind.THROTTLE_LEFT, About(), Severity.AMBER, effect=effect, next=Act.CLEAR_THROTTLE)

@@ -227,7 +227,8 @@ _WORDS: Final = {
     Code.NOT_ENOUGH_REPLICAS_AFTER_APPEND: "fewer replicas are in sync than min.insync.replicas asks for",
     Code.INVALID_RECORD: "the broker takes the record for a wrong one: a compacted topic wants a key, for example",
     Code.UNSUPPORTED_FOR_MESSAGE_FORMAT: "its message.format.version is older than 0.11, and records that are "
-    "stored once need 0.11; set it to 0.11 or newer, or write with kafka-console-producer.sh",
+    "stored once need 0.11; write with kafka-console-producer.sh, or raise it once every consumer of the topic "
+    "supports the newer format",
     Code.INVALID_TIMESTAMP: "the timestamp is out of the range that the topic takes",
     Code.UNKNOWN_TOPIC_OR_PARTITION: "there is no such topic any more",
 }

@@ -150,7 +150,7 @@ async def test_a_worker_that_is_gone_or_speaks_no_tls(stub: StubWorker) -> None:
         gone = f"http://127.0.0.1:{server.getsockname()[1]}"
     with pytest.raises(NoAnswer, match="connection refused"):
         await client(gone).connectors()
-    with pytest.raises(NoAnswer, match="try http://"):
+    with pytest.raises(NoAnswer, match="try http://, which sends credentials unencrypted"):
         await client(stub.url.replace("http", "https")).connectors()
 
 

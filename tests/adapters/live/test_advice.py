@@ -41,6 +41,12 @@ def test_the_reason_decides(step: ConnectStep, reason: str, words: str) -> None:
     assert words in advice(step, reason)
 
 
+def test_advice_to_turn_off_tls_says_what_that_costs() -> None:
+    reason = "the port does not speak TLS"
+    assert "would connect unencrypted" in advice(ConnectStep.TLS, reason)
+    assert "would connect unencrypted" in with_advice(ZooKeeperFailed("z:2181", ConnectStep.TLS, reason))
+
+
 def test_a_sentence_ends_with_it() -> None:
     refused = ConnectFailed("b:9092", ConnectStep.CONNECT, "connection refused")
     assert with_advice(refused).startswith("b:9092: connect: connection refused; try: check the port")

@@ -77,6 +77,18 @@ def test_what_is_moved_is_known_where_the_metadata_log_is_followed() -> None:
         assert room.is_moving is is_moving
 
 
+async def test_reassignments_that_cannot_be_listed_may_be_running(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def no_answer(_: object) -> None:
+        raise NoAnswer("busy")
+
+    monkeypatch.setattr(MovesPoller, "_link_to_controller", no_answer)
+    room, _ = state()
+    room.is_moving = False
+    with pytest.raises(NoAnswer):
+        await MovesPoller(room).ask()
+    assert room.is_moving
+
+
 async def test_a_broker_that_is_busy_is_soon_asked_again(cluster: Cluster) -> None:
     rates, _, room, told, question = cluster
     await question.ask()

@@ -23,9 +23,7 @@ def lines(group: GroupDetail, width: int = 80, height: int = 30) -> list[str]:
 def test_what_is_wrong_and_what_to_do() -> None:
     stuck = detail("mailer", part(0, 5, 9, behind_s=100.0, status=LagStatus.STALLED))
     slow = detail("indexer", part(0, 5, 9, behind_s=100.0, status=LagStatus.WARNING))
-    assert lines(stuck)[1] == (
-        "   It has members, and commits nothing.  Next: W says why, R moves its offsets."
-    )
+    assert lines(stuck)[1] == "   It has members, and commits nothing.  Next: W says why."
     assert lines(slow)[1] == "   It reads less than is written.  Next: W says what would help."
     assert "start its consumers" in " ".join(lines(ARCHIVER)[1:3])
     assert lines(BILLING)[1].startswith("   PARTITION")

@@ -59,11 +59,11 @@ def notes(parts: Sequence[GroupPart], kept_for: KeptFor = lambda topic: None) ->
 
 def next_step(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterator[Line]:
     """What is wrong with a group that does not keep up, and what to do about it. A replay has no `keymap`."""
-    why, offsets = (key_text(BY_NAME[name], keymap or {}) for name in ("why-here", "reset-offsets"))
+    why = key_text(BY_NAME["why-here"], keymap or {})
     match detail.status:
         case LagStatus.STALLED:
             what = "It has members, and commits nothing."
-            then = f"{why} says why, {offsets} moves its offsets."
+            then = f"{why} says why."
         case LagStatus.STOPPED:
             what = "Nobody reads for it."
             then = "start its consumers, they go on at the first unread record."

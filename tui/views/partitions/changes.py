@@ -13,6 +13,7 @@ from ktui.adapters.changes.reassignments.partition_selection import Running, not
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.wanted import OFF_BROKER
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.problems.notes import safe_replication_factor
 from ktui.adapters.problems.model import Kind
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.asking import on_feed
@@ -56,9 +57,9 @@ async def move(app: DialogHost, chosen: Selection) -> None:
 
     notes: list[str] = []
     offered = {"topics": ", ".join(map(safe, chosen.topics))}
-    topics = filter(None, map(app.state.newest.topics.get, chosen.topics or chosen.partitions))
+    topics = [*filter(None, map(app.state.newest.topics.get, chosen.topics or chosen.partitions))]
     if {topic.replication_factor for topic in topics} == {1}:
-        offered["how replication factor"] = "2"
+        offered["how replication factor"] = str(max(map(safe_replication_factor, topics)))
     if (broker := chosen.one(BrokerHere)) is not None:
         offered |= {"how": OFF_BROKER, "how broker": str(broker.id), "topics": safe(broker.topic or "")}
     count = sum(map(len, chosen.partitions.values()))

@@ -108,6 +108,8 @@ class ListedRows:
         is_long = cell_width(told) > _NEXT.width and self._room < BARS_FROM
         if not is_long or problem.next not in (Act.START, Act.UNREGISTER):
             return told
+        if problem.start_first:
+            return (Run(f"start {','.join(map(str, problem.start_first))} first"),)
         return (Run("start them" if problem.kind is Kind.CLUSTER_UNREACHABLE else "start it"),)
 
     def index_of(self, key: Hashable) -> int | None:

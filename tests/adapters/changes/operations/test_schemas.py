@@ -94,7 +94,7 @@ async def test_and_for_good(
 async def test_a_registry_that_forgets_at_once_is_not_asked_for_less(
     server: LivingRegistry, registry: SubjectRegistry, operator: Operator
 ) -> None:
-    with pytest.raises(Refused, match="this registry can only delete for good"):
+    with pytest.raises(Refused, match=r"can only delete for good.*can no longer be decoded"):
         await operator.plan(DeleteSchema(registry, "orders-value"))
     assert server.changes == []
 

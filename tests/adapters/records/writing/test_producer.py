@@ -79,6 +79,7 @@ async def test_what_was_acknowledged_last_counts(writer: RecordWriter) -> None:
 def test_a_topic_in_an_old_format_names_its_setting() -> None:
     error = refusal_of(Code.UNSUPPORTED_FOR_MESSAGE_FORMAT, "t")
     assert str(error).startswith("t: its message.format.version is older than 0.11")
+    assert "once every consumer of the topic supports the newer format" in str(error)
 
 
 async def test_a_refusal_that_aiokafka_has_no_name_for_is_told_whatever_others_answered(

@@ -1,0 +1,73 @@
+"""Following a suggested next step must not lose data or reduce availability."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import pytest
+
+from ktui.adapters.cluster.model import THROTTLE, BrokerState, ClusterSnapshot, Fault
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.problems.model import About, Act, Kind, Problem, Severity
+from ktui.tui.cli.watch.words import annotate
+from ktui.tui.problems.lines import next_line
+from ktui.tui.problems.words import shell_step
+from ktui.widgets.text.cells import plain
+from tests.tui.builders import NOW, broker, kraft, partition, topic
+
+
+def problems(snapshot: ClusterSnapshot) -> dict[str, Problem]:
+    return {problem.key: problem for problem in ProblemWatch().look(snapshot, now=NOW).problems}
+
+
+def two_brokers_down(isr: Sequence[int]) -> ClusterSnapshot:
+    brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3, BrokerState.MISSING))
+    return kraft([topic("orders", [partition(0, (2, 3), isr, leader=-1)])], brokers=brokers)
+
+
+def test_the_last_in_sync_replica_is_started_before_a_stale_one() -> None:
+    snapshot = two_brokers_down(isr=(3,))
+    stale, in_sync = (problems(snapshot)[f"broker-missing:{number}"] for number in (2, 3))
+    assert (shell_step(stale), shell_step(in_sync)) == ("start broker 3 first", "start broker 3")
+    assert "unclean leader election" in annotate(None, stale)["description"]
+    assert plain(next_line(stale, snapshot, lambda _: "E", 200)) == "Next: start broker 3 first"
+    assert in_sync.reason is None
+
+
+def test_with_an_empty_isr_the_order_of_starts_is_unknown() -> None:
+    """With eligible leader replicas, Kafka removes the last replica from the ISR too."""
+    snapshot = two_brokers_down(isr=())
+    for number in (2, 3):
+        problem = problems(snapshot)[f"broker-missing:{number}"]
+        assert "start the broker that stopped last first" in (problem.reason or "")
+        assert "heals" not in plain(next_line(problem, snapshot, lambda _: "E", 200))
+
+
+@pytest.mark.parametrize(
+    ("replicas", "min_isr", "step"),
+    [
+        ([(1,)], 1, "--replication-factor 2"),
+        ([(1,)], 2, "--replication-factor 3"),
+        ([(1,), (1, 2, 3)], 1, "--replication-factor 3"),
+        ([(1,)], 3, "look"),
+    ],
+)
+def test_the_suggested_replication_factor_survives_a_restart_and_removes_no_replica(
+    replicas: list[tuple[int, ...]], min_isr: int, step: str
+) -> None:
+    partitions = [partition(index, some) for index, some in enumerate(replicas)]
+    snapshot = kraft([topic("audit", partitions, settings=TopicSettings(min_isr=min_isr))])
+    assert shell_step(problems(snapshot)["one-copy:audit"]).endswith(step)
+
+
+def test_the_throttle_of_a_running_reassignment_is_not_to_be_cleared() -> None:
+    """Throttles are polled less often than reassignments, so the fault can be older than the reassignment."""
+    faults = (Fault(THROTTLE, "broker 1", "slow", NOW),)
+    assert "throttle-left" in problems(kraft([topic("orders")], faults=faults))
+    assert "throttle-left" not in problems(kraft([topic("orders", moving=(0,))], faults=faults))
+
+
+def test_a_full_disk_does_not_invite_deleting_log_files() -> None:
+    full = Problem(Kind.DISK_FULL, About(broker=1), Severity.RED, next=Act.FREE_SPACE)
+    assert shell_step(full) == "grow disk or reassign"
