@@ -60,7 +60,7 @@ async def test_json(capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFa
     assert "43 records wait" in cause.pop("evidence")
     assert cause == {
         "cause": "stuck-record", "topic": "orders", "partition": 1, "offset": 7, "key": {"base64": "/w=="},
-        "producer_id": None, "since": "1970-01-12T13:45:40.000Z",
+        "producer_id": None, "transaction_status": None, "since": "1970-01-12T13:45:40.000Z",
     }  # fmt: skip
     assert (document["group"], document["since"]) == ("billing", cause["since"])
     assert document["unknown"] == ["the past: needs Read on topic __consumer_offsets"]
