@@ -12,11 +12,13 @@ from ktui.adapters.groups.model import (
     EMPTY_STATES,
     GroupListed,
     GroupPart,
+    GroupType,
     Member,
     PartKey,
     SummedParts,
     summed,
 )
+from ktui.adapters.groups.off_by_one import classify
 from ktui.adapters.groups.ranges import Ranges
 from ktui.adapters.groups.reading import GroupTold
 
@@ -39,13 +41,15 @@ def parts_of(
         owners.update(some)
         yield
     keys = yield from sorted_in_steps(keys, _KEY)
+    is_shared = listed is not None and listed.type is GroupType.SHARE
+    reaches_end = is_shared or (yield from classify(list(series.values())))
     parts, pace = [], StepPace()
     for key in keys:
         owner, known = owners.get(key), series.get(key)
         if key in offsets and known is not None and key in ranges.ends:
             # What was committed since would show no lag against an older end offset.
             is_held = owner is not None or (has_members and not is_told)
-            parts.append(known.part(key, owner, ranges, is_held=is_held))
+            parts.append(known.part(key, owner, ranges, is_held=is_held, reaches_end=reaches_end))
         else:
             committed = offsets[key].offset if key in offsets else None
             parts.append(_unjudged(key, committed, owner, ranges, told.hidden))

@@ -12,6 +12,7 @@ import time
 from array import array
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
+from math import inf
 from operator import gt
 from typing import Final, NamedTuple
 
@@ -27,6 +28,7 @@ from ktui.adapters.groups.model import (
     PartKey,
     Standing,
 )
+from ktui.adapters.groups.off_by_one import was_at_end
 from ktui.adapters.groups.ranges import Ranges, Written
 from ktui.adapters.groups.unread import FirstRecord
 
@@ -44,6 +46,8 @@ DENIED_AGAIN_S: Final = 600.0
 PRECISE_S: Final = 10.0
 PRECISE_SHARE: Final = 0.1
 """Of the age."""
+_FOLLOWS_S: Final = 30.0
+"""An off-by-one consumer commits a new record within this time; a stuck one that is skipped takes longer."""
 _NOT_KNOWN: Final = -1
 _BEGINS: Final = -2
 """In place of a pause: the next one will be seen from its beginning."""
@@ -119,8 +123,8 @@ class Series:
     """
 
     __slots__ = (
-        "_asked", "_moved_ms", "_numbers", "_paused_s", "_read", "_seen_end", "_seen_ms", "_still_ms",
-        "_was_at_end", "_watched_at", "first_unread",
+        "_asked", "_moved_ms", "_numbers", "_paused_s", "_read", "_rested_ms", "_seen_end", "_seen_ms",
+        "_still_ms", "_was_at_end", "_watched_at", "first_unread", "is_off_by_one",
     )  # fmt: skip
 
     def __init__(self) -> None:
@@ -135,6 +139,10 @@ class Series:
         """When its newest offset was committed; only the log tells it."""
         self._paused_s: float = _NOT_KNOWN
         self._was_at_end = False
+        self._rested_ms: int | None = None
+        """When it was last seen resting on the last record."""
+        self.is_off_by_one = False
+        """Whether the record at the committed offset is already processed."""
         self._watched_at: float | None = None
         """When the record that was asked for was seen to come: a producer may give it any time."""
         self.first_unread = _NOT_KNOWN
@@ -147,7 +155,7 @@ class Series:
             # Another topic of that name.
             del numbers[:]
             self._read, self._was_at_end, self._seen_end = None, False, 0
-        self._was_at_end |= sample.committed == sample.end > 0
+        self._note_commit(sample, row[0])
         self._time_pause(sample, row[0])
         last, last_but_one = numbers[-_WIDTH:], numbers[-2 * _WIDTH : -_WIDTH]
         if row[1:] == last[1:] == last_but_one[1:]:
@@ -160,6 +168,39 @@ class Series:
         if numbers[1:_WIDTH] == numbers[_WIDTH + 1 : 2 * _WIDTH]:
             numbers[0] = max(numbers[0], window_from)
         self._place()
+
+    def _note_commit(self, sample: Sample, now_ms: int) -> None:
+        """Learn whether commits reach the end. Call it before the sample is added."""
+        if sample.committed == sample.end > 0:
+            self._was_at_end, self.is_off_by_one, self._rested_ms = True, False, None
+        elif self._numbers and self._rests_on_last_record:
+            self._rested_ms = self._numbers[-_WIDTH]
+        has_rested = self._rested_ms is not None and now_ms - self._rested_ms <= 1000 * _FOLLOWS_S
+        if has_rested and self._numbers and self.committed < sample.committed == sample.end - 1:
+            # It followed a new record at once, and stopped on the last one again.
+            self._was_at_end, self.is_off_by_one = False, True
+
+    @property
+    def _rests_on_last_record(self) -> bool:
+        """Whether one offset is left, holds a readable record, and has waited longer than between two commits."""
+        numbers, read = self._numbers, self._read
+        if read is None or not self.committed == read.record.offset == numbers[_END - _WIDTH] - 1:
+            return False
+        since = min(self._seen_ms / 1000, inf if read.written_at is None else read.written_at)
+        is_old = numbers[-_WIDTH] / 1000 - since >= LATE_S
+        return is_old and self.has_unread and not (self.waits or read.record.is_denied)
+
+    def reaches_end(self) -> bool | None:
+        """Return whether a commit has reached the end. False: one stopped short of it; None: there is no evidence."""
+        if self._was_at_end:
+            return True
+        if self._read is None or not self._rests_on_last_record:
+            return None
+        if self._moved_ms == _NOT_KNOWN:
+            return None if self._paused_s == _NOT_KNOWN else False
+        written_at = self._read.written_at
+        is_dated = written_at is not None and written_at <= self._seen_ms / 1000 + CLOCK_SKEW_S
+        return was_at_end(self._moved_ms / 1000, written_at) if written_at is not None and is_dated else None
 
     def _time_pause(self, sample: Sample, now_ms: int) -> None:
         """Before the sample is added."""
@@ -196,8 +237,10 @@ class Series:
             Standing(for_s, None if self._paused_s < 0 else self._paused_s, is_whole) if for_s > 0 else None
         )
 
-    def part(self, key: PartKey, owner: Member | None, ranges: Ranges, *, is_held: bool) -> GroupPart:
-        """As it is shown; `is_held`: whether a member has it."""
+    def part(
+        self, key: PartKey, owner: Member | None, ranges: Ranges, *, is_held: bool, reaches_end: bool = True
+    ) -> GroupPart:
+        """As it is shown; `is_held`: whether a member has it. `reaches_end`: whether commits of its group do."""
         at, committed, end, lag, start = self._numbers[-_WIDTH:]
         known = None if start == _NOT_KNOWN else start
         if committed == end:
@@ -206,7 +249,7 @@ class Series:
             grows = -self._numbers[_LAG] / passed if passed >= LEAST_TREND_S else None
             return GroupPart(*key, end, end, owner, grows, LagStatus.OK, 0, known, 0, 0.0, self._pace())
         samples = Samples(*(self._numbers[column::_WIDTH] for column in range(_WIDTH)))
-        if lag and not self.has_unread:
+        if lag and not self.has_unread and not self.is_off_by_one:
             samples = samples.without_lag()
         has_unread = self.has_unread and not self._may_be_marker
         behind_s, is_at_least = self._age(key, ranges) if has_unread else (0.0, False)
@@ -215,9 +258,14 @@ class Series:
         status = settled(status, standing, behind_s)
         if committed > end:
             return GroupPart(*key, committed, end, owner, status=status, start=known, standing=standing)
+        deleted = lost(samples)
+        if deleted and self.is_off_by_one:
+            deleted -= 1
+        is_doubtful = not reaches_end and committed == end - 1 and (has_unread or bool(deleted))
         return GroupPart(
-            *key, committed, end, owner, trend(samples), status, samples.lags[-1], known, lost(samples),
+            *key, committed, end, owner, trend(samples), status, samples.lags[-1], known, deleted,
             behind_s, self._pace(), standing=standing, is_behind_at_least=is_at_least,
+            is_off_by_one=self.is_off_by_one or (None if is_doubtful else False),
         )  # fmt: skip
 
     def _pace(self) -> Pace | None:
@@ -250,8 +298,13 @@ class Series:
         is_denied = self._read is not None and self._read.record.is_denied
         return is_denied and self._numbers[_LAG - _WIDTH] == 1 and not self._was_at_end
 
+    def mark_off_by_one(self) -> None:
+        """Treat the record at the committed offset as processed, until a commit reaches the end."""
+        self.is_off_by_one = True
+        self._place()
+
     def _place(self) -> None:
-        offset, read = max(self.committed, self._numbers[-1]), self._read
+        offset, read = max(self.committed + self.is_off_by_one, self._numbers[-1]), self._read
         is_known = read is not None and read.asked <= offset <= read.record.offset
         self.first_unread = read.record.offset if read is not None and is_known else offset
         if self.first_unread >= self._seen_end:

@@ -203,10 +203,17 @@ class GroupPart:
     """None: it moves, or there is nothing to read."""
     is_behind_at_least: bool = False
     """Whether `behind_s` is only how long the record was seen waiting, because it has no usable timestamp."""
+    is_off_by_one: bool | None = False
+    """Whether its consumer commits the offset of the last record that it processed, not the next one.
+
+    None: it is one offset before the end, and may as well be stuck on that record.
+    """
 
     def may_lose(self, kept_s: float | None) -> bool:
         """Whether retention is about to delete records that are not read. `kept_s`: their age then, if it counts."""
         if not self.lag or self.committed is None or self.start is None or self.end is None:
+            return False
+        if self.is_off_by_one and self.lag == 1:
             return False
         if kept_s is not None and self.behind_s is not None and self.behind_s > NEAR_AGE * kept_s:
             return True
@@ -222,6 +229,7 @@ class Totals(NamedTuple):
     trend: float | None = None
     status: LagStatus | None = None
     is_behind_at_least: bool = False
+    is_off_by_one: bool = False
 
 
 class SummedParts(tuple[GroupPart, ...]):
@@ -283,6 +291,7 @@ class GroupDetail:
     status: LagStatus | None = field(init=False)
     """The worst; None while that is not known or there is nothing to judge."""
     is_behind_at_least: bool = field(init=False)
+    is_off_by_one: bool = field(init=False)
 
     def __post_init__(self) -> None:
         parts = self.parts
@@ -326,7 +335,7 @@ def continued(past: Past, now: float, lag: int) -> Past:
 
 def _together(some: Sequence[GroupPart] | Sequence[Totals]) -> Totals:
     columns = (list(map(attrgetter(name), some)) for name in Totals._fields)
-    lags, lost, ages, trends, statuses, at_least = columns
+    lags, lost, ages, trends, statuses, at_least, off_by_one = columns
     worst = max(set(statuses) - {None}, key=_BADNESS.__getitem__, default=None)
     return Totals(
         None if None in lags else sum(lags),
@@ -335,6 +344,7 @@ def _together(some: Sequence[GroupPart] | Sequence[Totals]) -> Totals:
         None if None in trends else sum(trends),
         None if worst is LagStatus.OK and None in statuses else worst,
         any(at_least),
+        any(off_by_one),
     )
 
 

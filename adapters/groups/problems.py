@@ -104,6 +104,7 @@ class GroupProblems:
             self._told[name] = _explained(told, snapshot, away, keys.get(name, ()))
         self.is_known = view is EMPTY_GROUPS or (self._is_known(view) and not is_offline)
         self._problems = [problem for told in self._told.values() for problem in told.problems]
+        self._problems += (_off_by_one(name) for name, detail in view.details.items() if detail.is_off_by_one)
         return self._problems
 
     def _is_known(self, view: GroupsView) -> bool:
@@ -184,8 +185,9 @@ def _dated(problem: Problem, known: float | None) -> Problem:
 
 
 def _standing(detail: GroupDetail, late: Sequence[GroupPart]) -> Iterator[Problem]:
+    stuck = [part for part in late if part.status in _STUCK]
     for kind, severity, parts in (
-        (Kind.GROUP_STUCK, Severity.RED, [part for part in late if part.status in _STUCK]),
+        (Kind.GROUP_STUCK, _severity(stuck), stuck),
         (
             Kind.OPEN_TRANSACTION,
             Severity.AMBER,
@@ -196,13 +198,22 @@ def _standing(detail: GroupDetail, late: Sequence[GroupPart]) -> Iterator[Proble
             yield _problem(kind, severity, detail, _stood_since(detail, parts))
 
 
+def _severity(parts: Sequence[GroupPart]) -> Severity:
+    """Return a warning, not a page, where each partition may have been read up by an off-by-one consumer."""
+    return Severity.AMBER if all(part.is_off_by_one is None for part in parts) else Severity.RED
+
+
+def _off_by_one(group: str) -> Problem:
+    return Problem(Kind.GROUP_OFF_BY_ONE, About(group=group), Severity.NOTE)
+
+
 def _losing(detail: GroupDetail, parts: Sequence[GroupPart]) -> Iterator[Problem]:
     some = [part for part in parts if part.lost]
     if some:
         lost = sum(part.lost or 0 for part in some)
         name = detail.name
         causes = tuple(key_of(kind, About(group=name)) for kind in (Kind.GROUP_STUCK, Kind.GROUP_BEHIND))
-        problem = _problem(Kind.GROUP_LOSING_RECORDS, Severity.RED, detail, _stood_since(detail, some))
+        problem = _problem(Kind.GROUP_LOSING_RECORDS, _severity(some), detail, _stood_since(detail, some))
         yield replace(problem, effect=replace(problem.effect, lost=lost), may_follow_from=causes)
 
 
@@ -232,7 +243,7 @@ def _stopped_consumers(detail: GroupDetail) -> Iterator[Problem]:
     parts = _unread(detail)
     late = [part for part in parts if part.status is LagStatus.STOPPED and unread_s(part) >= LATE_S]
     if late and was_seen:
-        problem = _problem(Kind.GROUP_BEHIND, Severity.RED, detail, since)
+        problem = _problem(Kind.GROUP_BEHIND, _severity(late), detail, since)
         minutes = max(map(unread_s, late)) // _MINUTE_S * _MINUTE_S
         yield replace(problem, effect=replace(problem.effect, behind_s=minutes, members=0))
     # The loss gets its own alert: it is new harm, and usually comes days after the first one.

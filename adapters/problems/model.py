@@ -42,6 +42,7 @@ class Kind(StrEnum):
     MOVE_STUCK = "move-stuck"
     THROTTLE_LEFT = "throttle-left"
     CERTIFICATE_ENDS = "certificate-ends"
+    GROUP_OFF_BY_ONE = "group-off-by-one"
     ONE_COPY = "one-copy"
     VERSIONS_DIFFER = "versions-differ"
     DELETION_WAITS = "deletion-waits"

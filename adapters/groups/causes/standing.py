@@ -9,6 +9,7 @@ from typing import Final
 from ktui.adapters.groups.causes.facts import GroupFacts, PartFacts
 from ktui.adapters.groups.causes.pace import BEHIND_S, behind_s
 from ktui.adapters.groups.causes.restless import restless
+from ktui.adapters.groups.off_by_one import LEAST_PARTITIONS, was_at_end
 
 MOST_WATCHED_S: Final = 30.0
 """Whoever commits less often is not waited for."""
@@ -77,6 +78,26 @@ def works_elsewhere(parts: Sequence[PartFacts], standing: Sequence[PartFacts], n
     )
 
 
+def is_off_by_one(facts: GroupFacts) -> bool:
+    """Return whether the group seems to commit the offset of its last processed record instead of the next one."""
+    short = 0
+    for part in facts.parts:
+        if part.committed is None or not part.end:
+            continue
+        if part.committed == part.end:
+            return False
+        record = part.unread
+        if record is not None and record.at is not None and part.moves and _is_on_last_record(part):
+            if was_at_end(part.moved_at, record.at):
+                return False
+            short += 1
+    return short >= LEAST_PARTITIONS
+
+
+def _is_on_last_record(part: PartFacts) -> bool:
+    return part.lag == 1 and part.unread is not None and part.unread.offset == part.committed
+
+
 @lru_cache(maxsize=1)
 def stuck(facts: GroupFacts) -> dict[PartFacts, tuple[PartFacts, ...]]:
     """The partitions that a member does not get on with, each with others that wait behind it.
@@ -86,8 +107,10 @@ def stuck(facts: GroupFacts) -> dict[PartFacts, tuple[PartFacts, ...]]:
     if not facts.members or facts.moving_since is not None or restless(facts.rosters, facts.now):
         return {}
     found: dict[PartFacts, tuple[PartFacts, ...]] = {}
+    is_short = is_off_by_one(facts)
     for parts in held_together(facts):
-        standing = [part for part in parts if stands_still(part, facts.now)]
+        unread = (part for part in parts if not (is_short and _is_on_last_record(part)))
+        standing = [part for part in unread if stands_still(part, facts.now)]
         if standing and not works_elsewhere(parts, standing, facts.now):
             blamed = standing if _read_meanwhile(parts, standing, facts.now) else _read_last(parts, standing)
             waiting = tuple(set(standing) - set(blamed))

@@ -41,7 +41,7 @@ def picture(
 
 def test_every_kind_has_a_hold_or_is_only_a_note() -> None:
     notes = {Kind.ONE_COPY, Kind.VERSIONS_DIFFER, Kind.DELETION_WAITS, Kind.LEADERS_AWAY}
-    assert set(Kind) - HOLDS_S.keys() == notes
+    assert set(Kind) - HOLDS_S.keys() == notes | {Kind.GROUP_OFF_BY_ONE}
 
 
 def test_a_missing_broker_is_one_sighting_whatever_it_takes_along() -> None:

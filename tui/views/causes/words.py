@@ -22,7 +22,7 @@ from ktui.adapters.groups.causes.finding import (
     Nobody,
     StandsStill,
 )
-from ktui.adapters.groups.causes.standing import has_paused
+from ktui.adapters.groups.causes.standing import has_paused, is_off_by_one
 from ktui.adapters.groups.causes.unsettled import LONGEST_S, is_unsettled
 from ktui.adapters.groups.model import PartKey
 from ktui.adapters.transactions.verdict import TransactionStatus
@@ -253,6 +253,12 @@ def all_is_well(facts: GroupFacts) -> str:
     wait = f"{counted(lag, 'record')} {_wait(lag)}"
     if lag and facts.is_empty:
         return f"The group has no member, and {wait}."
+    if all(part.lag <= 1 for part in facts.parts) and is_off_by_one(facts):
+        return (
+            "The consumers seem to commit the offset of the last processed record instead of the next one: every"
+            " partition stops one offset before its end. If so, nothing is waiting, but a restart processes these"
+            " records again. Commit the offset plus one."
+        )
     if lag and facts.unknown:
         return f"No cause is known; {wait}."
     if lag and is_unsettled(facts):

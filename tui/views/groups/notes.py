@@ -55,6 +55,11 @@ def notes(parts: Sequence[GroupPart], kept_for: KeptFor = lambda topic: None) ->
         yield _note(
             f"An open transaction holds up who reads committed records: {_where(waiting)}.", Tone.WARN
         )
+    if any(part.is_off_by_one for part in parts):
+        yield _note("Its consumers commit the last processed offset, not the next one.", Tone.MUTED)
+    doubtful = [part for part in parts if part.is_off_by_one is None and part.status is LagStatus.STALLED]
+    if doubtful:
+        yield _note(f"Stuck on the last record, or commits are off by one: {_where(doubtful)}.", Tone.WARN)
 
 
 def next_step(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterator[Line]:

@@ -1,0 +1,133 @@
+"""A consumer that commits the offset of its last record, against one that is stuck on that record."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+import pytest
+
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.common.steps import at_once
+from ktui.adapters.groups import book, lag
+from ktui.adapters.groups.causes.facts import OffsetMove
+from ktui.adapters.groups.causes.finding import LagCause
+from ktui.adapters.groups.causes.rules import judge
+from ktui.adapters.groups.model import Committed, GroupSeen, Member
+from ktui.adapters.groups.past.habits import Habit, Habits
+from ktui.adapters.groups.problems import GroupProblems
+from ktui.adapters.groups.reading import GroupTold
+from ktui.adapters.groups.unread import FirstRecord
+from ktui.tui.views.causes.words import all_is_well
+from tests.adapters.groups.causes import made_facts
+from tests.adapters.groups.watched_group import Clock
+
+NOTE = {("group-off-by-one", "note")}
+STUCK = {("group-stuck", "red")}
+MAYBE_STUCK = {("group-stuck", "amber")}
+
+
+class Group:
+    """A group with one member, read every five seconds on a fake clock."""
+
+    def __init__(self, patch: pytest.MonkeyPatch) -> None:
+        self.clock = Clock()
+        patch.setattr(book, "time", self.clock)
+        patch.setattr(lag, "time", self.clock)
+        self.store, self._rules = book.GroupStore(), GroupProblems()
+        self._written: dict[tuple[int, int], float] = {}
+        self.ever: set[tuple[str, str]] = set()
+
+    def stay(self, seconds: int, offsets: Sequence[tuple[int, int]], start: int = 0) -> set[tuple[str, str]]:
+        """Hold the committed and end offset of each partition, and return the problems afterwards."""
+        store, keys = self.store, [("t", index) for index in range(len(offsets))]
+        seen = GroupSeen("g", "Stable", (Member("m", None, "c", "h", {"t": tuple(range(len(keys)))}),), "")
+        for index, (_, end) in enumerate(offsets):
+            for offset in range(end):
+                self._written.setdefault((index, offset), self.clock.now)
+        for _ in range(0, seconds, 5):
+            self.clock.now += 5
+            committed = {key: Committed(offsets[key[1]][0]) for key in keys}
+            store.take_groups({"g": GroupTold(seen, committed)}, self.clock.now, shows=False)
+            ends = {key: (offsets[key[1]][1], self.clock.now) for key in keys}
+            store.take_ends(store.committed(["g"]), keys, ends, dict.fromkeys(keys, start))
+            for place in store.ask_records(["g"]):
+                written_ms = round(1000 * self._written[place.partition, place.offset])
+                record = FirstRecord(place.offset, written_ms, offsets[place.partition][1])
+                store.take_records(["g"], {place: record})
+            found = {
+                (str(one.kind), str(one.severity)) for one in self._rules.look(store.view, ClusterSnapshot())
+            }
+            self.ever |= found
+        return found
+
+    def learn(self, partitions: int, offset: int, committed_at: float) -> None:
+        """Provide the last commits from the log."""
+        habits = Habits({("t", index): Habit(offset, committed_at, 5.0) for index in range(partitions)})
+        at_once(self.store.habits_in_steps("g", habits))
+
+
+@pytest.fixture
+def group(monkeypatch: pytest.MonkeyPatch) -> Group:
+    return Group(monkeypatch)
+
+
+def test_an_idle_topic_raises_only_a_note_also_when_records_come_or_expire(group: Group) -> None:
+    group.stay(5, [(3, 4)] * 3)
+    assert group.stay(600, [(4, 5)] * 3) == NOTE
+    group.stay(10, [(4, 6), (4, 5), (4, 5)])
+    group.stay(600, [(5, 6), (4, 5), (4, 5)])
+    group.stay(600, [(5, 6), (4, 5), (4, 5)], start=5)
+    assert group.ever == NOTE
+
+
+def test_an_off_by_one_consumer_that_gets_stuck_is_found(group: Group) -> None:
+    group.stay(5, [(3, 4)] * 2)
+    group.stay(600, [(4, 5)] * 2)
+    assert group.stay(600, [(4, 6), (4, 5)]) == NOTE | STUCK
+
+
+@pytest.mark.parametrize(("committed_s", "expected"), [(1, NOTE), (-60, STUCK)])
+def test_the_log_shows_whether_the_commits_came_after_the_last_records(
+    group: Group, committed_s: int, expected: set[tuple[str, str]]
+) -> None:
+    written_at = group.clock.now
+    group.stay(15, [(4, 5)] * 3)
+    group.learn(3, 4, written_at + committed_s)
+    assert group.stay(600, [(4, 5)] * 3) == expected == group.ever
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [([(4, 4)], [(4, 5)]), ([(4, 4)] * 3, [(4, 5)] * 3), ([(0, 5)] * 3, [(4, 5), (4, 5), (5, 5)])],
+    ids=["was at the end", "all were at the end", "another partition is at the end"],
+)
+def test_a_group_that_is_stuck_on_its_last_record_is_critical(
+    group: Group, before: list[tuple[int, int]], after: list[tuple[int, int]]
+) -> None:
+    group.stay(5, before)
+    assert group.stay(600, after) == STUCK
+
+
+@pytest.mark.parametrize(("then", "expected"), [((5, 6), NOTE), ((4, 6), STUCK), ((5, 5), set())])
+def test_without_evidence_it_is_a_warning_until_the_next_record_decides(
+    group: Group, then: tuple[int, int], expected: set[tuple[str, str]]
+) -> None:
+    assert group.stay(600, [(4, 5)]) == MAYBE_STUCK
+    assert group.stay(600, [then]) == expected
+
+
+def test_skipping_one_of_two_bad_records_is_not_taken_for_off_by_one(group: Group) -> None:
+    group.stay(5, [(4, 4)])
+    group.stay(300, [(4, 5)])
+    group.stay(300, [(4, 6)])
+    assert group.stay(900, [(5, 6)]) == STUCK
+
+
+@pytest.mark.parametrize(("record_age_s", "is_stuck"), [(301, False), (200, True)])
+def test_group_why_compares_the_last_commits_with_the_last_records(record_age_s: int, is_stuck: bool) -> None:
+    moves, record = [OffsetMove(made_facts.NOW - 300, 4)], made_facts.unread(4, record_age_s)
+    facts = made_facts.group(
+        *(made_facts.part(index, end=5, moves=moves, unread=record) for index in range(3))
+    )
+    assert {one.cause for one in judge(facts)} == ({LagCause.STUCK_RECORD} if is_stuck else set())
+    assert ("instead of the next one" in all_is_well(facts)) is not is_stuck
