@@ -2,9 +2,14 @@
 
 from __future__ import annotations
 
-import pytest
+import time
+from collections.abc import Callable, Iterator
 
-from ktui.adapters.groups import judgement, lag, rounds, watcher
+import pytest
+from confluent_kafka import Consumer, Producer, TopicPartition
+
+from ktui.adapters.groups import judgement, lag, problems, rounds, watcher
+from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.live.feed import Feed
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.problems.model import Severity
@@ -56,3 +61,86 @@ def test_a_stuck_group_is_wrong_until_it_gets_on(cluster: Sandbox) -> None:
             wait_until(lambda: key not in pictures[-1].problems.by_key, PATIENCE_S, "it is well")
         finally:
             feed.stop()
+
+
+@pytest.fixture
+def picture(cluster: Sandbox, hurried: None) -> Iterator[Callable[[], ClusterPicture]]:
+    """Return the newest picture of a running feed."""
+    pictures = [ClusterPicture()]
+    feed = Feed(target(cluster.bootstrap_servers))
+    feed.start(pictures.append)
+    yield lambda: pictures[-1]
+    feed.stop()
+
+
+def commit(servers: str, name: str, *offsets: int) -> None:
+    """Commit one offset for each partition, without joining the group."""
+    consumer = Consumer({"bootstrap.servers": servers, "group.id": name, "log_level": 0})
+    places = [TopicPartition(name, index, offset) for index, offset in enumerate(offsets)]
+    try:
+        consumer.commit(offsets=places, asynchronous=False)
+    finally:
+        consumer.close()
+
+
+@pytest.mark.matrix
+def test_a_group_whose_consumers_are_gone_is_critical(
+    cluster: Sandbox, picture: Callable[[], ClusterPicture], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(problems, "LATE_S", QUICK_S)
+    with SickGroups(cluster.bootstrap_servers) as groups:
+        name = groups.topic()
+        groups.write(name, {0: 5})
+        leave = groups.join(KINDS[0], name)
+
+        def is_read() -> bool:
+            detail = picture().groups.details.get(name)
+            return detail is not None and detail.manned_at is not None and detail.lag is not None
+
+        def is_critical() -> bool:
+            problem = picture().problems.by_key.get(f"group-behind:{name}")
+            return problem is not None and (problem.severity, problem.effect.members) == (Severity.RED, 0)
+
+        wait_until(is_read, PATIENCE_S, "it is seen with a member")
+        leave()
+        wait_until(is_critical, PATIENCE_S, "it has no consumers")
+        groups.join(KINDS[0], name)
+        wait_until(lambda: not is_critical(), PATIENCE_S, "its consumer is back")
+
+
+@pytest.mark.matrix
+def test_records_dated_in_the_future_are_as_old_as_they_were_seen_waiting(
+    cluster: Sandbox, picture: Callable[[], ClusterPicture]
+) -> None:
+    with SickGroups(cluster.bootstrap_servers) as groups:
+        name = groups.topic()
+        producer = Producer({"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0})
+        for _ in range(4):
+            producer.produce(name, b"v", timestamp=round(1000 * (time.time() + 1_800)))
+        assert producer.flush(PATIENCE_S) == 0
+        wait_until(lambda: groups.committed(name, 0) is not None, PATIENCE_S, "it has a coordinator")
+        commit(cluster.bootstrap_servers, name, 1)
+
+        def has_age() -> bool:
+            detail = picture().groups.details.get(name)
+            return detail is not None and detail.behind_s is not None
+
+        wait_until(has_age, PATIENCE_S, "the time lag is known")
+        detail = picture().groups.details[name]
+        assert (detail.lag, detail.status, detail.is_behind_at_least) == (3, LagStatus.STOPPED, True)
+
+
+@pytest.mark.matrix
+def test_commits_that_stop_before_the_last_record_of_each_partition_are_a_note(
+    cluster: Sandbox, picture: Callable[[], ClusterPicture]
+) -> None:
+    with SickGroups(cluster.bootstrap_servers) as groups:
+        name = groups.topic(2)
+        groups.fill(name, {0: 5, 1: 5})
+        wait_until(lambda: groups.committed(name, 0) is not None, PATIENCE_S, "it has a coordinator")
+        commit(cluster.bootstrap_servers, name, 2, 2)
+        wait_until(lambda: name in picture().groups.details, PATIENCE_S, "it is watched")
+        commit(cluster.bootstrap_servers, name, 4, 4)
+        wait_until(lambda: f"group-off-by-one:{name}" in picture().problems.by_key, PATIENCE_S, "it is noted")
+        detail = picture().groups.details[name]
+        assert (detail.lag, detail.status) == (2, LagStatus.OK)

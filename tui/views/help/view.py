@@ -52,7 +52,7 @@ _OF_GROUPS: Final = (
     "not yet committed. Records that were deleted before the group had read them are lost, not lag. A share "
     "group's is what its coordinator counts; before Kafka 4.2 records that are done behind an open one count as well.",
     "BEHIND is the age of the first record that was not read. It is known from when the end of the partition passed "
-    "it, or that record is read, which needs Read on the topic.",
+    "it, or that record is read, which needs Read on the topic. 5m+ means at least five minutes.",
     "TREND is how fast the lag grew (+) or shrank (-) in the last minute, CATCHES UP the time until nothing is left at "
     "this pace. Groups in sight are asked for their members and offsets every five seconds, the others once a minute.",
     "A group has the worst state of its partitions; in brackets the word of the command line's JSON:",
@@ -65,6 +65,8 @@ _OF_GROUPS: Final = (
     "its end.",
     "BEYOND END: the committed offset is behind the end of the partition. The topic was deleted and made anew, or has "
     "lost records. There is no lag then; auto.offset.reset decides where reading goes on.",
+    "no members: the group is empty and not late yet.   unknown: its coordinator is unavailable.   "
+    "RECORDS LOST: records were deleted before the group read them.",
     "… : not watched long enough (20 seconds).   no commits: members have partitions, and nothing was committed.",
 )
 _WIDTH: Final = 74
