@@ -117,10 +117,12 @@ def _hides(detail: GroupDetail, view: GroupsView) -> bool:
     """Whether something may be wrong with it that cannot be seen; who looks for some seconds cannot tell all."""
     is_unread = detail.is_partial or (detail.parts is None and detail.reason is not None)
     # Until the age of what waits is known, it may be an hour behind.
-    lacks_age = is_manned(detail) and not has_age(detail) and detail.status in (None, LagStatus.OK)
-    is_unjudged = (lacks_age and not is_far_behind(detail)) or (
-        view.watched_s is not None and detail.status is None
+    # A lower bound is enough only for a caller that keeps watching: it grows until the group is late.
+    is_aged = (
+        has_age(detail) or is_far_behind(detail) or (detail.behind_s is not None and view.watched_s is None)
     )
+    lacks_age = is_manned(detail) and not is_aged and detail.status in (None, LagStatus.OK)
+    is_unjudged = lacks_age or (view.watched_s is not None and detail.status is None)
     return is_unread or (is_unjudged and bool(detail.lag))
 
 

@@ -106,7 +106,7 @@ _TITLES: Final[Mapping[Kind, Callable[[Problem], str]]] = {
     Kind.GROUP_LOSING_RECORDS: _group("loses records"),
     Kind.GROUP_STUCK: _group("is stuck"),
     Kind.GROUP_BEHIND: lambda problem: _group(_behind(problem))(problem),
-    Kind.GROUP_OFF_BY_ONE: _group("commits offsets off by one"),
+    Kind.GROUP_OFF_BY_ONE: _group("commits off by one"),
     Kind.OPEN_TRANSACTION: _group("waits for a transaction"),
     Kind.CONNECTOR_FAILED: _connector("has failed"),
     Kind.TASK_FAILED: _connector("has failed tasks"),

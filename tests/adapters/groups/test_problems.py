@@ -155,6 +155,12 @@ def test_a_group_with_lag_of_unknown_age_is_not_known_to_be_well() -> None:
     assert not is_known(view(detail("dips", part(status=LagStatus.OK, standing=None, behind_s=None))))
 
 
+def test_a_lower_bound_of_the_time_lag_is_enough_only_while_watching_continues() -> None:
+    group = detail("g", part(status=LagStatus.OK, standing=None, behind_s=40.0, is_behind_at_least=True))
+    assert is_known(view(group))
+    assert not is_known(view(group, watched_s=40.0))
+
+
 def test_of_a_thousand_groups_those_are_judged_that_changed() -> None:
     """Also while all of them are stuck and a broker is away."""
     details = [detail(f"group-{number:04}", *map(part, range(10))) for number in range(1_000)]
