@@ -96,6 +96,10 @@ class ConnectionBroke(NoAnswer):
     """The connection broke after a request was sent: whether it took effect is not known."""
 
 
+class RequestWithheld(AdapterError):
+    """A request was not sent, because it could block a broker's request handler until ZooKeeper is back."""
+
+
 class NotSupported(AdapterError):
     """The server does not know this request or not in any version that we know."""
 

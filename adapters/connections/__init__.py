@@ -5,8 +5,8 @@ answer once, because allocating memory was most of the cost of large answers. `p
 node on a lane. A broker serves one request of a connection at a time, so a question that may hang has a
 lane of its own, with its own time-out and connection.
 
-Without ZooKeeper a broker cannot answer for settings, and each such question occupies a request handler
-until ZooKeeper is back. So `lane.py` sends no second one before the first has ended.
+Some requests block a ZooKeeper-mode broker's request handler until ZooKeeper is back. `lane.py` passes all of
+them through the guard in `blocking/`.
 
 Versions are negotiated for each connection. `kio_requests.py` sends any request that kio knows.
 """

@@ -5,10 +5,11 @@ from __future__ import annotations
 import asyncio
 import random
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from functools import partial
 from typing import Final
 
+from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NoAnswer, NobodyReached
 from ktui.adapters.connections.endpoint import Endpoint
 from ktui.adapters.connections.link import Lane
@@ -48,14 +49,20 @@ class PreferredEndpoints:
         finally:
             self._locks[lane].release()
 
+    async def another(self, lane: Lane, deadline: float, *, excluded: Collection[Address]) -> Endpoint:
+        """Return the first other endpoint to connect, without making it the chosen one. Raises as `choose` does."""
+        return await self._race(lane, deadline, is_urgent=False, excluded=excluded)
+
     def leave(self, lane: Lane, endpoint: Endpoint) -> None:
         """This endpoint failed: choose another one next time."""
         endpoint.failed_at = time.monotonic()
         if self._chosen.get(lane) is endpoint:
             del self._chosen[lane]
 
-    async def _race(self, lane: Lane, deadline: float, *, is_urgent: bool) -> Endpoint:
-        candidates = self._candidates()
+    async def _race(
+        self, lane: Lane, deadline: float, *, is_urgent: bool, excluded: Collection[Address] = ()
+    ) -> Endpoint:
+        candidates = [each for each in self._candidates() if each.address not in excluded]
         if not candidates:
             raise ConnectFailed("the cluster", ConnectStep.NAME, "no address is known")
         attempts = [partial(_connect, each, lane, deadline, is_urgent=is_urgent) for each in candidates]

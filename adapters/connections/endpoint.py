@@ -7,6 +7,7 @@ from collections.abc import Mapping
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.connections.backoff import BackOff
+from ktui.adapters.connections.blocking.guard import BlockingGuard
 from ktui.adapters.connections.connection import Connection
 from ktui.adapters.connections.lane import LaneConnection, LaneTraffic, OpenConnection
 from ktui.adapters.connections.link import Lane
@@ -16,7 +17,13 @@ class Endpoint:
     """One address; a lane is made when it is first used."""
 
     def __init__(
-        self, address: Address, open_: OpenConnection, *, traffic: Mapping[Lane, LaneTraffic], idle_s: float
+        self,
+        address: Address,
+        open_: OpenConnection,
+        *,
+        traffic: Mapping[Lane, LaneTraffic],
+        idle_s: float,
+        guard: BlockingGuard | None = None,
     ) -> None:
         self.address = address
         self.back_off = BackOff(time.monotonic)
@@ -26,13 +33,20 @@ class Endpoint:
         self._open = open_
         self._traffic = traffic
         self._idle_s = idle_s
+        self._guard = guard
         self._lanes: dict[Lane, LaneConnection] = {}
 
     def lane(self, lane: Lane) -> LaneConnection:
         if lane not in self._lanes:
             traffic = self._traffic[lane]
             self._lanes[lane] = LaneConnection(
-                self.address, lane, self._open_noted, self.back_off, traffic=traffic, idle_s=self._idle_s
+                self.address,
+                lane,
+                self._open_noted,
+                self.back_off,
+                traffic=traffic,
+                idle_s=self._idle_s,
+                guard=self._guard,
             )
         return self._lanes[lane]
 

@@ -11,8 +11,17 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectFailed, ConnectionBroke, NoAnswer, NotSupported
+from ktui.adapters.common.errors import (
+    BadAnswer,
+    ConnectFailed,
+    ConnectionBroke,
+    NoAnswer,
+    NotSupported,
+    RequestWithheld,
+)
 from ktui.adapters.connections.backoff import BackOff
+from ktui.adapters.connections.blocking.classify import is_zookeeper_broker, may_block
+from ktui.adapters.connections.blocking.guard import BlockingGuard, Permit
 from ktui.adapters.connections.connection import Connection
 from ktui.adapters.connections.link import Lane, VersionRange
 from ktui.adapters.connections.request_frames import RawRequest
@@ -56,6 +65,8 @@ class Call:
     deadline: float
     """Loop time."""
     is_urgent: bool = False
+    has_alternatives: bool = False
+    """Whether the caller can turn to another broker if the request is withheld from this one."""
 
 
 class LaneConnection:
@@ -70,6 +81,7 @@ class LaneConnection:
         *,
         traffic: LaneTraffic,
         idle_s: float,
+        guard: BlockingGuard | None = None,
     ) -> None:
         self._address = address
         self._lane = lane
@@ -77,6 +89,7 @@ class LaneConnection:
         self._back_off = back_off
         self._traffic = traffic
         self._idle_s = idle_s
+        self._guard = guard or BlockingGuard()
         self._lock = asyncio.Lock()
         self._connection: Connection | None = None
         self._asked: asyncio.Future[bytes] | None = None
@@ -117,14 +130,19 @@ class LaneConnection:
 
     def close(self) -> list[Connection]:
         """Close at once; returns what was open."""
-        connection, self._connection = self._connection, None
-        if self._idle_timer is not None:
-            self._idle_timer.cancel()
-            self._idle_timer = None
+        connection = self._detach()
         if connection is None:
             return []
         connection.abort()
         return [connection]
+
+    def _detach(self) -> Connection | None:
+        """Stop using the connection, and return it without closing it."""
+        connection, self._connection = self._connection, None
+        if self._idle_timer is not None:
+            self._idle_timer.cancel()
+            self._idle_timer = None
+        return connection
 
     @asynccontextmanager
     async def _held(self, deadline: float) -> AsyncIterator[None]:
@@ -149,10 +167,11 @@ class LaneConnection:
             is_flexible=call.is_flexible,
             takes_memory=self._lane in (Lane.TAIL, Lane.LOG),
         )
+        permit = await self._admit(connection, request, call)
         is_answered = False
         try:
             async with asyncio.timeout_at(call.deadline):
-                answer = await self._answer(connection, request)
+                answer = await self._answer(connection, request, permit)
             is_answered = True
         except TimeoutError:
             waited = asyncio.get_running_loop().time() - started
@@ -166,12 +185,38 @@ class LaneConnection:
         self._traffic.bytes_received += len(answer) + _ANSWER_FRAME_BYTES
         return answer
 
-    async def _answer(self, connection: Connection, request: RawRequest) -> bytes:
-        """A bulk request goes on when the caller gives up.
+    async def _admit(self, connection: Connection, request: RawRequest, call: Call) -> Permit | None:
+        """Return the guard's permit for a request that can block a request handler, and None for any other."""
+        if not is_zookeeper_broker(connection.versions):
+            return None
+        if not may_block(call.api_key, call.body, is_flexible=call.is_flexible):
+            return None
+        try:
+            return await self._guard.admit(
+                connection, request, call.deadline, has_alternatives=call.has_alternatives
+            )
+        except RequestWithheld:
+            raise
+        except BaseException as error:
+            self.close()
+            if self._lane is Lane.ADMIN and isinstance(error, ConnectionBroke | BadAnswer):
+                raise NoAnswer(str(error)) from None  # the change itself was not sent
+            raise
 
-        Without ZooKeeper a broker cannot read settings, and each question for them keeps one of its request handlers
-        until ZooKeeper is back. Asked again and again it would have none left for producers and consumers.
+    async def _answer(self, connection: Connection, request: RawRequest, permit: Permit | None) -> bytes:
+        """Send the request and return the response. Two kinds of request continue when the caller gives up.
+
+        A request with a permit takes its connection along, so that the guard sees a late response. A bulk request
+        keeps the lane busy, so that a broker with a slow disk does not collect more of them.
         """
+        if permit is not None:
+            sent = self._guard.send(permit, connection, request)
+            try:
+                return await asyncio.shield(sent)
+            except asyncio.CancelledError:
+                self._detach()
+                sent.add_done_callback(partial(_drop, connection))
+                raise
         if self._lane is not Lane.BULK:
             return await connection.exchange(request)
         self._asked = asyncio.ensure_future(connection.exchange(request))

@@ -43,6 +43,7 @@ class Link(Protocol):
     Both methods raise `ConnectFailed` (not connected, or not a Kafka node), `NoAnswer` (nothing was sent),
     `ConnectionBroke` (sent, and no answer in time or the connection broke), `NotSupported` (this node does not
     offer the request in any version) and `BadAnswer` (bytes that are not what the protocol says).
+    `request` also raises `RequestWithheld` (nothing was sent, to protect a broker while ZooKeeper is down).
     """
 
     async def versions(self) -> Mapping[int, VersionRange]:

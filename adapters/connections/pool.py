@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from dataclasses import replace
 from types import MappingProxyType
 from typing import Final, TypeVar
 
@@ -18,6 +19,7 @@ from ktui.adapters.common.errors import (
     NotSupported,
 )
 from ktui.adapters.connections.any_broker import PreferredEndpoints
+from ktui.adapters.connections.blocking.guard import BlockingGuard, WithheldFromBroker
 from ktui.adapters.connections.connection import Connection, ConnectionOpener
 from ktui.adapters.connections.endpoint import Endpoint
 from ktui.adapters.connections.lane import Call, LaneTraffic
@@ -26,6 +28,9 @@ from ktui.adapters.connections.link import Lane, VersionRange
 T = TypeVar("T")
 
 _CLOSING_S: Final = 0.2
+_MOST_BROKERS_TRIED: Final = 3
+"""For a request that any broker can serve, and that is withheld from some."""
+_ALTERNATIVE_CONNECT_S: Final = 2.0
 
 
 class BrokerPool:
@@ -52,6 +57,7 @@ class BrokerPool:
         self._traffic = {lane: LaneTraffic() for lane in Lane}
         self._dials: set[asyncio.Task[Connection]] = set()
         self._is_closed = False
+        self.guard = BlockingGuard()
         self.choice = PreferredEndpoints(
             known=lambda: self._all(self._known.values()), bootstrap=lambda: self._all(self._bootstrap)
         )
@@ -81,6 +87,7 @@ class BrokerPool:
         """The same cluster, known as far as it is here, over connections of its own; whoever asks for it closes it."""
         other = BrokerPool(self._bootstrap, idle_s=self._idle_s, connector=self._connector)
         other.learn(self._known)
+        other.guard.read_registrations = self.guard.read_registrations
         return other
 
     def opener_for(self, security: Security) -> ConnectionOpener:
@@ -148,10 +155,14 @@ class BrokerPool:
         return MappingProxyType(self._traffic)
 
     async def close(self) -> None:
-        """Close everything within half a second, whatever the peers do; open calls fail with NoAnswer."""
+        """Close everything within half a second, whatever the peers do; open calls fail with NoAnswer.
+
+        Before that, the guard waits briefly for any response that a ZooKeeper-mode broker still owes.
+        """
         self._is_closed = True
         for dial in self._dials:
             dial.cancel()
+        await self.guard.close()
         open_ = [connection for endpoint in self._endpoints.values() for connection in endpoint.close()]
         waiting = [*self._dials, *(asyncio.ensure_future(connection.closed()) for connection in open_)]
         if waiting:
@@ -167,7 +178,7 @@ class BrokerPool:
         """What is kept about an address. For the links of this module."""
         if address not in self._endpoints:
             self._endpoints[address] = Endpoint(
-                address, self._open, traffic=self._traffic, idle_s=self._idle_s
+                address, self._open, traffic=self._traffic, idle_s=self._idle_s, guard=self.guard
             )
         return self._endpoints[address]
 
@@ -255,6 +266,7 @@ class AnyLink:
     """A `Link` to whichever broker answers; stays with it."""
 
     def __init__(self, pool: BrokerPool, lane: Lane, *, timeout_s: float, is_urgent: bool) -> None:
+        self._pool = pool
         self._choice = pool.choice
         self._lane = lane
         self._timeout_s = timeout_s
@@ -273,8 +285,42 @@ class AnyLink:
         )
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
-        call = Call(api_key, version, body, is_flexible, _deadline(self._timeout_s), self._is_urgent)
-        return await self._with_any(call.deadline, lambda endpoint: endpoint.lane(self._lane).request(call))
+        deadline = _deadline(self._timeout_s)
+        call = Call(api_key, version, body, is_flexible, deadline, self._is_urgent, has_alternatives=True)
+        try:
+            return await self._with_any(deadline, lambda endpoint: endpoint.lane(self._lane).request(call))
+        except WithheldFromBroker as error:
+            withheld = error
+        return await self._with_another(call, withheld)
+
+    async def _with_another(self, call: Call, first: WithheldFromBroker) -> bytes:
+        """Try other brokers. If none is free, queue at one that is only busy."""
+        withheld = {first.address: first}
+        while len(withheld) < _MOST_BROKERS_TRIED:
+            connect_by = min(_deadline(_ALTERNATIVE_CONNECT_S), (_deadline(0) + call.deadline) / 2)
+            try:
+                endpoint = await self._choice.another(self._lane, connect_by, excluded=withheld)
+            except (ConnectFailed, NoAnswer):
+                break
+            try:
+                return await self._request_at(endpoint, call)
+            except WithheldFromBroker as error:
+                withheld[endpoint.address] = error
+        for address, reason in withheld.items():
+            if reason.is_temporary:
+                return await self._request_at(
+                    self._pool.endpoint(address), replace(call, has_alternatives=False)
+                )
+        raise first
+
+    async def _request_at(self, endpoint: Endpoint, call: Call) -> bytes:
+        try:
+            return await endpoint.lane(self._lane).request(call)
+        except NotSupported as error:
+            raise NoAnswer(str(error)) from None  # the version was negotiated with another broker
+        except (ConnectFailed, NoAnswer):
+            self._choice.leave(self._lane, endpoint)
+            raise
 
     async def _with_any(self, deadline: float, ask: Callable[[Endpoint], Awaitable[T]]) -> T:
         endpoint = await self._choice.choose(self._lane, deadline, is_urgent=self._is_urgent)

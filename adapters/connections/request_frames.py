@@ -28,15 +28,15 @@ class RawRequest:
     versions, but always v0 for ApiVersions (KIP-511). The method names are those that aiokafka's `send` calls.
     """
 
-    __slots__ = ("_api_key", "_body", "_is_flexible", "_version", "takes_memory")
+    __slots__ = ("api_key", "body", "is_flexible", "takes_memory", "version")
 
     def __init__(
         self, api_key: int, version: int, body: bytes, *, is_flexible: bool, takes_memory: bool = False
     ) -> None:
-        self._api_key = api_key
-        self._version = version
-        self._body = body
-        self._is_flexible = is_flexible
+        self.api_key = api_key
+        self.version = version
+        self.body = body
+        self.is_flexible = is_flexible
         self.takes_memory = takes_memory
         """Whether the answer comes as the `bytearray` that it was received into: megabytes are not copied."""
 
@@ -46,18 +46,18 @@ class RawRequest:
     def build_request_header(self, correlation_id: int, client_id: str) -> _Encoded:
         name = client_id.encode()
         header = struct.pack(
-            f">hhih{len(name)}s", self._api_key, self._version, correlation_id, len(name), name
+            f">hhih{len(name)}s", self.api_key, self.version, correlation_id, len(name), name
         )
-        return _Encoded(header + b"\0" if self._is_flexible else header)
+        return _Encoded(header + b"\0" if self.is_flexible else header)
 
     def encode(self) -> bytes:
-        return self._body
+        return self.body
 
     def header_of(self, start: bytes) -> AnswerHeader:
         """Read the header of an answer. Raises ValueError or struct.error for other bytes."""
         buffer = BytesIO(start)
         (correlation_id,) = struct.unpack(">i", buffer.read(4))
-        if self._is_flexible and self._api_key != API_VERSIONS:
+        if self.is_flexible and self.api_key != API_VERSIONS:
             for _ in range(_varint(buffer)):
                 _varint(buffer)
                 buffer.seek(_varint(buffer), SEEK_CUR)

@@ -132,7 +132,9 @@ class GroupReader:
         link = self._pool.link(up, Lane.BULK, timeout_s=self._timeout_s)
         try:
             return (await fetch_topic_settings(link, sorted(names), TOPIC_NAMES)).settings
-        except AdapterError:
+        except AdapterError as error:
+            fault = Fault("retention", "topics", str(error), time.time())
+            self._faults[fault.what, fault.where] = fault
             return {}
 
     async def readers_of(self, topic: str) -> list[GroupListed]:

@@ -11,6 +11,7 @@ from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.connections.target import Target
 
 if TYPE_CHECKING:
+    from ktui.adapters.connections.blocking.guard import Registrations
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 
@@ -45,6 +46,8 @@ def reach(target: Target, pool: BrokerPool | None = None) -> BrokerLookup:
     if target.zookeeper is None and not target.bootstrap_servers:
         raise BadSettings("no brokers given: controllers do not tell where the brokers are; add -b HOST:PORT")
     entry = None if target.zookeeper is None else ZooKeeperEntry(target, str(pool.security.protocol))
+    if entry is not None:
+        pool.guard.read_registrations = entry.registrations
     return BrokerLookup(target, pool, entry)
 
 
@@ -69,6 +72,18 @@ class ZooKeeperEntry:
             security_protocol=self._protocol,
             expected_cluster_id=expected_cluster_id,
         )
+
+    async def registrations(self) -> Registrations:
+        """Read from ZooKeeper in a new session, for commands that keep none. Raises AdapterError."""
+        from ktui.adapters.zookeeper.cluster_lookup import read_registrations
+        from ktui.adapters.zookeeper.connection.session import KazooSession
+
+        session = KazooSession(self._ensemble, self._config, lambda state: None, lambda path: None)
+        session.start()
+        try:
+            return await read_registrations(session)
+        finally:
+            await session.close()
 
     async def find_brokers(self) -> tuple[Address, ...]:
         """The addresses of the brokers that are registered with a listener that we can use."""

@@ -215,6 +215,8 @@ def make_cluster(
         ahead=ahead,
     )
     zookeeper = None if entry is None else entry.source(lambda: poll.state.expected_cluster_id)
+    if zookeeper is not None:
+        pool.guard.read_registrations = zookeeper.registrations
     log = _followed_log(poll) if target.live_log else None
     sources: list[Source] = [source for source in (log, zookeeper, poll) if source is not None]
     return Cluster(target, pool, controllers, poll, pictures, zookeeper, sources, with_log_dirs)

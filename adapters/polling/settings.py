@@ -16,8 +16,9 @@ from typing import Final
 from ktui import old_names_of
 from ktui.adapters.cluster.events import SettingsChanged
 from ktui.adapters.cluster.min_isr import any_strict
-from ktui.adapters.cluster.model import MIN_ISR
-from ktui.adapters.common.errors import AdapterError, NotPermitted, Refused
+from ktui.adapters.cluster.model import MIN_ISR, Mode
+from ktui.adapters.common.errors import AdapterError, NotPermitted, Refused, RequestWithheld
+from ktui.adapters.connections.blocking.classify import is_zookeeper_broker
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.protocol.error_code_list import Code
@@ -32,6 +33,8 @@ BATCH: Final = 1000
 """Topics per request: an answer is read in one go, and no step may hold the loop for long."""
 BRIEF_BATCH: Final = 10_000
 """The same where only min.insync.replicas is asked for, and no screen waits."""
+ZOOKEEPER_BATCH: Final = 500
+"""A ZooKeeper-mode broker reads each topic from ZooKeeper. Other processes, and our own exit, wait for the response."""
 BRIEF_LANES: Final = (Lane.BULK, Lane.WHOLE)
 """Such questions go over two connections, as a broker works on one question of each at a time."""
 AT_ONCE: Final = 3
@@ -57,6 +60,8 @@ class SettingsPoller(Poller):
         self._passed_over: dict[str, None] = {}
         """Topics that are well as long as no broker is strict about min.insync.replicas."""
         self._is_strict = False
+        self._is_withheld = False
+        """Whether a request of this round was withheld. The remaining batches then wait for the next round."""
         self._not_heard_of: dict[str, None] = {}
         """Topics that are so new that the broker that was asked did not know them: they are due in the next round."""
         self._refused: dict[str, Refused] = {}
@@ -140,12 +145,16 @@ class SettingsPoller(Poller):
         self.all_asked.set()
 
     async def _ask_due(self) -> None:
+        is_zookeeper_mode = len(self._due) > ZOOKEEPER_BATCH and await self._is_zookeeper_mode()
         names = self._next_ones()
         lanes: tuple[Lane, ...] = (Lane.BULK,)
         size = BATCH
         if not self._is_thorough:
             lanes = BRIEF_LANES
             size = min(BRIEF_BATCH, max(BATCH, ceil(len(names) / len(lanes))))
+        if is_zookeeper_mode:
+            size = ZOOKEEPER_BATCH
+        self._is_withheld = False
         batches = [names[start : start + size] for start in range(0, len(names), size)]
         self._asked.update(names)
         failures = await asyncio.gather(*map(self._ask_batch, batches, cycle(lanes)), return_exceptions=True)
@@ -155,9 +164,20 @@ class SettingsPoller(Poller):
                 raise error
         self._tell_refusals()
 
+    async def _is_zookeeper_mode(self) -> bool:
+        if self.state.mode is Mode.UNKNOWN:
+            return is_zookeeper_broker(await self._link(Lane.BULK).versions())
+        return self.state.mode is not Mode.KRAFT
+
     async def _ask_batch(self, names: list[str], lane: Lane) -> None:
         async with self._turns:
-            settings, refusals = await fetch_topic_settings(self._link(lane), names, self._keys)
+            if self._is_withheld:
+                return
+            try:
+                settings, refusals = await fetch_topic_settings(self._link(lane), names, self._keys)
+            except RequestWithheld:
+                self._is_withheld = True
+                raise
         asked = self._asked.intersection(names)
         self._asked -= asked
         for name in asked:

@@ -8,6 +8,7 @@ from typing import Final
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectStep, NoAnswer, NotPermitted, ZooKeeperFailed
+from ktui.adapters.connections.blocking.guard import Registrations
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.port import OpenSession, SessionState, ZkSession
 from ktui.adapters.zookeeper.connection.session import KazooSession
@@ -59,6 +60,17 @@ async def look_up(
         raise ZooKeeperFailed(str(ensemble), ConnectStep.PERMISSION, str(error)) from error
     finally:
         await session.close()
+
+
+async def read_registrations(session: ZkSession) -> Registrations:
+    """Read the cluster id and the ids of the registered brokers. Raises AdapterError if ZooKeeper is not responding."""
+    await _connected(session)
+    try:
+        node, ids = await session.get(CLUSTER_ID), await session.children(BROKER_IDS)
+        cluster_id = cluster_id_of(node.data) if node else None
+    except (NotPermitted, UnreadableNode):
+        return Registrations(None, None)
+    return Registrations(cluster_id, frozenset(int(broker) for broker in ids or () if broker.isdecimal()))
 
 
 async def _found(session: ZkSession, ensemble: Ensemble, protocol: str) -> FoundCluster:

@@ -14,8 +14,10 @@ from ktui.adapters.cluster.events import Gap, SourceName
 from ktui.adapters.cluster.model import NO_ZOOKEEPER, ZOOKEEPER_IS_SILENT
 from ktui.adapters.cluster.source import Sink
 from ktui.adapters.common.errors import AdapterError, NoAnswer
+from ktui.adapters.connections.blocking.guard import Registrations
 from ktui.adapters.zookeeper.acl_branch import AclBranch
 from ktui.adapters.zookeeper.branch_follower import BranchFollower
+from ktui.adapters.zookeeper.cluster_lookup import read_registrations
 from ktui.adapters.zookeeper.config_branch import ConfigBranch
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.port import OpenSession, SessionState, ZkSession
@@ -159,6 +161,15 @@ class ZooKeeperSource:
         if None in (expected, found) or found == expected:
             return None
         return f"this ZooKeeper is of cluster {found}, not {expected}: check its address and chroot"
+
+    async def registrations(self) -> Registrations:
+        """Read from ZooKeeper now, to prove that it responds. Raises AdapterError if it does not."""
+        if self._session is None:
+            raise NoAnswer("there is no ZooKeeper session")
+        # The first connection may still be on its way past a dead server of the ensemble.
+        if self._has_read and (reason := self._connection_reason(self._session)) is not None:
+            raise NoAnswer(reason)
+        return await read_registrations(self._session)
 
     async def pending_deletions(self) -> Collection[str] | None:
         """Topics that are marked for deletion now; None while that cannot be read."""

@@ -14,6 +14,7 @@ import pytest
 from confluent_kafka import KafkaException, Producer
 from confluent_kafka.admin import AdminClient
 
+from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
 from tests.integration.secured import Secured
@@ -187,6 +188,13 @@ def secured(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
         yield made
     finally:
         made.sandbox.down(deletes_data=True)
+
+
+@pytest.fixture(autouse=True)
+def no_unanswered_requests() -> None:
+    """Keep a process that an earlier test killed from withholding the requests of this one."""
+    for record in (default_state_folder() / "unanswered").glob("*/*.json"):
+        record.write_bytes(b"")
 
 
 @pytest.fixture

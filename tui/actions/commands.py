@@ -36,6 +36,8 @@ COMMANDS: Final = (
     Command("utc", "U", "local/UTC", "how times are written", HelpGroup.SHOWING, words=("utc",)),
     Command("refresh", "r", "refresh", "asks the cluster now", HelpGroup.SHOWING,
             words=("refresh",), in_replay=False),
+    Command("retry-zookeeper", "", "retry ZooKeeper", "once it is up: resend withheld requests", HelpGroup.SHOWING,
+            words=("retry-zookeeper",), in_replay=False),
     Command("slower", "less_than_sign", "slower", "asks half as often; replays half as fast", HelpGroup.SHOWING,
             shown="<", words=("slower",)),
     Command("faster", "greater_than_sign", "faster", "asks twice as often; replays twice as fast", HelpGroup.SHOWING,

@@ -78,6 +78,7 @@ class Dispatch:
             "pause": self._pause,
             "utc": self._utc,
             "refresh": self._refresh,
+            "retry-zookeeper": self._retry_zookeeper,
             "slower": lambda: self._pace(PACE_STEP),
             "faster": lambda: self._pace(1 / PACE_STEP),
             "scale": self._scale,
@@ -255,6 +256,12 @@ class Dispatch:
         self._host.state.feed.wish()
         self._host.state.refresh()
         self._host.remark("Asking the cluster now.")
+
+    def _retry_zookeeper(self) -> None:
+        from ktui.adapters.connections.blocking.guard import allow_retry
+
+        self._host.remark(allow_retry(self._host.state.snapshot.cluster_id))
+        self._host.state.refresh()
 
     def _pace(self, factor: float) -> None:
         if self._host.state.player is not None:

@@ -36,16 +36,22 @@ Tell = Callable[[str], None]
     metavar="FILE",
     help="Also write a zip for a bug report: this, the settings and the log, without secrets.",
 )
+@click.option(
+    "--retry-zookeeper",
+    is_flag=True,
+    help="Allow requests that need ZooKeeper again after one went unanswered. Use it only when ZooKeeper is up: "
+    "otherwise each use can block one more thread on every broker.",
+)
 @connection_options
-def doctor(target: Target, *, bundle: Path | None) -> None:
+def doctor(target: Target, *, bundle: Path | None, retry_zookeeper: bool = False) -> None:
     """What is installed, whether the cluster can be reached and which step fails, what the principal may do.
 
     Without an address it looks at the installation only. Exits 0 when all is well, 2 when an address fails.
     """
-    run_command(lambda: _doctor(target, bundle))
+    run_command(lambda: _doctor(target, bundle, retry_zookeeper=retry_zookeeper))
 
 
-async def _doctor(target: Target, bundle: Path | None) -> int:
+async def _doctor(target: Target, bundle: Path | None, *, retry_zookeeper: bool) -> int:
     from ktui.tui.cli.cluster.doctor_text import guard_lines, installation_lines
 
     printed: list[str] = []
@@ -58,14 +64,14 @@ async def _doctor(target: Target, bundle: Path | None) -> int:
         tell(line)
     if target.via is not None:
         tell(f"  {'via':<10} {target.via.label}")
-    code = await _clusters(target, tell)
+    code = await _clusters(target, tell, retry_zookeeper=retry_zookeeper)
     if bundle is not None:
         _write(bundle, printed)
         complain(f"wrote {bundle}; look through it before you hand it on")
     return code
 
 
-async def _clusters(target: Target, tell: Tell) -> Exit:
+async def _clusters(target: Target, tell: Tell, *, retry_zookeeper: bool) -> Exit:
     if target.zookeeper is not None:
         try:
             target = await _by_zookeeper(target, target.zookeeper, tell)
@@ -75,11 +81,15 @@ async def _clusters(target: Target, tell: Tell) -> Exit:
                 tell(f"  {'':<10} try: {zookeeper_advice(error)}")
             if not target.bootstrap_servers:
                 return Exit.NO_CONNECTION
-            return max(Exit.NO_CONNECTION, await _brokers(target, tell))
+            return max(Exit.NO_CONNECTION, await _brokers(target, tell, retry_zookeeper=False))
     if target.bootstrap_controllers and not target.bootstrap_servers:
         tell("  controller not tried: controllers do not tell where the brokers are; add -b HOST:PORT")
         return Exit.NO_CONNECTION
-    return await _brokers(target, tell) if target.bootstrap_servers else Exit.DONE
+    return (
+        await _brokers(target, tell, retry_zookeeper=retry_zookeeper)
+        if target.bootstrap_servers
+        else Exit.DONE
+    )
 
 
 async def _by_zookeeper(target: Target, where: str, tell: Tell) -> Target:
@@ -99,8 +109,8 @@ async def _by_zookeeper(target: Target, where: str, tell: Tell) -> Target:
     return replace(target, bootstrap_servers=target.bootstrap_servers or found.brokers)
 
 
-async def _brokers(target: Target, tell: Tell) -> Exit:
-    from ktui.adapters.live.checkup import check_up
+async def _brokers(target: Target, tell: Tell, *, retry_zookeeper: bool) -> Exit:
+    from ktui.adapters.live.checkup import Rights, check_up
     from ktui.tui.cli.cluster.doctor_text import finding_lines
 
     is_well = True
@@ -108,7 +118,20 @@ async def _brokers(target: Target, tell: Tell) -> Exit:
         is_well = is_well and finding.is_well
         for line in finding_lines(finding, is_coloured=takes_colour()):
             tell(line)
+        if isinstance(finding, Rights) and finding.cluster_id is not None:
+            _report_withheld(finding.cluster_id, tell, retry=retry_zookeeper)
     return Exit.DONE if is_well else Exit.NO_CONNECTION
+
+
+def _report_withheld(cluster_id: str, tell: Tell, *, retry: bool) -> None:
+    """Name the brokers from which requests are withheld, or allow those requests again."""
+    from ktui.adapters.connections.blocking.guard import allow_retry, name_brokers, unanswered_brokers
+
+    if retry:
+        tell(f"  {'retry':<10} {allow_retry(cluster_id)}")
+    elif brokers := unanswered_brokers(cluster_id):
+        tell(f"  {'withheld':<10} no response from {name_brokers(brokers)} to a request that needs ZooKeeper")
+        tell(f"  {'':<10} try: when ZooKeeper is up, run this command with --retry-zookeeper")
 
 
 def _settings() -> str:

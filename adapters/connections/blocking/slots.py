@@ -1,0 +1,172 @@
+"""One slot per broker for its unanswered request, shared by all ktui processes of a user.
+
+A slot is a file in the state directory. The sender locks it, records the request in it before sending, and empties it
+when the response arrives. A record in an unlocked file is therefore an abandoned request: its sender exited, was
+killed or lost the connection. A slot whose file cannot be written lives in memory, for this process only.
+"""
+
+from __future__ import annotations
+
+import fcntl
+import hashlib
+import json
+import os
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+from typing import Final, NamedTuple
+
+_ANY_BROKER: Final = "any"
+_LARGEST_RECORD: Final = 1 << 20
+
+
+class Unanswered(NamedTuple):
+    """A request that was sent and has no response yet. Times are seconds since the epoch."""
+
+    sent_at: float
+    overdue_at: float
+    controller: int | None = None
+    """The controller, as the broker reported it just before the request."""
+    brokers: tuple[int, ...] = ()
+    """The live brokers, from the same response."""
+
+
+class FileLock:
+    """Excludes other threads always, and other processes if the file can be opened for writing."""
+
+    def __init__(self, path: Path) -> None:
+        self._path = path
+        self._in_process = threading.Lock()
+        self.descriptor: int | None = None
+
+    def try_acquire(self) -> bool:
+        """Take the lock if it is free. Never waits."""
+        if not self._in_process.acquire(blocking=False):
+            return False
+        try:
+            self._path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+            self.descriptor = os.open(self._path, os.O_RDWR | os.O_CREAT, 0o600)
+            fcntl.flock(self.descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+        except BlockingIOError:
+            self.release()
+            return False
+        except OSError:
+            self._close()
+        return True
+
+    def release(self) -> None:
+        self._close()
+        self._in_process.release()
+
+    def _close(self) -> None:
+        descriptor, self.descriptor = self.descriptor, None
+        if descriptor is not None:
+            with suppress(OSError):  # a forked child would otherwise keep the lock
+                fcntl.flock(descriptor, fcntl.LOCK_UN)
+            os.close(descriptor)
+
+
+class Slot:
+    """The unanswered request of one broker, if any."""
+
+    def __init__(self, path: Path, broker: int | None) -> None:
+        self.broker = broker
+        """None stands for a request whose broker is unknown. It counts against every broker."""
+        self.lock = FileLock(path)
+        self.queue = FileLock(path.with_suffix(".queue"))
+        """Held by the next sender in line, so that back-to-back requests of one process starve no other."""
+        self._path = path
+        self._is_in_memory = False
+        self._in_memory: Unanswered | None = None
+
+    def read(self) -> Unanswered | None:
+        """Return the recorded request. Needs no lock."""
+        if self._in_memory is not None:
+            return self._in_memory
+        if self._is_in_memory and self.lock.descriptor is None:
+            return None
+        try:
+            with self._path.open("rb") as file:
+                data = file.read(_LARGEST_RECORD)
+                return _parse(data, os.fstat(file.fileno()).st_mtime) if data else None
+        except OSError:
+            return None
+
+    def write(self, request: Unanswered | None) -> None:
+        """Record a request, or clear the slot. The caller holds the lock."""
+        self._is_in_memory = not self._save(
+            b"" if request is None else json.dumps(request._asdict()).encode()
+        )
+        self._in_memory = request if self._is_in_memory else None
+
+    def _save(self, data: bytes) -> bool:
+        if self.lock.descriptor is None:
+            return False
+        try:
+            os.ftruncate(self.lock.descriptor, 0)
+            return os.pwrite(self.lock.descriptor, data, 0) == len(data)
+        except OSError:
+            return False
+
+
+def _parse(data: bytes, modified_at: float) -> Unanswered:
+    """Parse a record. A damaged one still counts as an unanswered request."""
+    try:
+        fields = json.loads(data)
+        controller = fields["controller"]
+        return Unanswered(
+            float(fields["sent_at"]),
+            float(fields["overdue_at"]),
+            None if controller is None else int(controller),
+            tuple(map(int, fields["brokers"])),
+        )
+    except (ValueError, TypeError, LookupError):
+        return Unanswered(modified_at, modified_at)
+
+
+_SLOTS: Final[dict[Path, dict[int | None, Slot]]] = {}
+"""By directory and broker. All pools and threads of a process share them."""
+
+
+class ClusterSlots:
+    """The slots of one cluster."""
+
+    def __init__(self, cluster_id: str | None) -> None:
+        import platformdirs  # not needed for KRaft clusters, and slow to import
+
+        name = hashlib.sha256((cluster_id or "").encode()).hexdigest()[:32]  # a server chooses the id
+        self._directory = platformdirs.user_state_path("ktui", appauthor=False) / "unanswered" / name
+        self._slots = _SLOTS.setdefault(self._directory, {})
+
+    def of(self, broker: int | None) -> Slot:
+        """Return the slot of a broker."""
+        if broker not in self._slots:
+            path = self._directory / f"{_ANY_BROKER if broker is None else broker}.json"
+            self._slots.setdefault(broker, Slot(path, broker))
+        return self._slots[broker]
+
+    def occupied(self) -> list[Slot]:
+        """Return the slots that hold a request."""
+        with suppress(OSError):
+            for path in self._directory.glob("*.json"):
+                if path.stem == _ANY_BROKER or path.stem.isdecimal():
+                    self.of(None if path.stem == _ANY_BROKER else int(path.stem))
+        return [slot for slot in list(self._slots.values()) if slot.read() is not None]
+
+    def stuck(self) -> set[Slot]:
+        """Return the slots whose request is abandoned or overdue."""
+        now = time.time()
+        overdue = {slot for slot in self.occupied() if (request := slot.read()) and request.overdue_at <= now}
+        return overdue.union(slot for slot, _ in self.abandoned())
+
+    def abandoned(self) -> Iterator[tuple[Slot, Unanswered]]:
+        """Yield the requests that no process waits for. Each slot is locked until the next one is requested."""
+        for slot in self.occupied():
+            if slot.lock.try_acquire():
+                try:
+                    if (request := slot.read()) is not None:
+                        yield slot, request
+                finally:
+                    slot.lock.release()

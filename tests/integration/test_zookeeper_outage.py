@@ -1,0 +1,123 @@
+"""Brokers with two I/O threads keep serving while ZooKeeper is down and ktui keeps reading."""
+
+from __future__ import annotations
+
+import os
+import re
+import signal
+import subprocess
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Final
+
+import pytest
+from confluent_kafka import KafkaError, Producer
+
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from tests.integration.sandbox_command import environment
+from tests.support.clients.independent import Librdkafka, wait_until
+from tests.support.patience import PATIENCE_S
+from tests.support.programs.terminal import Terminal, ktui
+from tests.support.programs.watch_process import WatchProcess
+
+MINUTES: Final = float(os.environ.get("KTUI_TEST_OUTAGE_MINUTES", "5"))
+LEAST_RUNS: Final = 4
+"""Enough runs of may-stop to block all four handlers, if each blocked one."""
+TOPIC: Final = "orders"
+BROKERS: Final = (1, 2)
+_HANDLER: Final = re.compile(r'^"data-plane-kafka-request-handler-\d+".*?\n\n', re.MULTILINE | re.DOTALL)
+
+pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(60 * MINUTES + 900)]
+
+
+@pytest.fixture
+def sandbox(tmp_path: Path) -> Iterator[Sandbox]:
+    spec = SandboxSpec(Mode.ZOOKEEPER, tmp_path / "cluster", len(BROKERS), properties={"num.io.threads": "2"})
+    made = Sandbox(spec, is_guarded=True)
+    try:
+        made.up()
+        Librdkafka(made.bootstrap_servers).create(TOPIC, assignment=[[1, 2], [2, 1]])
+        yield made
+    finally:
+        made.down(deletes_data=True)
+
+
+def blocked_handlers(sandbox: Sandbox, logs: Path, broker: int) -> int:
+    """Count the request handlers that wait for ZooKeeper, in a thread dump of the broker."""
+    name = f"broker-{broker}"
+    (pid,) = (node.pid for node in sandbox.status().nodes if node.name == name)
+    assert pid is not None
+    log = logs / f"{name}.log"
+    start = log.stat().st_size
+    os.kill(pid, signal.SIGQUIT)
+    wait_until(
+        lambda: b"JNI global ref" in log.read_bytes()[start:], PATIENCE_S, "the thread dump is complete"
+    )
+    handlers = _HANDLER.findall(log.read_bytes()[start:].decode(errors="replace"))
+    assert len(handlers) == 2
+    return sum("kafka.zookeeper.ZooKeeperClient" in stack for stack in handlers)
+
+
+def assert_brokers_serve(sandbox: Sandbox) -> None:
+    """Write to a partition on each broker with acks=all, as a new client that has to fetch metadata first."""
+    producer = Producer({"bootstrap.servers": sandbox.bootstrap_servers, "acks": "all", "log_level": 0})
+    errors: list[KafkaError | None] = []
+    for partition in range(len(BROKERS)):
+        producer.produce(TOPIC, b"x", partition=partition, on_delivery=lambda error, _: errors.append(error))
+    producer.flush(PATIENCE_S)
+    assert errors == [None] * len(BROKERS)
+
+
+def run(state: dict[str, str], *words: str) -> subprocess.CompletedProcess[str]:
+    return subprocess.run(
+        ktui(*words),
+        capture_output=True,
+        text=True,
+        env=environment(**state),
+        timeout=PATIENCE_S,
+        check=False,
+    )
+
+
+@pytest.mark.parametrize("has_zookeeper_address", [True, False], ids=["with-z", "without-z"])
+def test_brokers_keep_serving(
+    sandbox: Sandbox,
+    tmp_path: Path,
+    has_zookeeper_address: bool,
+    record_property: Callable[[str, object], None],
+) -> None:
+    address = ["-b", sandbox.bootstrap_servers]
+    if has_zookeeper_address:
+        address += ["-z", str(sandbox.zookeeper)]
+    state = {"XDG_STATE_HOME": str(tmp_path / "state")}  # the same as the watcher's
+    read_configs = ("config", "get", "--topic", TOPIC, *address)
+    most_seen = runs = 0
+    with WatchProcess(tmp_path, *address), Terminal(ktui(*address), env=state) as console:
+        console.wait_for(TOPIC, PATIENCE_S)
+        assert run(state, *read_configs).returncode == 0
+        sandbox.fault(Fault.KILL, "zookeeper-1")
+        end = time.monotonic() + 60 * MINUTES
+        while time.monotonic() < end or runs < LEAST_RUNS:
+            console.press("r")
+            assert run(state, "broker", "may-stop", "1", *address).returncode != 0
+            runs += 1
+            blocked = [blocked_handlers(sandbox, tmp_path / "cluster" / "logs", each) for each in BROKERS]
+            assert max(blocked) <= 1, f"after {runs} runs of may-stop"
+            most_seen = max(most_seen, *blocked)
+            assert_brokers_serve(sandbox)
+        record_property("may-stop runs", runs)
+        record_property("most blocked handlers", most_seen)
+        assert has_zookeeper_address or most_seen == 1, (
+            "the thread dumps must be able to show a blocked handler"
+        )
+        withheld = run(state, *read_configs)
+        assert withheld.returncode == 2
+        assert "DescribeConfigs not sent: ZooKeeper" in withheld.stderr
+        assert console.poll() is None
+
+        sandbox.fault(Fault.RESTART, "zookeeper-1")
+        if not has_zookeeper_address:
+            assert run(state, "doctor", "--retry-zookeeper", *address).returncode == 0
+        wait_until(lambda: run(state, *read_configs).returncode == 0, PATIENCE_S, "configs can be read again")
