@@ -29,6 +29,7 @@ from ktui.adapters.common.errors import (
     Refused,
 )
 from ktui.adapters.common.steps import in_steps
+from ktui.adapters.connections.blocking.guard import BlockingGuard
 from ktui.adapters.connections.connection import Connection
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.groups.requests.describe_groups import group_operations
@@ -93,15 +94,19 @@ class BrokerAdmin:
         timeout_s: float = 10.0,
         pending_deletions: Callable[[], Awaitable[Collection[str] | None]] | None = None,
         known_size: Callable[[str], int | None] | None = None,
+        guard: BlockingGuard | None = None,
     ) -> None:
         """`pending_deletions`: the names in /admin/delete_topics; None while ZooKeeper cannot be read.
 
         `known_size`: bytes of a topic's leaders as the feed knows them; without it the leaders are asked.
+
+        `guard`: the pool's guard, for the producer, which sends requests on connections of its own.
         """
         self._pool = pool
         self._timeout_s = timeout_s
         self._pending_deletions = pending_deletions
         self._known_size = known_size
+        self._guard = guard
 
     async def identity(self) -> Identity:
         link = self._any(Lane.READ)
@@ -231,6 +236,7 @@ class BrokerAdmin:
             {partition.index: partition.leader >= 0 for partition in topic.partitions},
             timeout_s=self._timeout_s,
             largest_batch=or_none(largest),
+            guard=self._guard,
         )
 
     async def _largest_batch(self, name: str) -> int | None:

@@ -20,7 +20,6 @@ from ktui.adapters.common.errors import (
     RequestWithheld,
 )
 from ktui.adapters.connections.backoff import BackOff
-from ktui.adapters.connections.blocking.classify import is_zookeeper_broker, may_block
 from ktui.adapters.connections.blocking.guard import BlockingGuard, Permit
 from ktui.adapters.connections.connection import Connection
 from ktui.adapters.connections.link import Lane, VersionRange
@@ -187,10 +186,6 @@ class LaneConnection:
 
     async def _admit(self, connection: Connection, request: RawRequest, call: Call) -> Permit | None:
         """Return the guard's permit for a request that can block a request handler, and None for any other."""
-        if not is_zookeeper_broker(connection.versions):
-            return None
-        if not may_block(call.api_key, call.body, is_flexible=call.is_flexible):
-            return None
         try:
             return await self._guard.admit(
                 connection, request, call.deadline, has_alternatives=call.has_alternatives

@@ -68,6 +68,7 @@ class Cluster:
             timeout_s=self.target.timeout_s,
             known_size=self._known_size if self.knows_sizes else None,
             pending_deletions=None if self.zookeeper is None else self.zookeeper.pending_deletions,
+            guard=self.pool.guard,
         )
         return Operator(
             admin,

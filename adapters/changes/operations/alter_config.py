@@ -283,7 +283,7 @@ def _before(change: AlterConfig, value: ConfigValue | None) -> str:
 
 def _warnings(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> Iterator[str]:
     if now is None:
-        yield "The settings of now cannot be read (needs the right DescribeConfigs): the difference is not known."
+        yield "The current configs are unknown: DescribeConfigs was denied, withheld or unanswered."
     for key in (*change.sets, *change.deletes):
         name = _topics_name(key)
         is_harmless = (name in _HARMLESS and change.sets.get(key) == _HARMLESS[name]) or (

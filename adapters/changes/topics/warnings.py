@@ -80,7 +80,7 @@ def _delete_warnings(
         yield "It has tiered storage: what is there is deleted too, and the size counts the brokers' disks alone."
     if not has_overrides:
         yield (
-            "Its configuration cannot be read (needs DescribeConfigs on the topic): "
+            "Its configuration cannot be read (DescribeConfigs was denied, withheld or unanswered): "
             "only partitions and replicas are saved."
         )
     down = missing_brokers(replica_brokers(p.replicas for p in topic.partitions), identity)

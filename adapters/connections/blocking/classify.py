@@ -2,8 +2,7 @@
 
 The others do not. Broker configs, ACLs and metadata are read from memory. Elections and reassignments are queued for
 the controller's own thread. OffsetCommit and OffsetFetch use ZooKeeper only in version 0, and Metadata only to create
-topics; ktui sends neither. Before Kafka 3.0, one InitProducerId in a thousand allocates ids in ZooKeeper. It is not
-guarded, because the next producer of any application would block in its place.
+topics; ktui sends neither.
 """
 
 from __future__ import annotations
@@ -13,6 +12,7 @@ from typing import Final
 
 from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.connections.link import VersionRange
+from ktui.adapters.connections.request_frames import RawRequest
 from ktui.adapters.protocol.primitive_types import WireReader, decoding
 
 _CALL_ZOOKEEPER: Final = frozenset({
@@ -23,6 +23,7 @@ _CALL_ZOOKEEPER: Final = frozenset({
 _BROKER_RESOURCES: Final = (b"\x04", b"\x08")
 """`ConfigResource.Type`: BROKER and BROKER_LOGGER."""
 _BATCHED_FIND_COORDINATOR: Final = 4
+_ADD_PARTITIONS_SINCE_3_6: Final = 4
 
 
 def is_zookeeper_broker(versions: Mapping[int, VersionRange]) -> bool:
@@ -30,34 +31,40 @@ def is_zookeeper_broker(versions: Mapping[int, VersionRange]) -> bool:
     return Api.LEADER_AND_ISR in versions or Api.UPDATE_METADATA in versions
 
 
-def may_block(api_key: int, body: bytes, *, is_flexible: bool) -> bool:
-    """Return whether a ZooKeeper-mode broker may call ZooKeeper to serve this request."""
-    if api_key != Api.DESCRIBE_CONFIGS:
-        return api_key in _CALL_ZOOKEEPER
-    wire = WireReader(body, is_flexible=is_flexible)
+def may_block(versions: Mapping[int, VersionRange], request: RawRequest) -> bool:
+    """Return whether a node with these API versions may wait for ZooKeeper to serve the request."""
+    if not is_zookeeper_broker(versions):
+        return False
+    if request.api_key == Api.INIT_PRODUCER_ID:
+        # Before Kafka 3.6, the handler waits for the next block of producer ids, which comes from ZooKeeper.
+        offered = versions.get(Api.ADD_PARTITIONS_TO_TXN)
+        return offered is None or offered.highest < _ADD_PARTITIONS_SINCE_3_6
+    if request.api_key != Api.DESCRIBE_CONFIGS:
+        return request.api_key in _CALL_ZOOKEEPER
+    wire = WireReader(request.body, is_flexible=request.is_flexible)
     is_one_broker = wire.array_length(item_bytes=1) == 1 and wire.take(1) in _BROKER_RESOURCES
     return not is_one_broker
 
 
-def topic_created_by(api_key: int, version: int, body: bytes, *, is_flexible: bool) -> str | None:
+def topic_created_by(request: RawRequest) -> str | None:
     """Return the internal topic that a FindCoordinator request creates. It blocks only while that topic is missing."""
-    if api_key != Api.FIND_COORDINATOR:
+    if request.api_key != Api.FIND_COORDINATOR:
         return None
-    wire = WireReader(body, is_flexible=is_flexible)
-    if version < _BATCHED_FIND_COORDINATOR:
+    wire = WireReader(request.body, is_flexible=request.is_flexible)
+    if request.version < _BATCHED_FIND_COORDINATOR:
         wire.string()
-    is_group = version == 0 or wire.take(1) == b"\0"
+    is_group = request.version == 0 or wire.take(1) == b"\0"
     return "__consumer_offsets" if is_group else "__transaction_state"
 
 
-def was_read_from_zookeeper(api_key: int, response: bytes, *, is_flexible: bool) -> bool:
+def was_read_from_zookeeper(request: RawRequest, response: bytes) -> bool:
     """Return whether the response to a blocking request proves that ZooKeeper is up. Raises BadAnswer.
 
     An error proves nothing: a broker rejects unknown and unauthorized topics without calling ZooKeeper.
     """
-    if api_key != Api.DESCRIBE_CONFIGS:
+    if request.api_key != Api.DESCRIBE_CONFIGS:
         return False
     with decoding("DescribeConfigs"):
-        wire = WireReader(response, is_flexible=is_flexible)
+        wire = WireReader(response, is_flexible=request.is_flexible)
         wire.int32()  # throttle time
         return wire.array_length(item_bytes=1) > 0 and wire.int16() == 0

@@ -13,7 +13,7 @@ from typing import Final, NamedTuple, TypeVar
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, BadAnswer, ConnectionBroke, RequestWithheld
 from ktui.adapters.connections.blocking.broker_view import BrokerView, fetch_view, is_migrating
-from ktui.adapters.connections.blocking.classify import topic_created_by, was_read_from_zookeeper
+from ktui.adapters.connections.blocking.classify import may_block, topic_created_by, was_read_from_zookeeper
 from ktui.adapters.connections.blocking.slots import ClusterSlots, Slot, Unanswered
 from ktui.adapters.connections.connection import Connection
 from ktui.adapters.connections.kio_requests import Api
@@ -73,11 +73,13 @@ class BlockingGuard:
     async def admit(
         self, connection: Connection, request: RawRequest, deadline: float, *, has_alternatives: bool
     ) -> Permit | None:
-        """Wait for the broker's slot, or return None if the request turns out not to need it.
+        """Wait for the broker's slot, or return None at once if the request cannot block.
 
         With `has_alternatives`, give up early so that the caller can try another broker.
         Raises RequestWithheld. After any other error the connection must be closed.
         """
+        if not may_block(connection.versions, request):
+            return None
         admission = _Admission(connection, request, deadline, self.read_registrations)
         return await admission.run(has_alternatives=has_alternatives)
 
@@ -112,7 +114,7 @@ async def _exchange(permit: Permit, connection: Connection, request: RawRequest)
         raise ConnectionBroke(f"{connection.address}: no response") from None
     permit.slot.write(None)
     with suppress(BadAnswer):  # the caller reports it
-        if was_read_from_zookeeper(request.api_key, response, is_flexible=request.is_flexible):
+        if was_read_from_zookeeper(request, response):
             _clear_reconnected(
                 ClusterSlots(permit.view.cluster_id), permit.view.brokers, permit.request.sent_at
             )
@@ -142,9 +144,7 @@ class _Admission:
         self._read_registrations = read_registrations
         self._loop = asyncio.get_running_loop()
         self._not_sent = f"{Api(request.api_key).title} not sent"
-        self._topic = topic_created_by(
-            request.api_key, request.version, request.body, is_flexible=request.is_flexible
-        )
+        self._topic = topic_created_by(request)
 
     async def run(self, *, has_alternatives: bool) -> Permit | None:
         view = await self._from_broker(partial(fetch_view, topic=self._topic))

@@ -10,8 +10,10 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
+import struct
 from collections import deque
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from io import BytesIO
 from typing import Any, Final
 
 from aiokafka import AIOKafkaProducer
@@ -21,9 +23,14 @@ from aiokafka.partitioner import murmur2
 from aiokafka.producer.message_accumulator import BatchBuilder
 from aiokafka.protocol.metadata import MetadataRequest
 from aiokafka.protocol.produce import ProduceRequest
+from aiokafka.protocol.transaction import InitProducerIdRequest, InitProducerIdResponse_v0
 
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer, UnknownOutcome
+from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer, RequestWithheld, UnknownOutcome
+from ktui.adapters.connections.blocking.classify import may_block
+from ktui.adapters.connections.blocking.guard import BlockingGuard
 from ktui.adapters.connections.connection import Connection
+from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.connections.request_frames import RawRequest
 from ktui.adapters.protocol import error_codes
 from ktui.adapters.protocol.error_code_list import Code
 from ktui.adapters.records.writing.new_records import NOTHING_LANDED, Landed, NewRecord
@@ -38,6 +45,8 @@ _PATIENCE: Final = 3
 """This many time-outs without an acknowledgement, then it is given up."""
 _CLOSING_S: Final = 1.0
 _WITHOUT_SIGN: Final = 0x7FFFFFFF
+_INIT_PRODUCER_ID: Final = RawRequest(Api.INIT_PRODUCER_ID, 0, struct.pack(">hi", -1, 0), is_flexible=False)
+"""What aiokafka sends for an idempotent producer: no transactional id, and no transaction timeout."""
 
 
 class RecordWriter:
@@ -58,6 +67,7 @@ class RecordWriter:
         timeout_s: float,
         batch_bytes: int = BATCH_BYTES,
         largest_batch: int | None = None,
+        guard: BlockingGuard | None = None,
     ) -> None:
         """`open_`: connects to a broker. `partitions`: by index, whether it has a leader now.
 
@@ -66,7 +76,7 @@ class RecordWriter:
         self.largest_batch = largest_batch
         self._topic = topic
         self._timeout_s = timeout_s
-        self._client = _Client(open_, brokers, topic, timeout_s)
+        self._client = _Client(open_, brokers, topic, timeout_s, guard or BlockingGuard())
         if largest_batch is not None:
             batch_bytes = min(batch_bytes, largest_batch - _GROWTH)
         self._producer = _producer(self._client, timeout_s, batch_bytes)
@@ -259,8 +269,11 @@ class _Sent:
 class _Client(AIOKafkaClient):  # type: ignore[misc]
     """aiokafka's client on our connections; never creates a topic, never waits for ever."""
 
-    def __init__(self, open_: Open, brokers: Sequence[int], topic: str, timeout_s: float) -> None:
+    def __init__(
+        self, open_: Open, brokers: Sequence[int], topic: str, timeout_s: float, guard: BlockingGuard
+    ) -> None:
         super().__init__(client_id="ktui", request_timeout_ms=_ms(timeout_s))
+        self._guard = guard
         self._open = open_
         self._first_brokers = tuple(brokers)
         self._topics = {topic}
@@ -339,6 +352,11 @@ class _Client(AIOKafkaClient):  # type: ignore[misc]
             async with asyncio.timeout(self._timeout_s + _GRACE_S) as limit:
                 if not await self.ready(node_id, group=group):
                     raise NodeNotReadyError(f"broker {node_id}")
+                connection = self._opened[node_id, group]
+                if isinstance(request, InitProducerIdRequest) and may_block(
+                    connection.versions, _INIT_PRODUCER_ID
+                ):
+                    return await self._init_producer_id(connection)
                 if is_produce:
                     self.was_sent = self.is_unanswered = True
                 answer = await self._conns[(node_id, group)].send(request)
@@ -346,9 +364,8 @@ class _Client(AIOKafkaClient):  # type: ignore[misc]
             if not limit.expired():
                 raise
             self.trouble = NoAnswer(f"broker {node_id}: no answer within {self._timeout_s:g} s")
-            connection = self._opened.get((node_id, group))
-            if connection is not None:
-                connection.abort()
+            if (silent := self._opened.get((node_id, group))) is not None:
+                silent.abort()
             raise RequestTimedOutError from None
         if is_produce:
             self.is_unanswered = False
@@ -356,6 +373,20 @@ class _Client(AIOKafkaClient):  # type: ignore[misc]
             self.last_code = next(iter(refusals.values()), 0)
             self.refusals |= refusals
         return answer
+
+    async def _init_producer_id(self, connection: Connection) -> Any:
+        """Send InitProducerId through the guard. After an error aiokafka retries, perhaps with another broker."""
+        deadline = asyncio.get_running_loop().time() + self._timeout_s
+        try:
+            permit = await self._guard.admit(connection, _INIT_PRODUCER_ID, deadline, has_alternatives=False)
+            assert permit is not None
+            response = await self._guard.send(permit, connection, _INIT_PRODUCER_ID)
+        except AdapterError as error:
+            self.trouble = error
+            if not isinstance(error, RequestWithheld):
+                connection.abort()
+            raise NodeNotReadyError(str(connection.address)) from None
+        return InitProducerIdResponse_v0.decode(BytesIO(response))
 
     def abort(self) -> None:
         """Close every connection now, and open none any more."""

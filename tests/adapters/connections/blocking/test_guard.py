@@ -6,6 +6,7 @@ import asyncio
 import sys
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager, suppress
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -16,6 +17,7 @@ from ktui.adapters.connections.blocking.guard import Registrations, allow_retry,
 from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.connections.pool import BrokerPool
+from ktui.adapters.records.writing.producer import RecordWriter
 from ktui.adapters.requests.topic_settings import fetch_topic_settings
 from tests.adapters.connections.blocking.zookeeper_brokers import StubCluster, stub_cluster, text
 from tests.support.patience import PATIENCE_S
@@ -154,6 +156,7 @@ async def test_all_blocking_requests_share_the_limit(api: Api) -> None:
         (Api.DESCRIBE_CONFIGS, b"\0\0\0\x01\x04" + text("1")),
         (Api.FIND_COORDINATOR, text("group") + b"\0"),
         (Api.DESCRIBE_LOG_DIRS, b""),
+        (Api.INIT_PRODUCER_ID, b""),
         (Api.LIST_PARTITION_REASSIGNMENTS, b""),
     ],
 )
@@ -163,6 +166,19 @@ async def test_requests_that_need_no_zookeeper_are_still_sent(api: Api, body: by
         cluster.zookeeper_up.set()
         cluster.has_internal_topics = True
         assert await link_to(pool).request(api, 1, body, is_flexible=False)
+
+
+async def test_a_producer_asks_an_old_broker_for_its_id_only_through_the_guard() -> None:
+    async with stub_cluster() as cluster, pool_for(cluster) as pool:
+        cluster.is_before_3_6 = cluster.has_internal_topics = True
+        await abandon_request(cluster)
+        writer = RecordWriter(partial(pool.open, timeout_s=PATIENCE_S), [1], "internal", {}, timeout_s=1)
+        try:
+            with pytest.raises(RequestWithheld, match="InitProducerId not sent"):
+                await writer.start()
+        finally:
+            await writer.close()
+        assert cluster.count(Api.INIT_PRODUCER_ID) == 0
 
 
 async def test_kraft_brokers_cost_no_request_and_no_file(state_directory: Path) -> None:

@@ -26,6 +26,7 @@ class StubCluster:
         self.controller = 1
         self.is_kraft = False
         self.is_migrating = False
+        self.is_before_3_6 = False
         self.has_internal_topics = False
         self.topic_error = 0
         self.response_delay_s = 0.0
@@ -61,6 +62,7 @@ class StubCluster:
         if api == Api.API_VERSIONS:
             offered: dict[int, tuple[int, int]] = dict.fromkeys(Api, (0, 4))
             offered[Api.DESCRIBE_CONFIGS] = (0, 2)
+            offered[Api.ADD_PARTITIONS_TO_TXN] = (0, 3 if self.is_before_3_6 else 4)
             if self.is_kraft:
                 del offered[Api.LEADER_AND_ISR], offered[Api.UPDATE_METADATA]
             return versions_body(offered)
