@@ -12,6 +12,7 @@ from collections.abc import Iterable, Sequence
 from enum import StrEnum
 from typing import Final
 
+from ktui.adapters.acls.hosts import host_matches, parse_cidr
 from ktui.adapters.acls.model import ALL, ANY_HOST, CLUSTER_NAME, AclEntry, Permission, ResourceKind
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.frozen import frozen
@@ -62,6 +63,8 @@ class AccessAnswer(StrEnum):
     """No rule allows it, and there are rules about the resource."""
     NO_RULE = "no rule"
     """No rule is about the resource: `allow.everyone.if.no.acl.found` decides."""
+    UNKNOWN = "unknown"
+    """An ACL for a CIDR range decides, and it is unknown whether the brokers apply it to this client."""
 
 
 @frozen
@@ -70,7 +73,7 @@ class AccessVerdict:
 
     answer: AccessAnswer
     decided_by: tuple[AclEntry, ...] = ()
-    """The rules that deny, or else those that allow."""
+    """The ACLs that deny, or else those that allow. If the answer is unknown, those that may decide."""
     elsewhere: tuple[AclEntry, ...] = ()
     """Rules that would change the answer for clients on some hosts, where no host was given."""
 
@@ -87,6 +90,11 @@ class AccessVerdict:
                 told = "Not allowed: there are rules about it, and none allows this."
             case AccessAnswer.NO_RULE:
                 told = "No rule is about it: allow.everyone.if.no.acl.found decides (false unless set)."
+            case AccessAnswer.UNKNOWN:
+                told = (
+                    f"Depends on: {by}. CIDR ranges apply to IP addresses on Kafka 4.4 or later, "
+                    "and ktui could not verify both for this client and every broker."
+                )
         hosts = "; ".join(entry.text for entry in self.elsewhere)
         return f"{told} Not from everywhere: {hosts}." if hosts else told
 
@@ -99,33 +107,58 @@ def may(
     name: str = CLUSTER_NAME,
     *,
     host: str | None = None,
+    has_cidr: bool | None = None,
 ) -> AccessVerdict:
-    """`principal` with its type, such as `User:alice`. Without a host: from anywhere."""
+    """Evaluate the ACLs for a principal such as `User:alice`, connecting from `host` or else from anywhere.
+
+    `has_cidr` says whether the brokers match CIDR ranges; None means unknown.
+    """
     about = [entry for entry in entries if entry.covers(kind, name)]
     if not about:
         return AccessVerdict(AccessAnswer.NO_RULE)
     ours = [entry for entry in about if entry.concerns(principal)]
+    if has_cidr is False:
+        ours = [entry for entry in ours if parse_cidr(entry.host) is None]
     denying = [entry for entry in ours if _denies(entry, operation)]
     allowing = [entry for entry in ours if _allows(entry, operation)]
-    here = [entry for entry in denying if _is_for(entry, host)]
-    if here:
-        return AccessVerdict(AccessAnswer.DENIED, tuple(here))
-    there = tuple(entry for entry in denying if host is None)
-    granted = tuple(entry for entry in allowing if _is_for(entry, host))
-    if granted:
-        return AccessVerdict(AccessAnswer.ALLOWED, granted, there)
-    return AccessVerdict(AccessAnswer.NOT_ALLOWED, (), tuple(entry for entry in allowing if host is None))
+    denied, maybe_denied = _matching(denying, host, has_cidr)
+    if denied:
+        return AccessVerdict(AccessAnswer.DENIED, denied)
+    granted, maybe_granted = _matching(allowing, host, has_cidr)
+    if granted and not maybe_denied:
+        return AccessVerdict(AccessAnswer.ALLOWED, granted, tuple(denying) if host is None else ())
+    if granted or maybe_granted:
+        return AccessVerdict(AccessAnswer.UNKNOWN, maybe_denied if granted else maybe_denied + maybe_granted)
+    return AccessVerdict(AccessAnswer.NOT_ALLOWED, (), tuple(allowing) if host is None else ())
 
 
 def verdicts(
-    entries: Sequence[AclEntry], principal: str, kind: ResourceKind, name: str, *, host: str | None = None
+    entries: Sequence[AclEntry],
+    principal: str,
+    kind: ResourceKind,
+    name: str,
+    *,
+    host: str | None = None,
+    has_cidr: bool | None = None,
 ) -> dict[AclOperation, AccessVerdict]:
     """Of everything that can be done with a resource of this kind."""
-    return {which: may(entries, principal, which, kind, name, host=host) for which in OPERATIONS[kind]}
+    return {
+        which: may(entries, principal, which, kind, name, host=host, has_cidr=has_cidr)
+        for which in OPERATIONS[kind]
+    }
 
 
-def _is_for(entry: AclEntry, host: str | None) -> bool:
-    return entry.host == ANY_HOST or entry.host == host
+def _matching(
+    entries: Sequence[AclEntry], host: str | None, has_cidr: bool | None
+) -> tuple[tuple[AclEntry, ...], tuple[AclEntry, ...]]:
+    """Return the ACLs that apply to the host, and those for which that is unknown."""
+    if host is None:
+        return tuple(entry for entry in entries if entry.host == ANY_HOST), ()
+    matches = [(entry, host_matches(entry.host, host, has_cidr=has_cidr)) for entry in entries]
+    return (
+        tuple(entry for entry, match in matches if match),
+        tuple(entry for entry, match in matches if match is None),
+    )
 
 
 def _denies(entry: AclEntry, operation: AclOperation) -> bool:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Mapping
 from typing import Any, Final
 
@@ -10,6 +11,7 @@ from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Produ
 
 from ktui.adapters.sandbox.listeners import GUEST
 from ktui.adapters.sandbox.security.secured_files import passwords_of
+from ktui.adapters.sandbox.spec import Mode
 from tests.integration.rights import PRINCIPAL
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
@@ -89,3 +91,32 @@ def test_it_reads_and_writes_and_does_nothing_else(secured: Secured) -> None:
         secured.done(PLAINTEXT, None, "acl", "delete", *RULES, "--confirm", PRINCIPAL) == "Deleted 7 rules.\n"
     )
     wait_until(lambda: refusal(secured, TOPIC) == denied, PATIENCE_S, "it may not write any more")
+
+
+@pytest.mark.parametrize(
+    ("topic", "allowed", "denied", "with_cidr", "without_cidr"),
+    [
+        ("inside", "127.0.0.9/8", None, True, False),
+        ("outside", "10.0.0.0/8", None, False, False),
+        ("other-family", "::/0", None, False, False),
+        ("denied-inside", "*", "127.0.0.0/24", False, True),
+        ("denied-outside", "127.0.0.1", "127.0.1.0/24", True, True),
+    ],
+)
+def test_acl_check_agrees_with_the_broker_on_cidr_hosts(
+    secured: Secured, topic: str, allowed: str, denied: str | None, with_cidr: bool, without_cidr: bool
+) -> None:
+    has_cidr = secured.mode is Mode.KRAFT  # Kafka 4.4; the ZooKeeper sandbox runs 3.9
+    expected = with_cidr if has_cidr else without_cidr
+    secured.client.create(topic, 1, 1)
+    hosts = {"allow": allowed} if denied is None else {"deny": denied, "allow": allowed}
+    for permission, host in hosts.items():
+        acl = (f"--{permission}-principal", PRINCIPAL, f"--{permission}-host", host, "--operation", "Write")
+        ran = secured.ktui(PLAINTEXT, None, "acl", "create", *acl, "--topic", topic)
+        assert ran.returncode == 0, ran.stderr
+        assert ("No client comes from" in ran.stderr) is ("/" in host and not has_cidr)
+    check = ("acl", "check", PRINCIPAL, "--topic", topic, "--host", "127.0.0.1", "--json")
+    operations = json.loads(secured.done(PLAINTEXT, None, *check))["operations"]
+    assert next(each["allowed"] for each in operations if each["operation"] == "Write") is expected
+    wanted = None if expected else KafkaError.TOPIC_AUTHORIZATION_FAILED
+    wait_until(lambda: refusal(secured, topic) == wanted, PATIENCE_S, "the broker agrees")

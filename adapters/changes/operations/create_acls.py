@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterator, Sequence
 
-from ktui.adapters.acls.model import AclEntry
+from ktui.adapters.acls.hosts import supports_cidr
+from ktui.adapters.acls.model import ANY_HOST, AclEntry
 from ktui.adapters.acls.requests.acls import create_acls
 from ktui.adapters.changes.acls.idle_rules import idle_warnings
 from ktui.adapters.changes.acls.rule_fields import rule_words
@@ -17,14 +18,18 @@ from ktui.adapters.changes.acls.rules import (
     texts,
 )
 from ktui.adapters.changes.acls.rules_operation import RulesChange, RulesOperation
+from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, Grant, SubjectKind
+from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import Draft
 from ktui.adapters.changes.shell import ktui_line
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.common.errors import NothingToDo
 from ktui.adapters.connections.link import Link
+from ktui.adapters.polling.releases import METADATA_VERSION, metadata_version_text, release_of
 from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.requests.api_versions import api_versions
 from ktui.frozen import frozen
 
 
@@ -58,6 +63,8 @@ class CreateAclsOperation(RulesOperation[CreateAcls]):
         new = tuple(entry for entry in dict.fromkeys(change.entries) if entry not in there)
         if not new:
             raise NothingToDo("Nothing was changed: the cluster has these rules already.")
+        names_hosts = any(entry.host != ANY_HOST for entry in new)
+        has_cidr = await _supports_cidr(context.admin) if names_hosts else None
         undo = "; ".join(
             ktui_line(("acl", "delete", *words, "--confirm", principal), context.target)
             for principal in principals(new)
@@ -67,7 +74,7 @@ class CreateAclsOperation(RulesOperation[CreateAcls]):
             CreateAcls(new, change.entries),
             request=f"CreateAcls: {counted(len(new), 'rule')}",
             undo=undo,
-            warnings=tuple(_warnings(new, there)),
+            warnings=tuple(_warnings(new, there, has_cidr)),
             facts=texts(new, "+"),
         )
 
@@ -78,8 +85,17 @@ class CreateAclsOperation(RulesOperation[CreateAcls]):
         return set(entries) <= set(there)
 
 
-def _warnings(new: Sequence[AclEntry], there: Sequence[AclEntry]) -> Iterator[str]:
-    yield from dict.fromkeys(warning for entry in new for warning in idle_warnings(entry))
+async def _supports_cidr(admin: AdminClient) -> bool | None:
+    """Ask one broker for its release. Returns None if it does not respond."""
+    versions = await best_effort(admin.at_any(api_versions))
+    if versions is UNKNOWN:
+        return None
+    level = versions.finalized_features.get(METADATA_VERSION)
+    return supports_cidr(metadata_version_text(level) if level else None, [release_of(versions.ranges)])
+
+
+def _warnings(new: Sequence[AclEntry], there: Sequence[AclEntry], has_cidr: bool | None) -> Iterator[str]:
+    yield from dict.fromkeys(warning for entry in new for warning in idle_warnings(entry, has_cidr=has_cidr))
     if resources := [*first_of_resource(new, there)]:
         first = "It is the first rule" if len(resources) == 1 else "These are the first rules"
         yield (

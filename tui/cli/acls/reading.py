@@ -6,6 +6,7 @@ from typing import Any
 
 from ktui import old_names_of
 from ktui.adapters.acls.evaluate import AccessVerdict, verdicts
+from ktui.adapters.acls.hosts import cluster_supports_cidr
 from ktui.adapters.acls.model import AclEntry, ResourceKind
 from ktui.adapters.acls.questions import fetch_acls
 from ktui.adapters.connections.target import Target
@@ -44,9 +45,9 @@ async def check_access(
     """Print what may be done and why."""
     kind, name = resource
     async with open_cluster(target) as cluster:
-        await cluster.snapshot()
+        snapshot = await cluster.snapshot()
         entries = await fetch_acls(cluster.pool, timeout_s=target.timeout_s)
-    told = verdicts(entries, principal, kind, name, host=host)
+    told = verdicts(entries, principal, kind, name, host=host, has_cidr=cluster_supports_cidr(snapshot))
     if as_json:
         operations = [verdict_document(which, verdict) for which, verdict in told.items()]
         print_json(
@@ -71,8 +72,8 @@ def acl_document(entry: AclEntry) -> dict[str, Any]:
 
 
 def verdict_document(operation: str, verdict: AccessVerdict) -> dict[str, Any]:
-    """`allowed` is null where `allow.everyone.if.no.acl.found` decides, which is not told."""
-    allowed = {"allowed": True, "no rule": None}.get(verdict.answer.value, False)
+    """`allowed` is null if the answer is unknown, or if `allow.everyone.if.no.acl.found` decides."""
+    allowed = {"allowed": True, "no rule": None, "unknown": None}.get(verdict.answer.value, False)
     return {
         "operation": operation,
         "allowed": allowed,

@@ -36,6 +36,7 @@ _MARKS: Final = {
     AccessAnswer.DENIED: Run("✕", Tone.BAD),
     AccessAnswer.NOT_ALLOWED: Run("-", Tone.MUTED),
     AccessAnswer.NO_RULE: Run("?", Tone.MUTED),
+    AccessAnswer.UNKNOWN: Run("?", Tone.WARN),
 }
 _SHORT: Final = {
     AclOperation.DESCRIBE: "DESC",
@@ -92,10 +93,12 @@ def principals_about(entries: Iterable[AclEntry], topic: str) -> list[str]:
     return [*sorted(named - {ANY_PRINCIPAL}), *sorted(named & {ANY_PRINCIPAL})]
 
 
-def topic_rows(entries: Sequence[AclEntry], topic: str, matches: Callable[[str], bool]) -> list[Row]:
+def topic_rows(
+    entries: Sequence[AclEntry], topic: str, matches: Callable[[str], bool], *, has_cidr: bool | None = None
+) -> list[Row]:
     """A row a principal, with a mark for each operation; the key is the principal."""
     return [
-        Row(principal, (_principal(principal), *_marks(entries, principal, topic)))
+        Row(principal, (_principal(principal), *_marks(entries, principal, topic, has_cidr)))
         for principal in principals_about(entries, topic)
         if matches(principal)
     ]
@@ -107,17 +110,19 @@ def _principal(principal: str) -> Run:
     return Run(safe(exact(principal)))
 
 
-def _marks(entries: Sequence[AclEntry], principal: str, topic: str) -> Iterable[Run]:
-    told = verdicts(entries, principal, ResourceKind.TOPIC, topic)
+def _marks(entries: Sequence[AclEntry], principal: str, topic: str, has_cidr: bool | None) -> Iterable[Run]:
+    told = verdicts(entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr)
     for verdict in told.values():
         mark = _MARKS[verdict.answer]
         yield Run(f"{mark.text}*", Tone.WARN) if verdict.elsewhere else mark
 
 
-def why_lines(entries: Sequence[AclEntry], principal: str, topic: str) -> tuple[Line, ...]:
+def why_lines(
+    entries: Sequence[AclEntry], principal: str, topic: str, *, has_cidr: bool | None = None
+) -> tuple[Line, ...]:
     """What may be done, and which rule decides, a line or two for each operation."""
     lines: list[Line] = []
-    for which, verdict in verdicts(entries, principal, ResourceKind.TOPIC, topic).items():
+    for which, verdict in verdicts(entries, principal, ResourceKind.TOPIC, topic, has_cidr=has_cidr).items():
         lines.append(
             line(_MARKS[verdict.answer], Run(f" {which.value:<16} "), Run(sentence(verdict), Tone.MUTED))
         )

@@ -64,7 +64,9 @@ async def test_new_rules_are_made_and_old_ones_left(stage: Stage) -> None:
         ({"principal": "user:alice"}, "user:alice is nobody: Kafka writes User:alice."),
         ({"principal": "User:app-*"}, "The * in User:app-* stands for itself"),
         ({"host": "app1.example"}, "No client comes from app1.example"),
-        ({"host": "10.0.0.0/8"}, "No client comes from 10.0.0.0/8"),
+        ({"host": "10.0.0.0/8"}, "10.0.0.0/8 may match no client"),
+        ({"host": "10.0.0.0/33"}, "No client comes from 10.0.0.0/33"),
+        ({"host": "2001:db8::1"}, "Write 2001:db8:0:0:0:0:0:1 instead"),
         ({"kind": "Group"}, "Write on a Group does nothing"),
     ],
 )

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.acls.hosts import cluster_supports_cidr
 from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.acls.questions import fetch_acls, has_no_authorizer
 from ktui.adapters.cluster.model import Fault
@@ -40,7 +41,8 @@ class AccessTab(TopicTab):
             return
         self._reader.keep_fresh()
         entries = self._reader.value or ()
-        rows = acl_rows.topic_rows(entries, topic.name, self.name_filter.matches)
+        has_cidr = cluster_supports_cidr(self.state.snapshot)
+        rows = acl_rows.topic_rows(entries, topic.name, self.name_filter.matches, has_cidr=has_cidr)
         self.table.empty_text = self._empty_text()
         self.table.show(TupleModel(rows))
 
@@ -64,7 +66,8 @@ class AccessTab(TopicTab):
 
     def open_row(self) -> None:
         principal = str(self.table.cursor_key)
-        lines = acl_rows.why_lines(self._reader.value or (), principal, self.topic_name)
+        has_cidr = cluster_supports_cidr(self.state.snapshot)
+        lines = acl_rows.why_lines(self._reader.value or (), principal, self.topic_name, has_cidr=has_cidr)
         title = f"What {safe(principal)} may do with {safe(self.topic_name)}"
         self.table.app.push_screen(Notice(title, "From any host, by the rules that there are:", lines))
 

@@ -1,0 +1,105 @@
+"""ACL hosts. The expected matches are those of `CidrUtils.isInRange` in Kafka 4.4.0."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.acls.evaluate import AccessAnswer, may
+from ktui.adapters.acls.hosts import cluster_supports_cidr, host_matches
+from ktui.adapters.acls.model import Permission, ResourceKind
+from ktui.adapters.changes.acls.idle_rules import idle_warnings
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode
+from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.tui.cli.acls.reading import verdict_document
+from tests.adapters.acls.test_evaluate import ALICE, rule
+
+READ = AclOperation.READ
+
+
+@pytest.mark.parametrize(
+    ("acl_host", "client", "matches"),
+    [
+        ("127.0.0.9/8", "127.0.0.1", True),
+        ("0.0.0.0/0", "200.0.0.1", True),
+        ("10.0.0.0/8", "10.0.0.0", True),
+        ("10.0.0.0/8", "10.255.255.255", True),
+        ("10.0.0.0/8", "11.0.0.0", False),
+        ("10.0.0.1/32", "10.0.0.1", True),
+        ("010.0.0.0/08", "10.0.0.1", True),
+        ("10.0.0.0/255.0.0.0", "10.0.0.1", False),
+        ("10.0.0.0/33", "10.0.0.1", False),
+        ("::/0", "10.0.0.1", False),
+        ("0.0.0.0/0", "::1", False),
+        ("::/0", "::1", True),
+        ("[::1]/128", "::1", True),
+        ("::ffff:10.0.0.0/104", "10.0.0.1", False),
+        ("2001:DB8::5/32", "2001:db8::1", True),
+        ("fe80::/10", "fe80::1%2", True),
+        ("10.0.0.0/8", "::ffff:10.0.0.1", True),
+        ("2001:db8:0:0:0:0:0:1", "2001:db8::1", True),
+        ("2001:db8::1", "2001:db8::1", False),
+        ("10.0.0.0/8", "app.example", None),
+    ],
+)
+def test_hosts_match_as_on_kafka_4_4(acl_host: str, client: str, matches: bool | None) -> None:
+    assert host_matches(acl_host, client, has_cidr=True) is matches
+
+
+@pytest.mark.parametrize(
+    ("allow", "deny", "has_cidr", "answer", "allowed"),
+    [
+        ("10.0.0.0/8", "11.0.0.0/8", True, AccessAnswer.ALLOWED, True),
+        ("10.0.0.0/8", "11.0.0.0/8", False, AccessAnswer.NOT_ALLOWED, False),
+        ("10.0.0.0/8", "11.0.0.0/8", None, AccessAnswer.UNKNOWN, None),
+        ("*", "10.0.0.0/8", True, AccessAnswer.DENIED, False),
+        ("*", "10.0.0.0/8", False, AccessAnswer.ALLOWED, True),
+        ("*", "10.0.0.0/8", None, AccessAnswer.UNKNOWN, None),
+        ("*", "11.0.0.0/8", None, AccessAnswer.ALLOWED, True),
+        ("10.0.0.0/8", "10.0.0.1", None, AccessAnswer.DENIED, False),
+        ("11.0.0.1", "10.0.0.0/8", None, AccessAnswer.NOT_ALLOWED, False),
+    ],
+)
+def test_the_answer_is_unknown_only_if_cidr_support_decides_it(
+    allow: str, deny: str, has_cidr: bool | None, answer: AccessAnswer, allowed: bool | None
+) -> None:
+    acls = [rule(READ, host=allow), rule(READ, host=deny, permission=Permission.DENY)]
+    verdict = may(acls, ALICE, READ, ResourceKind.TOPIC, "orders", host="10.0.0.1", has_cidr=has_cidr)
+    assert (verdict.answer, verdict_document(READ, verdict)["allowed"]) == (answer, allowed)
+    assert ("10.0.0.0/8" in verdict.sentence and "4.4" in verdict.sentence) is (allowed is None)
+
+
+@pytest.mark.parametrize("has_cidr", [True, False])
+def test_a_range_is_listed_as_an_exception_only_if_brokers_apply_it(has_cidr: bool) -> None:
+    acls = [rule(READ), rule(READ, host="10.0.0.0/8", permission=Permission.DENY)]
+    assert bool(may(acls, ALICE, READ, ResourceKind.TOPIC, "orders", has_cidr=has_cidr).elsewhere) is has_cidr
+
+
+@pytest.mark.parametrize(
+    ("mode", "metadata_version", "releases", "expected"),
+    [
+        (Mode.KRAFT, "4.4-IV1", (None, None), True),
+        (Mode.KRAFT, "4.1-IV1", ("4.4", "newer than 4.4"), True),
+        (Mode.KRAFT, "level 40", ("newer than 4.4",), True),
+        (Mode.KRAFT, "4.1-IV1", ("4.1", "4.3"), False),
+        (Mode.KRAFT, "4.1-IV1", ("4.1", "4.4"), None),
+        (Mode.KRAFT, "4.1-IV1", ("4.1", None), None),
+        (Mode.UNKNOWN, None, (), None),
+        (Mode.ZOOKEEPER, None, (None,), False),
+    ],
+)
+def test_cidr_support_follows_the_releases_of_the_brokers(
+    mode: Mode, metadata_version: str | None, releases: tuple[str | None, ...], expected: bool | None
+) -> None:
+    brokers = tuple(
+        Broker(number, "host", 9092, None, BrokerState.UP, version=release)
+        for number, release in enumerate(releases)
+    )
+    snapshot = ClusterSnapshot(mode=mode, metadata_version=metadata_version, brokers=brokers)
+    assert cluster_supports_cidr(snapshot) is expected
+
+
+def test_only_hosts_that_cannot_match_get_a_warning() -> None:
+    for host in ("10.0.0.0/8", "2001:db8::/32", "2001:db8:0:0:0:0:0:1", "10.0.0.1"):
+        assert not list(idle_warnings(rule(READ, host=host), has_cidr=True))
+    (warning,) = idle_warnings(rule(READ, host="10.0.0.0/8"), has_cidr=False)
+    assert warning.startswith("No client comes from 10.0.0.0/8")
