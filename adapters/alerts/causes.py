@@ -21,6 +21,7 @@ Annotate = Callable[[Problem], Mapping[str, str]]
 """From a problem to its words."""
 
 HOLDS_S: Final[Mapping[Kind, float]] = {
+    Kind.UNCLEAN_ELECTION: 0,
     Kind.CLUSTER_UNREACHABLE: 30,
     Kind.NO_CONTROLLER: 30,
     Kind.ZOOKEEPER_UNREACHABLE: 30,

@@ -7,6 +7,7 @@ from dataclasses import field
 from enum import Enum, StrEnum
 from typing import Final
 
+from ktui.adapters.cluster.elections import CandidatesByTopic
 from ktui.adapters.cluster.model import (
     AskedController,
     Broker,
@@ -112,6 +113,14 @@ class MovingChanged:
 
     stamp: Stamp
     moving: Mapping[str, tuple[int, ...]]
+
+
+@frozen
+class EligibleLeadersObserved:
+    """The leader candidates outside the ISR, by topic and partition. Replaces those observed before."""
+
+    stamp: Stamp
+    candidates: CandidatesByTopic
 
 
 @frozen
@@ -233,6 +242,7 @@ ClusterEvent = (
     | TopicsReplaced
     | PartitionsChanged
     | MovingChanged
+    | EligibleLeadersObserved
     | SettingsChanged
     | ConfigsChanged
     | AclsChanged

@@ -12,6 +12,7 @@ from enum import StrEnum
 from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
+from ktui.adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.frozen import frozen
 
@@ -230,6 +231,10 @@ class ClusterSnapshot:
     faults: tuple[Fault, ...] = ()
     problem_since: Mapping[tuple[str, int], float] = field(default_factory=dict)
     """When a partition's class was first seen as it is now, for partitions that are not OK."""
+    leader_candidates: CandidatesByTopic = field(default_factory=dict)
+    """Who may lead the offline partitions of a cluster with eligible leader replicas."""
+    unclean_elections: UncleanByTopic = field(default_factory=dict)
+    """Those seen since ktui connected."""
 
     def broker(self, broker_id: int) -> Broker | None:
         return next((broker for broker in self.brokers if broker.id == broker_id), None)
@@ -267,7 +272,8 @@ class ClusterSnapshot:
 
 _COMPARED: Final = (
     "cluster_id", "mode", "metadata_version", "sources", "controller", "controller_reason", "has_no_controller",
-    "controllers", "migration", "brokers", "is_loaded", "brokers_loaded", "faults",
+    "controllers", "migration", "brokers", "is_loaded", "brokers_loaded", "faults", "leader_candidates",
+    "unclean_elections",
 )  # fmt: skip
 _BY_IDENTITY: Final = ("topics", "sizes", "problem_since")
 

@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import field
 from typing import NamedTuple
 
+from ktui.adapters.cluster.elections import UncleanByTopic
 from ktui.adapters.cluster.events import ClusterEvent
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import Broker, Controller
@@ -33,3 +34,4 @@ class Memory:
     controller: Controller | None = None
     troubles: Mapping[str, tuple[Trouble, ...]] = field(default_factory=dict)
     """By topic."""
+    unclean_elections: UncleanByTopic = field(default_factory=dict)

@@ -42,6 +42,8 @@ class TopicSettings:
     cleanup_policy: str | None = None
     is_strict: bool = False
     """Whether brokers refuse writes where there are fewer replicas than `min_isr`: before Kafka 3.7 (`min_isr.py`)."""
+    allows_unclean_election: bool = False
+    """Whether unclean.leader.election.enable is known to be true."""
 
     @property
     def is_only_compacted(self) -> bool:

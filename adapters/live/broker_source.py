@@ -21,6 +21,7 @@ from ktui.adapters.polling.controller import ControllerPoller
 from ktui.adapters.polling.defaults import DefaultsPoller
 from ktui.adapters.polling.disks import DisksPoller
 from ktui.adapters.polling.each_controller import EachControllerPoller
+from ktui.adapters.polling.eligible_leaders import EligibleLeadersPoller
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.adapters.polling.log_coverage import LogStanding
 from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller, ModePoller, MovesPoller
@@ -88,6 +89,8 @@ class PollSource:
             self.brokers, self.kind, self.controller, self.each_controller, self.topics, self.visible, self.settings,
             self.moving, self.advertised,
         ]  # fmt: skip
+        if with_settings:
+            self._questions.append(EligibleLeadersPoller(self.state, snapshot))
         self._ask_seldom(with_log_dirs=with_log_dirs, counts_hidden=counts_hidden)
         if with_rates:
             self._add_rates()

@@ -10,6 +10,7 @@ import concurrent.futures
 import logging
 import threading
 from collections.abc import Awaitable, Callable, Collection, Sequence
+from math import inf
 from typing import TypeVar
 
 from ktui.adapters.changes.lock import Lock
@@ -32,6 +33,7 @@ class Feed:
         """BadSettings for files and values that cannot be used; nothing is connected yet."""
         self.screen = ScreenPriority()
         pictures = PictureMaker(self._hand_on, screen=self.screen, is_beside=True)
+        pictures.problems.unclean.keep_s = inf  # in the console, a person dismisses it
         self.cluster: Cluster = make_cluster(target, pictures)
         self._on_picture: OnPicture = lambda picture: None
         self.witness: OnPicture = lambda picture: None

@@ -22,6 +22,7 @@ from ktui.adapters.cluster.problems.moves import moves
 from ktui.adapters.cluster.problems.notes import deletion_waits, leaders_away, one_copy, versions_differ
 from ktui.adapters.cluster.problems.partitions import unexplained
 from ktui.adapters.cluster.problems.storage import storage
+from ktui.adapters.cluster.problems.unclean import UncleanProblems
 from ktui.adapters.cluster.problems.warnings import certificates, throttles
 from ktui.adapters.common.yield_to_screen import ScreenPriority
 from ktui.adapters.connectors import problems as of_connectors
@@ -59,6 +60,7 @@ class ProblemWatch:
     def __init__(self, screen: ScreenPriority | None = None) -> None:
         self.limits = NO_LIMITS
         """The limits that the user has set."""
+        self.unclean = UncleanProblems()
         self._screen = screen or ScreenPriority()
         self._book = ProblemBook()
         self._groups = GroupProblems()
@@ -85,6 +87,8 @@ class ProblemWatch:
             self._judge(snapshot)
         self._seen, self.changes_at = seen, of_connectors.changes_at(connectors, now)
         found = [problem for rule in OF_THE_MOMENT for problem in rule(snapshot)] + self._of_cluster
+        found += self.unclean.current(snapshot.unclean_elections, self.limits, now)
+        self.changes_at = min(self.changes_at, self.unclean.changes_at)
         found += of_connectors.connector_problems(connectors, now)
         found += self._groups.look(groups, snapshot, of_connectors.keys_by_group(connectors))
         gaps = [*_not_known(snapshot)]

@@ -21,6 +21,7 @@ from ktui.adapters.cluster.events import (
     ConfigsChanged,
     ControllerChanged,
     ControllersAsked,
+    EligibleLeadersObserved,
     FeaturesChanged,
     Gap,
     LogDirsObserved,
@@ -115,6 +116,7 @@ class Reducer:
             self._brokers.seen,
             self._last_controller,
             self._problems.troubles(),
+            held.unclean_elections,
         )
 
     @staticmethod
@@ -124,6 +126,7 @@ class Reducer:
         reducer._last_controller = memory.controller
         reducer._brokers.recall(memory.brokers)
         reducer._problems.recall(memory.troubles)
+        reducer.timeline.elections.record(memory.unclean_elections)
         snapshot = reducer.apply(memory.events)
         reducer.timeline.forget(memory.taken_at)
         reducer.snapshot = replace(snapshot, revision=memory.revision, taken_at=memory.taken_at)
@@ -141,6 +144,8 @@ class Reducer:
         for source in BEST_FIRST:  # what brokers said is not kept where the log comes after it
             if source in self._held.views:
                 yield self._held.views[source].told(stamp(source))
+        if held.leader_candidates:
+            yield EligibleLeadersObserved(stamp(), held.leader_candidates)
         for source, brokers in self._held.registered.items():
             yield BrokersChanged(stamp(source), brokers)
         yield VersionsInferred(stamp(), dict(self._brokers.versions))
@@ -172,6 +177,8 @@ class Reducer:
                 self._take_topics(event)
             case MovingChanged():
                 self._take_moving(event)
+            case EligibleLeadersObserved(candidates=candidates):
+                self.timeline.elections.candidates = candidates
             case SettingsChanged():
                 self._take_settings(event)
             case BrokersChanged():
@@ -323,6 +330,8 @@ class Reducer:
             sizes=self._sizes.follow(told),
             faults=tuple(sorted(self._held.faults.values(), key=lambda fault: (fault.what, fault.where))),
             problem_since=self._problems.current,
+            leader_candidates=self.timeline.elections.candidates,
+            unclean_elections=self.timeline.elections.unclean,
         )
         if is_same(candidate, before):
             return before

@@ -29,6 +29,7 @@ class Kind(StrEnum):
     BROKER_FENCED = "broker-fenced"
     PARTITIONS_OFFLINE = "partitions-offline"
     UNDER_MIN_ISR = "under-min-isr"
+    UNCLEAN_ELECTION = "unclean-election"
     LOG_DIRECTORY_FAILED = "log-directory-failed"
     DISK_FULL = "disk-full"
     GROUP_LOSING_RECORDS = "group-losing-records"
@@ -109,6 +110,8 @@ class Effect:
     """The only one that is offline, or else refuses writes, where there is one only."""
     members: int | None = None
     """0 for a group whose consumers are gone."""
+    may_have_lost: int = 0
+    """Partitions that may have lost records in an unclean election."""
 
     @property
     def partitions(self) -> int:

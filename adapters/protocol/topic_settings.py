@@ -7,7 +7,8 @@ from typing import Final
 
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
 
-TOPIC_NAMES: Final = ("min.insync.replicas", "retention.ms", "retention.bytes", "cleanup.policy")
+_UNCLEAN: Final = "unclean.leader.election.enable"
+TOPIC_NAMES: Final = ("min.insync.replicas", "retention.ms", "retention.bytes", "cleanup.policy", _UNCLEAN)
 BROKER_NAMES: Final[Mapping[str, tuple[str, int]]] = {
     "min.insync.replicas": ("min.insync.replicas", 1),
     "log.retention.ms": ("retention.ms", 1),
@@ -26,6 +27,9 @@ def topic_settings(texts: Mapping[str, str], below: TopicSettings = UNKNOWN_SETT
         retention_ms=_number(texts, "retention.ms", below.retention_ms),
         retention_bytes=_number(texts, "retention.bytes", below.retention_bytes),
         cleanup_policy=texts.get("cleanup.policy", below.cleanup_policy),
+        allows_unclean_election=(
+            texts[_UNCLEAN].strip().lower() == "true" if _UNCLEAN in texts else below.allows_unclean_election
+        ),
     )
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Any, Final
 
 from ktui.adapters.common.errors import BadAnswer
@@ -28,6 +29,8 @@ class ElrPartition:
     eligible: tuple[int, ...] | None
     """Out of the ISR, but holding all that was committed: may lead without loss. None: not told."""
     error_code: int = 0
+    last_known: tuple[int, ...] = ()
+    """The last known ELR. Controllers keep the last leader of an offline partition here."""
 
 
 @frozen
@@ -70,6 +73,25 @@ async def describe_topic_partitions(link: Link, name: str) -> TopicPartitions:
     )
 
 
+async def describe_partitions_of(link: Link, names: Sequence[str]) -> dict[str, list[ElrPartition]]:
+    """Describe several topics, page by page. A topic that is missing or may not be described has no partitions."""
+    found: dict[str, list[ElrPartition]] = {}
+    start: tuple[str, int] | None = None
+    while True:
+        cursor = None if start is None else {"topic_name": start[0], "partition_index": start[1]}
+        topics = [{"name": name} for name in names]
+        request = {"topics": topics, "response_partition_limit": PAGE, "cursor": cursor}
+        answer = await exchange(link, Api.DESCRIBE_TOPIC_PARTITIONS, request)
+        for topic in answer.topics:
+            found.setdefault(topic.name, []).extend(map(_partition, topic.partitions))
+        following = answer.next_cursor
+        if following is None or not any(topic.partitions for topic in answer.topics):
+            return found
+        previous, start = start, (following.topic_name, following.partition_index)
+        if previous is not None and start <= previous:
+            raise BadAnswer("DescribeTopicPartitions: the cursor does not advance")
+
+
 def _partition(part: Any) -> ElrPartition:
     eligible = part.eligible_leader_replicas
     return ElrPartition(
@@ -81,4 +103,5 @@ def _partition(part: Any) -> ElrPartition:
         tuple(part.offline_replicas),
         None if eligible is None else tuple(eligible),
         int(part.error_code),
+        tuple(part.last_known_elr or ()),
     )

@@ -2,20 +2,25 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable, Sequence
-from typing import TypeAlias
+from collections.abc import Callable, Collection, Iterable
+from dataclasses import replace
+from typing import Final, TypeAlias
 
+from ktui.adapters.cluster.elections import UncleanElection
 from ktui.adapters.cluster.events import SourceName, Stamp
-from ktui.adapters.cluster.partitions import NO_LEADER, Column, column, count, differing_rows, rows_in
+from ktui.adapters.cluster.partitions import Column, column, count, differing_rows, partition_at, rows_in
+from ktui.adapters.cluster.replica_sets import EMPTY
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.cluster.topics_of_source import Pair
 from ktui.adapters.timeline.changes import NOTHING, ChangeRows, Changes, Row
+from ktui.adapters.timeline.elections import Elections
 from ktui.adapters.timeline.kinds import NUMBER_OF, Kind
 from ktui.adapters.timeline.moves import Moves
 from ktui.adapters.timeline.steps import NO_TIES, PossibleCauses, Step, is_outside, isr_steps, leader_steps
 
 Sink: TypeAlias = tuple[Callable[[Row], None], int, int, int]
 """Where a row about one pair of values goes: the rows, the number of the kind, before and after."""
+_UNCLEAN: Final = PossibleCauses(is_unclean=True)
 
 
 class _Sinks(dict[tuple[int, int, bool], tuple[Sink, ...]]):
@@ -45,15 +50,22 @@ class _Sinks(dict[tuple[int, int, bool], tuple[Sink, ...]]):
 class Differ:
     """Takes pairs of one event, gives columns by what may have caused them."""
 
-    def __init__(self, stamp: Stamp, moves: Moves, unclean: Collection[tuple[str, int]] = ()) -> None:
+    def __init__(
+        self,
+        stamp: Stamp,
+        moves: Moves,
+        unclean: Collection[tuple[str, int]] = (),
+        elections: Elections | None = None,
+    ) -> None:
         """`unclean`: elections of which the source itself says so."""
         self._stamp = stamp
         self._moves = moves
+        self._elections = elections or Elections()
         self._judges = stamp.source is not SourceName.METADATA_LOG
         """Whether unclean elections are found here; the log says itself which they are."""
-        self._unclean: dict[str, list[int]] = {}
+        self._flagged: dict[str, list[int]] = {}
         for name, index in unclean:
-            self._unclean.setdefault(name, []).append(index)
+            self._flagged.setdefault(name, []).append(index)
         self._names: list[str] = []
         self._rows: dict[PossibleCauses, ChangeRows] = {}
         self._leader_sinks = _Sinks(leader_steps, self._rows_for)
@@ -61,6 +73,10 @@ class Differ:
         self.recreated: list[tuple[Topic, Topic]] = []
         self.fresh: list[str] = []
         """Names that belong to another topic than before."""
+        self.gone: list[str] = []
+        """Topics that were deleted or recreated."""
+        self.unclean: dict[str, dict[int, UncleanElection]] = {}
+        """Elections that may have lost records, by topic and partition."""
         self.gone_moving: dict[str, int] = {}
         """Topics that are gone or others, and how many of their partitions were being reassigned."""
 
@@ -71,16 +87,17 @@ class Differ:
             self.fresh.append(new.name)
         elif new is None and old is not None:
             self._add(NO_TIES, Kind.TOPIC_DELETED, old, -1, old.partition_count, NOTHING)
-            self._end_moves(old)
+            self._topic_gone(old)
         elif old is not None and new is not None and old is not new:
             if old.id != new.id and old.id is not None and new.id is not None:
                 self.recreated.append((old, new))
                 self.fresh.append(new.name)
-                self._end_moves(old)
+                self._topic_gone(old)
             elif not new.is_deleting:  # what its end does to it is not an event of its own
                 self._compare(old, new, rows)
 
-    def _end_moves(self, gone: Topic) -> None:
+    def _topic_gone(self, gone: Topic) -> None:
+        self.gone.append(gone.name)
         self._moves.forget(gone.name)
         if gone.moving:
             self.gone_moving[gone.name] = len(gone.moving)
@@ -119,20 +136,27 @@ class Differ:
         name, names = new.name, self._names
         number = len(names)
         names.append(name)
+        unclean = self._add_flagged(old, new) if name in self._flagged else set()
         for index, leader, epoch, isr, leader_now, epoch_now, _, _ in rows_in(rows):
-            if leader != leader_now and epoch >= 0:
+            if leader != leader_now and epoch >= 0 and index not in unclean:
+                is_suspect = self._judges and (
+                    is_outside(leader_now, isr) or (isr == EMPTY and leader_now >= 0)
+                )
+                if is_suspect and (verdict := self._elections.judge(old, new, index)):
+                    self._add_unclean(verdict, old, new, index)
+                    unclean.add(index)
+                    continue
                 for extend, kind, was, now in self._leader_sinks[leader, leader_now, index in moving]:
                     extend((kind, number, index, was, now, epoch_now))
-                if self._judges and is_outside(leader_now, isr) and self._is_unclean(old, new, index):
-                    self._unclean_election(name, index, leader, leader_now, epoch_now)
-        for index in self._unclean.get(name, ()):
-            if index < count(old.table):
-                before, after = _row(old.table, index), _row(new.table, index)
-                self._unclean_election(
-                    name, index, before[Column.LEADER], after[Column.LEADER], after[Column.LEADER_EPOCH]
-                )
-        for index, _, epoch, isr, _, _, isr_now, _ in rows_in(rows):
+        for index, _, epoch, isr, _, epoch_now, isr_now, _ in rows_in(rows):
             if isr != isr_now and epoch >= 0:
+                if isr_now == EMPTY:
+                    self._elections.isr_emptied(old, index, epoch_now)
+                elif isr == EMPTY:
+                    self._elections.isr_refilled(name, index)
+                if index in unclean:
+                    self._add_isr_after_unclean(name, index, isr, isr_now)
+                    continue
                 for extend, kind, was, now in self._isr_sinks[isr, isr_now, index in moving]:
                     extend((kind, number, index, was, now, NOTHING))
 
@@ -149,20 +173,22 @@ class Differ:
                 if kind is not None:
                     self._add(PossibleCauses(is_moving=True), kind, new, index, was[index], now[index])
 
-    def _is_unclean(self, old: Topic, new: Topic, index: int) -> bool:
-        """A leader from outside the last in-sync set, where nothing can have happened in between."""
-        if index in self._unclean.get(new.name, ()):
-            return False
-        before, after = _row(old.table, index), _row(new.table, index)
-        is_next_election = after[Column.LEADER_EPOCH] == before[Column.LEADER_EPOCH] + 1
-        was_leaderless = before[Column.LEADER] == NO_LEADER
-        is_next_version = 0 <= before[Column.VERSION] == after[Column.VERSION] - 1
-        return is_next_election and (was_leaderless or is_next_version)
+    def _add_flagged(self, old: Topic, new: Topic) -> set[int]:
+        """Add the elections that the source itself flags as unclean, and return their partitions."""
+        flagged = {index for index in self._flagged[new.name] if index < count(old.table)}
+        for index in sorted(flagged):
+            self._add_unclean(Kind.UNCLEAN_ELECTION, old, new, index)
+        return flagged
 
-    def _unclean_election(self, name: str, index: int, before: int, after: int, epoch: int) -> None:
-        ties = PossibleCauses((before,) if before >= 0 else (), (after,) if before < 0 else ())
-        self._rows_for(ties).add(Kind.UNCLEAN_ELECTION, name, index, before, after, epoch)
+    def _add_unclean(self, kind: Kind, old: Topic, new: Topic, index: int) -> None:
+        before, after = partition_at(old.table, index), partition_at(new.table, index)
+        self._rows_for(_UNCLEAN).add(kind, new.name, index, before.leader, after.leader, after.leader_epoch)
+        # With ELR, the controller also flags a leader that is re-elected after its own crash. No other replica had more
+        # records, and without ELR the same restart is a clean election, so it is an event but not a problem.
+        if not self._elections.was_last_leader(old, index, after.leader):
+            election = UncleanElection(self._stamp.seen_at, is_certain=kind is Kind.UNCLEAN_ELECTION)
+            self.unclean.setdefault(new.name, {})[index] = election
 
-
-def _row(table: bytes, index: int) -> Sequence[int]:
-    return memoryview(table).cast("i")[index :: count(table)].tolist()
+    def _add_isr_after_unclean(self, name: str, index: int, before: int, after: int) -> None:
+        for kind, was, now, ties in isr_steps(before, after):
+            self._rows_for(replace(ties, is_unclean=True)).add(kind, name, index, was, now, NOTHING)

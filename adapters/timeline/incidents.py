@@ -33,6 +33,7 @@ TOPICS: Final = "topics"
 REASSIGNMENT: Final = "reassignment"
 BROKER: Final = "broker"
 CONTROLLER: Final = "controller"
+UNCLEAN_ELECTIONS: Final = "unclean elections"
 
 
 class Incidents:
@@ -222,12 +223,22 @@ class Incidents:
     def changes(self, packed: Iterable[tuple[PossibleCauses, Changes]]) -> None:
         """Rows of one event by what may have caused them."""
         for ties, changes in sorted(packed, key=lambda pair: pair[0] != MOVING):
-            if ties == MOVING:
+            if ties.is_unclean:
+                self._elected_uncleanly(changes)
+            elif ties == MOVING:
                 self._moved(changes)
             elif ties == NO_TIES:
                 self._topics_changed(changes)
             else:
                 self._partitions_changed(ties, changes)
+
+    def _elected_uncleanly(self, changes: Changes) -> None:
+        """File unclean elections, and the ISR changes that follow them, in an incident of their own."""
+        incident = self._loose_incident(UNCLEAN_ELECTIONS, changes.stamp.seen_at, GAP_S)
+        held = Held(changes, is_own=True)  # the head may be another partition's election
+        incident.head = incident.head or held
+        self._put(incident, held)
+        self._tell(incident, held)
 
     def _partitions_changed(self, ties: PossibleCauses, changes: Changes) -> None:
         at = changes.stamp.seen_at

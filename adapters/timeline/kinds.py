@@ -38,6 +38,8 @@ class Kind(StrEnum):
     CONNECTOR_FAILED = "connector-failed"
     """Itself, or some of its tasks."""
     CONNECTOR_RECOVERED = "connector-recovered"
+    POSSIBLY_UNCLEAN_ELECTION = "possibly-unclean-election"
+    """The new leader was not in the last ISR seen, but it may have rejoined between two polls."""
 
 
 KINDS: Final = tuple(Kind)
@@ -48,7 +50,8 @@ AWAY: Final = frozenset({Kind.BROKER_LEFT, Kind.BROKER_FENCED, Kind.BROKER_SHUTT
 """A broker goes: leaders move from it, in-sync sets lose it."""
 BACK: Final = frozenset({Kind.BROKER_JOINED, Kind.BROKER_RESTARTED, Kind.BROKER_UNFENCED})
 """A broker comes: in-sync sets and leadership go to it."""
-OF_LEADERS: Final = frozenset({Kind.LEADER_MOVED, Kind.LEADER_LOST, Kind.UNCLEAN_ELECTION})
+UNCLEAN: Final = frozenset({Kind.UNCLEAN_ELECTION, Kind.POSSIBLY_UNCLEAN_ELECTION})
+OF_LEADERS: Final = frozenset({Kind.LEADER_MOVED, Kind.LEADER_LOST, *UNCLEAN})
 OF_ISR: Final = frozenset({Kind.ISR_SHRANK, Kind.ISR_EXPANDED})
 OF_MOVES: Final = frozenset({Kind.REASSIGNMENT_STARTED, Kind.REASSIGNMENT_FINISHED})
 OF_CONNECTORS: Final = frozenset({Kind.CONNECTOR_FAILED, Kind.CONNECTOR_RECOVERED})

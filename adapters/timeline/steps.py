@@ -18,6 +18,8 @@ class PossibleCauses:
     away: tuple[int, ...] = ()
     back: tuple[int, ...] = ()
     is_moving: bool = False
+    is_unclean: bool = False
+    """Whether it is an unclean election or follows from one. No broker's departure or return explains those."""
 
     def while_moving(self) -> PossibleCauses:
         return PossibleCauses(self.away, self.back, is_moving=True)

@@ -20,6 +20,7 @@ from ktui.adapters.timeline.changes import ChangeRows
 from ktui.adapters.timeline.connector_steps import ConnectorStories
 from ktui.adapters.timeline.controller_steps import ControllerTold
 from ktui.adapters.timeline.differ import Differ
+from ktui.adapters.timeline.elections import Elections
 from ktui.adapters.timeline.entries import Entry
 from ktui.adapters.timeline.incidents import CONTROLLER, EntryListener, Incidents
 from ktui.adapters.timeline.kinds import Kind
@@ -52,6 +53,7 @@ class Timeline:
         self._controller = ControllerTold()
         self._connectors = ConnectorStories()
         self._moves = Moves()
+        self.elections = Elections()
         self._lists_moves = False
         self._levels: dict[str, int] = {}
         self._fresh: set[str] = set()
@@ -106,9 +108,11 @@ class Timeline:
         if not pairs:
             return
         self._moves.is_noting = owner is SourceName.POLL and self._lists_moves
-        differ = Differ(stamp, self._moves, unclean)
+        differ = Differ(stamp, self._moves, unclean, self.elections)
         for pair in self._screen.before_each(pairs):
             differ.take(pair)
+        self.elections.drop_topics(differ.gone)
+        self.elections.record(differ.unclean)
         self._fresh.update(differ.fresh)
         for old, new in differ.recreated:
             ids = (_id_text(old.id), _id_text(new.id))
@@ -142,6 +146,7 @@ class Timeline:
     def cluster_replaced(self, stamp: Stamp) -> None:
         """Another cluster answers: what epochs and brokers were says nothing of it."""
         self._controller.doubt()
+        self.elections = Elections()
         self.gap(stamp, "another cluster answers at this address")
 
     def controller_changed(self, stamp: Stamp, controller: Controller | None, *, is_absent: bool) -> None:

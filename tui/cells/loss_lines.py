@@ -12,7 +12,7 @@ from ktui.widgets.text.cells import Align, Line, Run, Tone
 from ktui.widgets.text.fitting import cell_width, fit, text_width
 
 LOSSES: Final = {
-    Loss.OFFLINE: ("cannot be read or written", Tone.BAD, "no copy of them is up"),
+    Loss.OFFLINE: ("cannot be read or written", Tone.BAD, "no in-sync replica is available"),
     Loss.NO_WRITES: ("refuse writes (acks=all)", Tone.BAD, "fewer copies in sync than min ISR"),
     Loss.WRITES_AT_RISK: ("one loss from no writes", Tone.WARN, "just as many copies in sync as min ISR"),
     Loss.LAST_COPY: ("one copy left", Tone.WARN, "one more loss: offline"),

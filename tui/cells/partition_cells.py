@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Collection, Mapping
-from dataclasses import field
+from dataclasses import field, replace
 from enum import StrEnum
 
+from ktui.adapters.cluster.elections import CandidatesByTopic
 from ktui.adapters.cluster.health import PartitionClass
-from ktui.adapters.cluster.model import Broker, BrokerState
+from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import NO_LEADER, Partition
 from ktui.adapters.cluster.topics import Topic
 from ktui.frozen import frozen
@@ -35,6 +36,13 @@ class BrokerStates:
     """Which brokers are up; None: not known."""
 
     up: frozenset[int] | None = None
+    candidates: CandidatesByTopic = field(default_factory=dict, hash=False)
+    """Which brokers may lead the partitions that have an empty ISR."""
+
+    @staticmethod
+    def in_snapshot(snapshot: ClusterSnapshot) -> BrokerStates:
+        states = BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded)
+        return replace(states, candidates=snapshot.leader_candidates)
 
     @staticmethod
     def of(brokers: Collection[Broker], *, is_loaded: bool) -> BrokerStates:
@@ -125,13 +133,10 @@ def health_cell(topic: Topic, partition: Partition) -> Run:
     return Run(CLASS_WORD[which], CLASS_TONE[which])
 
 
-def blame(partition: Partition, which: PartitionClass, states: BrokerStates) -> str:
+def blame(partition: Partition, which: PartitionClass, states: BrokerStates, topic: str = "") -> str:
     """Which broker is to blame, or must come back."""
     if which is PartitionClass.OFFLINE:
-        waited_for = partition.isr or partition.replicas
-        if len(waited_for) < 2:
-            return f"needs {_brokers([*waited_for])}" if waited_for else "no replica left"
-        return f"needs {ids(waited_for[:-1])} or {waited_for[-1]}"
+        return _needed_brokers(partition, states, topic)
     out = [broker for broker in partition.replicas if broker not in partition.isr]
     down = [broker for broker in out if states.is_down(broker)]
     behind = [broker for broker in out if not states.is_down(broker)]
@@ -142,15 +147,32 @@ def blame(partition: Partition, which: PartitionClass, states: BrokerStates) -> 
     return f"{_brokers(down)} not up" if down else f"{_brokers(behind)} {_lag(behind)}"
 
 
-def consequence(partition: Partition, which: PartitionClass, states: BrokerStates) -> str:
+def consequence(partition: Partition, which: PartitionClass, states: BrokerStates, topic: str = "") -> str:
     """What a class means for those who read and write, and for the next loss."""
     if which is PartitionClass.OFFLINE:
-        return blame(partition, which, states)
+        return blame(partition, which, states, topic)
     if which is PartitionClass.UNDER_MIN_ISR:
         return "writes are refused"
     if which is PartitionClass.AT_MIN_ISR:
         return "one more loss: offline" if len(partition.isr) == 1 else "one more loss: no writes"
     return "a copy is missing" if which is PartitionClass.UNDER_REPLICATED else ""
+
+
+def _needed_brokers(partition: Partition, states: BrokerStates, topic: str) -> str:
+    """Name the brokers that can lead an offline partition cleanly, and the running ones that cannot."""
+    if not partition.replicas:
+        return "no replica left"
+    needed = partition.isr or (partition.replicas if len(partition.replicas) == 1 else ())
+    known = states.candidates.get(topic, {}).get(partition.index)
+    if not needed and known is not None and known.leader_epoch == partition.leader_epoch:
+        needed = known.eligible or known.last_known
+    if not needed:
+        return "needs an eligible leader"
+    words = f"needs broker {needed[0]}" if len(needed) == 1 else f"needs {ids(needed[:-1])} or {needed[-1]}"
+    stale = [broker for broker in partition.replicas if broker not in needed and broker in (states.up or ())]
+    if not stale:
+        return words
+    return f"{words}; {ids(stale)} {'is' if len(stale) == 1 else 'are'} up but out of sync"
 
 
 def _lag(broker_ids: list[int]) -> str:

@@ -89,7 +89,10 @@ def _line(topic: Topic, index: int, states: BrokerStates, width: int, means: str
         class_run(which),
     )
     tone = Tone.NORMAL if width >= WIDE else CLASS_TONE[which]
-    return (*_row(cells, width), Run(means or consequence(partition, which, states) or "in sync", tone))
+    return (
+        *_row(cells, width),
+        Run(means or consequence(partition, which, states, topic.name) or "in sync", tone),
+    )
 
 
 def _row(cells: Sequence[Cell], width: int) -> Line:

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.problems.model import Act, Effect, Kind, Problem
+from ktui.adapters.problems.model import Act, Effect, Kind, Problem, Severity
 from ktui.tui.problems.standstill import standstill
 from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, effect_words, next_step, what_within
 from ktui.tui.text.formats import counted, number
@@ -63,6 +63,8 @@ def next_runs(problem: Problem, key: HintOf) -> Line:
 def next_line(problem: Problem, snapshot: ClusterSnapshot, key: HintOf, width: int) -> Line:
     """`Next: start broker 3. All of this then heals by itself; E gives back 12 leaders.`, as far as it fits."""
     told = (Run("Next: ", Tone.TITLE), *next_runs(problem, key))
+    if problem.kind is Kind.UNCLEAN_ELECTION and not problem.is_put_off and (dismiss := key("put-off")):
+        return (*told, Run(". To dismiss it, press "), Run(dismiss, Tone.KEY), Run(" on the Problems screen"))
     if (
         problem.next is not Act.START
         or problem.about.controller is not None
@@ -90,6 +92,20 @@ def consequences(problem: Problem, snapshot: ClusterSnapshot, times: Times, widt
         yield (Run(does),)
     if problem.reason:
         yield (Run(safe(problem.reason), Tone.MUTED),)
+    if problem.kind is Kind.UNCLEAN_ELECTION:
+        yield (Run(_unclean_explanation(problem), Tone.MUTED),)
+
+
+def _unclean_explanation(problem: Problem) -> str:
+    partitions, count = problem.about.partitions, problem.effect.may_have_lost
+    named = f"{', '.join(map(str, partitions))}{', …' if count > len(partitions) else ''}"
+    where = f" of partition{'s' if count > 1 else ''} {named}" if partitions else ""
+    if problem.severity is Severity.RED:
+        return f"An out-of-sync replica became leader{where}. The other replicas discard the records that it lacks."
+    return (
+        f"The new leader{where} was not in the last ISR that ktui saw, but it may have caught up just in time. "
+        "Search the controller's log for UNCLEAN to be sure."
+    )
 
 
 def short_lines(problems: Sequence[Problem], width: int, key: HintOf) -> Sequence[Line]:

@@ -99,6 +99,7 @@ _TITLES: Final[Mapping[Kind, Callable[[Problem], str]]] = {
     Kind.PARTITIONS_OFFLINE: _topic("is offline", "more topics are offline"),
     Kind.UNDER_MIN_ISR: _topic("refuses writes", "more topics refuse writes"),
     Kind.UNDER_REPLICATED: _topic("lacks copies", "more topics lack copies"),
+    Kind.UNCLEAN_ELECTION: lambda problem: _unclean_election(problem),
     Kind.LOG_DIRECTORY_FAILED: _broker("has lost a disk"),
     Kind.DISK_FULL: lambda problem: _broker(
         "has a disk that is nearly full" if problem.effect.left_s is None else "has a disk that fills up"
@@ -127,6 +128,12 @@ _TITLES: Final[Mapping[Kind, Callable[[Problem], str]]] = {
 }
 
 
+def _unclean_election(problem: Problem) -> str:
+    topic = problem.about.topic
+    words = "unclean elections on more topics" if topic is None else f"unclean election on {safe(topic)}"
+    return words if problem.severity is Severity.RED else f"possibly {words}"
+
+
 def _certificate(problem: Problem) -> str:
     """Many brokers may show the same."""
     more = (problem.effect.count or 1) - 1
@@ -141,6 +148,8 @@ def effect_words(effect: Effect) -> str:
 
 def _effects(effect: Effect) -> Iterator[str]:
     yield from _partitions(effect)
+    if effect.may_have_lost:
+        yield f"records may be lost in {counted(effect.may_have_lost, 'partition')}"
     if effect.lost:
         yield f"{counted(effect.lost, 'record')} lost"
     if effect.records is not None:

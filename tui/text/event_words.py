@@ -7,7 +7,16 @@ from typing import Final
 
 from ktui import old_names_of
 from ktui.adapters.timeline.entries import Entry, Value
-from ktui.adapters.timeline.kinds import BACK, OF_CONNECTORS, OF_ISR, OF_LEADERS, OF_MOVES, OF_TOPICS, Kind
+from ktui.adapters.timeline.kinds import (
+    BACK,
+    OF_CONNECTORS,
+    OF_ISR,
+    OF_LEADERS,
+    OF_MOVES,
+    OF_TOPICS,
+    UNCLEAN,
+    Kind,
+)
 from ktui.adapters.timeline.story import Story
 from ktui.tui.text import connector_words
 from ktui.tui.text.formats import age, counted, ids
@@ -33,6 +42,7 @@ _OF_BROKERS: Final = {
 }
 _COUNTED: Final = {
     Kind.UNCLEAN_ELECTION: ("UNCLEAN election", "UNCLEAN elections"),
+    Kind.POSSIBLY_UNCLEAN_ELECTION: ("possibly unclean election", "possibly unclean elections"),
     Kind.LEADER_LOST: ("leader lost", "leaders lost"),
     Kind.LEADER_MOVED: ("leader moved", "leaders moved"),
     Kind.ISR_SHRANK: ("out of sync", "out of sync"),
@@ -48,9 +58,14 @@ _COUNTED: Final = {
     Kind.FEATURE_CHANGED: ("feature changed", "features changed"),
 }
 """How many of what, in this order, worst first."""
+_LEADER_WORDS: Final = {
+    Kind.UNCLEAN_ELECTION: "UNCLEAN leader",
+    Kind.POSSIBLY_UNCLEAN_ELECTION: "possibly unclean leader",
+}
 _BAD: Final = {Kind.UNCLEAN_ELECTION, Kind.LEADER_LOST, Kind.QUORUM_LOST, Kind.CONNECTOR_FAILED}
 _WARN: Final = {
     Kind.BROKER_LEFT, Kind.BROKER_FENCED, Kind.ISR_SHRANK, Kind.SOURCE_STALE, Kind.GAP,
+    Kind.POSSIBLY_UNCLEAN_ELECTION,
 }  # fmt: skip
 
 
@@ -84,7 +99,7 @@ def what_happened(entry: Entry) -> str:
     if kind in _OF_BROKERS:
         return _with(_OF_BROKERS[kind], detail)
     if kind in OF_LEADERS:
-        word = "UNCLEAN leader" if kind is Kind.UNCLEAN_ELECTION else "leader"
+        word = _LEADER_WORDS.get(kind, "leader")
         return _with(f"{word} {_change(entry)}", detail)
     if kind in OF_ISR:
         return f"ISR {_change(entry)}"
@@ -187,6 +202,8 @@ def title(story: Story) -> str:
         return f"broker {head.broker} {_broker_word(story, head)}"
     if head.kind is Kind.REASSIGNMENT_STARTED:
         return _moves(story, head)
+    if head.kind in UNCLEAN:
+        return ", ".join(words for kind, words in counted_changes(story.counts) if kind in UNCLEAN)
     if head.kind is Kind.CONNECTOR_FAILED:
         return connector_words.story_title(story, head)
     return _single(head)
@@ -247,6 +264,8 @@ def consequences(story: Story) -> str:
         return _named(story)
     if story.head.kind is Kind.CONNECTOR_FAILED:
         return connector_words.story_rest(story, story.head)
+    if story.head.kind in UNCLEAN:
+        return f"records {_named(story)} may be lost"
     counts = dict(story.counts)
     if story.back is not None and not story.dropped:
         counts[Kind.LEADER_MOVED] = _moved_away(story, story.back.at) or counts.get(Kind.LEADER_MOVED, 0)

@@ -11,7 +11,7 @@ from ktui.adapters.requests.create_topics import NewTopic, create_topics
 from ktui.adapters.requests.delete_topics import OldTopic, delete_topics
 from ktui.adapters.requests.list_offsets import At, list_offsets
 from ktui.adapters.requests.reassignments import Reassignment, list_reassignments
-from ktui.adapters.requests.topic_partitions import describe_topic_partitions
+from ktui.adapters.requests.topic_partitions import describe_partitions_of, describe_topic_partitions
 from tests.adapters.connections.scripted_link import scripted
 
 ID = uuid.UUID(int=5)
@@ -129,6 +129,25 @@ async def test_eligible_leaders_page_by_page() -> None:
     second = link.sent[1].read()
     assert (second.cursor.topic_name, second.cursor.partition_index) == ("t", 1)
     assert [topic.name for topic in second.topics] == ["t"]
+
+
+async def test_several_topics_are_described_across_pages() -> None:
+    def page(name: str, index: int, **more: object) -> dict[str, object]:
+        part = {"partition_index": index, "eligible_leader_replicas": (2,), "last_known_elr": (3,)}
+        return {
+            "topics": [{"name": "hidden", "error_code": 29}, {"name": name, "partitions": [part]}],
+            **more,
+        }
+
+    first = page("t", 0, next_cursor={"topic_name": "t", "partition_index": 1})
+    found = await describe_partitions_of(scripted(75, 0, first, page("t", 1)), ["hidden", "t"])
+    assert [(one.index, one.eligible, one.last_known) for one in found["t"]] == [
+        (0, (2,), (3,)),
+        (1, (2,), (3,)),
+    ]
+    assert not found["hidden"]
+    with pytest.raises(BadAnswer, match="cursor"):
+        await describe_partitions_of(scripted(75, 0, first, first), ["t"])
 
 
 async def test_a_topic_that_is_not_there_or_may_not_be_seen() -> None:

@@ -76,7 +76,7 @@ class MadeUp:
 def differences(
     before: Mapping[str, tuple[bytes, list[Partition]]], after: Mapping[str, tuple[bytes, list[Partition]]]
 ) -> Iterator[Row]:
-    """What a timeline must tell of two states that follow each other; unclean elections are left out."""
+    """What a timeline must tell of two states that follow each other; an unclean election counts as a leader change."""
     for name in before.keys() | after.keys():
         if name not in after:
             yield (Kind.TOPIC_DELETED, name, None, None, None)

@@ -20,7 +20,8 @@ def row(entry: Entry) -> Row:
     assert entry.topic is not None
     if entry.kind in WITHOUT_VALUES:
         return (entry.kind, entry.topic, None, None, None)
-    return (entry.kind, entry.topic, entry.partition, entry.before, entry.after)
+    kind = Kind.LEADER_MOVED if entry.kind is Kind.UNCLEAN_ELECTION else entry.kind
+    return (kind, entry.topic, entry.partition, entry.before, entry.after)
 
 
 @pytest.mark.parametrize("source", [LOG, ZK, POLL])
@@ -44,7 +45,7 @@ def test_every_change_is_told_once_with_what_it_was_and_is(source: SourceName, s
         scripted.wait(random.choice([0.0, 0.1, 1.0, 7.0]))
     scripted.wait(10)
     told = [entry for entry in scripted.told if entry.topic is not None]
-    assert Counter(map(row, (e for e in told if e.kind is not Kind.UNCLEAN_ELECTION))) == expected
+    assert Counter(map(row, told)) == expected
     _check_order(scripted)
 
 

@@ -64,7 +64,7 @@ class BrokerDetails:
                 return (*above, *largest)
         if not found.count:
             return above
-        states = BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded)
+        states = BrokerStates.in_snapshot(snapshot)
         is_cut = is_troubled and found.count >= MOST
         return (*above, *partition_lines(found, states, width, height - len(above), of, is_cut=is_cut))
 

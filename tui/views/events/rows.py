@@ -10,7 +10,7 @@ from typing import Final
 
 from ktui.adapters.timeline.changes import Changes
 from ktui.adapters.timeline.entries import Entry, Part
-from ktui.adapters.timeline.kinds import Kind
+from ktui.adapters.timeline.kinds import UNCLEAN
 from ktui.adapters.timeline.story import Story, TimelineView
 from ktui.frozen import frozen
 from ktui.tui.lists.name_filter import NameFilter
@@ -154,7 +154,7 @@ class EventRows:
     def _entry_row(self, story: Story, number: int) -> Row:
         entry = story.entry(number)
         time = self._time(entry.at, is_observed=entry.is_observed)
-        tone = entry_tone(entry.kind) if entry.kind is Kind.UNCLEAN_ELECTION else Tone.NORMAL
+        tone = entry_tone(entry.kind) if entry.kind in UNCLEAN else Tone.NORMAL
         first, rest = in_two_cells(entry)
         return Row((story.id, number), (time, Run(f"  {first}", tone), Run(rest, tone), Run("")))
 

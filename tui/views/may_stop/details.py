@@ -54,7 +54,7 @@ def partitions_hit(verdict: Verdict, snapshot: ClusterSnapshot, width: int, heig
     if not found or height < LEAST_LISTED:
         return ()
     total = sum(reason.total for reason in reasons)
-    states = BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded)
+    states = BrokerStates.in_snapshot(snapshot)
     means = {
         key: _WOULD[reason.kind]
         for reason in reasons

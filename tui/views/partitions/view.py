@@ -92,7 +92,7 @@ class PartitionTableView(TableView):
             is_descending = False
         self._marks.compare(self._seen(), snapshot.topics)
         look = partitions.PartitionLook(
-            BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded),
+            BrokerStates.in_snapshot(snapshot),
             self._marks.current(),
             rates=self.state.rate_look(self.spark_width, self._seen_keys),
             marks=self.marks,

@@ -107,7 +107,7 @@ def _worst(topic: Topic, states: BrokerStates) -> tuple[Run, Run, str]:
     return (
         Run(CLASS_WORD[which], CLASS_TONE[which]),
         Run(f"{in_sync} of {len(worst.replicas)}"),
-        consequence(worst, which, states),
+        consequence(worst, which, states, topic.name),
     )
 
 

@@ -147,7 +147,8 @@ class ProblemRows:
         if which is None:
             name, why = Run(MOVING_WORD, Tone.MUTED), "planned"
         else:
-            name, why = Run(CLASS_WORD[which], CLASS_TONE[which]), blame(partition, which, self._look.states)
+            name = Run(CLASS_WORD[which], CLASS_TONE[which])
+            why = blame(partition, which, self._look.states, topic.name)
         cells = (
             name,
             Run(safe(topic.name)),

@@ -8,7 +8,7 @@ from typing import ClassVar, Final
 
 from textual import on
 
-from ktui.adapters.problems.model import Problem
+from ktui.adapters.problems.model import Kind, Problem
 from ktui.adapters.typed.durations import duration_ms
 from ktui.tui.actions.command_kinds import NotUnderstood
 from ktui.tui.actions.kinds import helps_at, thing_at
@@ -134,7 +134,7 @@ class ProblemsView(DetailedTableView):
     @property
     def _states(self) -> BrokerStates:
         snapshot = self.state.snapshot
-        return BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded)
+        return BrokerStates.in_snapshot(snapshot)
 
     def show_model(self, model: RowModel) -> None:
         """Rows of one kind never stand under the headings of the other."""
@@ -229,7 +229,9 @@ class ProblemsView(DetailedTableView):
             self.rebuild_from_start()
         elif name == "put-off" and (problem := self._problem) is not None:
             self.state.put_off(problem)
-            if not problem.is_put_off:
+            if not problem.is_put_off and problem.kind is Kind.UNCLEAN_ELECTION:
+                self.post_message(Say("Dismissed until the next unclean election."))
+            elif not problem.is_put_off:
                 self.post_message(Say("Put off until it heals or gets worse. For a time: :not-now 2h"))
         else:
             super().run_command(name)

@@ -3,10 +3,14 @@
 from __future__ import annotations
 
 from collections.abc import Hashable, Sequence
+from heapq import nlargest
+from math import inf
+from operator import attrgetter
 from typing import Final
 
 from ktui.adapters.timeline.changes import Changes
 from ktui.adapters.timeline.entries import Entry
+from ktui.adapters.timeline.kinds import AWAY, UNCLEAN, Kind
 from ktui.adapters.timeline.story import Story, TimelineView
 from ktui.tui.lists.name_filter import NameFilter
 from ktui.tui.lists.slices import Steps
@@ -34,33 +38,38 @@ class HistorySearch:
     def __init__(self, topic: str, name_filter: NameFilter) -> None:
         self._topic = topic
         self._matches = name_filter.matches
-        self._known: dict[Story, tuple[int, ...]] = {}
+        self._known: dict[Story, tuple[tuple[float, int], ...]] = {}
 
     def find(self, view: TimelineView) -> Steps[tuple[FoundStory, ...]]:
-        """Newest first, no more than `MOST`."""
+        """Find the newest `MOST` entries, newest first. Stories overlap in time, so their entries interleave."""
         known, self._known = self._known, {}
-        found: list[FoundStory] = []
-        for count, story in enumerate(reversed(view.stories)):
-            numbers = known.get(story)
-            if numbers is None:
-                numbers = self._numbers(story)
-            self._known[story] = numbers
-            found.extend((story, number) for number in reversed(numbers))
-            if len(found) >= MOST:
+        found: list[tuple[float, int, int, Story]] = []
+        oldest = -inf
+        for count, story in enumerate(sorted(view.stories, key=attrgetter("last_at"), reverse=True)):
+            if story.last_at < oldest:
                 break
+            entries = known.get(story)
+            if entries is None:
+                entries = self._entries(story)
+            self._known[story] = entries
+            found.extend((at, story.id, number, story) for at, number in entries)
+            if len(found) >= 2 * MOST:
+                found = nlargest(MOST, found)
+                oldest = found[-1][0]
             if count % SLICE == SLICE - 1:
                 yield
-        return tuple(found[:MOST])
+        return tuple((story, number) for _, _, number, story in nlargest(MOST, found))
 
-    def _numbers(self, story: Story) -> tuple[int, ...]:
-        numbers: list[int] = []
+    def _entries(self, story: Story) -> tuple[tuple[float, int], ...]:
+        """Return the time and number of each matching entry."""
+        entries: list[tuple[float, int]] = []
         start = 0
         for part in story.parts:
             if part.names_topic(self._topic):
                 rows: Sequence[int] = part.rows_of(self._topic) if isinstance(part, Changes) else (0,)
-                numbers.extend(start + row for row in rows if self._is_wanted(story, start + row))
+                entries.extend((part.at, start + row) for row in rows if self._is_wanted(story, start + row))
             start += part.size
-        return tuple(numbers)
+        return tuple(entries)
 
     def _is_wanted(self, story: Story, number: int) -> bool:
         return self._matches(f"{what_happened(story.entry(number))} {because(story, story.entry(number))}")
@@ -99,4 +108,17 @@ class HistoryRows:
 def because(story: Story, entry: Entry) -> str:
     """The cause in words; nothing where none is known, or where the entry is one itself."""
     head = story.head
-    return title(story) if head is not None and head != entry else ""
+    if head is None or head == entry or entry.kind in UNCLEAN:
+        return ""
+    if head.kind in UNCLEAN:
+        return "unclean election" if Kind.UNCLEAN_ELECTION in story.counts else "possibly unclean election"
+    if head.kind in AWAY and _follows_return(entry, head.broker):
+        return f"broker {head.broker} returned"
+    return title(story)
+
+
+def _follows_return(entry: Entry, broker: int | None) -> bool:
+    """Return whether the entry gives the broker back its leadership or its place in the ISR."""
+    if entry.kind is Kind.ISR_EXPANDED and isinstance(entry.before, tuple) and isinstance(entry.after, tuple):
+        return broker in entry.after and broker not in entry.before
+    return entry.kind is Kind.LEADER_MOVED and entry.after == broker

@@ -111,7 +111,7 @@ class CreateTopicForm(FormScreen):
         if len(command) > most:
             command = f"{command[:most]}…"
         snapshot = self._state.newest
-        states = BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded)
+        states = BrokerStates.in_snapshot(snapshot)
         if states.up is None:
             return command
         is_strict = any_strict(broker.version for broker in snapshot.brokers)

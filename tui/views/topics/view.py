@@ -159,7 +159,7 @@ class TopicsView(DetailedTableView):
             return ()
         state = self.state
         around = Surroundings(
-            BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded),
+            BrokerStates.in_snapshot(snapshot),
             (yield from self._readers.look(state.groups, state.problems, state.connectors)),
             state.groups,
             RateLook(state.rates),

@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.cluster.elections import LeaderCandidates
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.partitions import NOT_LOADED, Partition
 from ktui.tui.cells.partition_cells import BrokerStates, ChangedPart, RecentChanges, blame, changed_parts
@@ -74,7 +75,8 @@ def test_the_parts_that_differ() -> None:
         (partition(0, [1, 3], [1]), PartitionClass.UNDER_REPLICATED, "broker 3 lags"),
         (partition(0, [1]), PartitionClass.UNDER_MIN_ISR, "RF below min ISR"),
         (partition(0, [2, 4], [2], leader=-1), PartitionClass.OFFLINE, "needs broker 2"),
-        (partition(0, [2, 4], [], leader=-1), PartitionClass.OFFLINE, "needs 2 or 4"),
+        (partition(0, [2, 4], [], leader=-1), PartitionClass.OFFLINE, "needs an eligible leader"),
+        (partition(0, [2, 4], [2, 4], leader=-1), PartitionClass.OFFLINE, "needs 2 or 4"),
         (partition(0, [], [], leader=-1), PartitionClass.OFFLINE, "no replica left"),
     ],
 )
@@ -136,3 +138,13 @@ def test_the_first_ten_thousand_of_many_in_short_slices() -> None:
 def test_the_columns_have_a_cell_each() -> None:
     row = partition(0, [1])
     assert len(COLUMNS) == len(partition_row(topic("a", [row]), row, LOOK).cells)
+
+
+@pytest.mark.parametrize(("isr", "eligible", "last_known"), [([2], (), ()), ([], (2,), (3,)), ([], (), (2,))])
+def test_an_offline_partition_does_not_need_a_running_stale_replica(
+    isr: list[int], eligible: tuple[int, ...], last_known: tuple[int, ...]
+) -> None:
+    offline = partition(0, [2, 3], isr, leader=-1)
+    candidates = {"orders": {0: LeaderCandidates(offline.leader_epoch, eligible, last_known)}}
+    why = blame(offline, PartitionClass.OFFLINE, BrokerStates(frozenset({1, 3}), candidates), "orders")
+    assert why == "needs broker 2; 3 is up but out of sync"

@@ -56,7 +56,7 @@ def test_worst_first_and_moving_apart() -> None:
 def test_a_row_says_since_when_and_why() -> None:
     model = ProblemRows(find(TopicMap.of(MIXED)), LOOK)
     assert [plain(cell) for cell in model.row(0).cells] == [
-        "offline", "b", "1", "2✕ 1! 3!", "0/3", "2", "41s", "needs 2, 1 or 3",
+        "offline", "b", "1", "2✕ 1! 3!", "0/3", "2", "41s", "needs an eligible leader",
     ]  # fmt: skip
     assert plain(model.row(1).cells[6]) == "?"
     assert plain(model.row(3).cells[0]) == "being moved"

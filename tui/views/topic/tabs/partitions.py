@@ -48,7 +48,7 @@ class PartitionsTab(TopicTab):
             self.table.set_columns(columns)
         seen_keys = [(topic.name, row) for row in self.table.visible_rows]
         rates = self.state.rate_look(spark_width, lambda: seen_keys)
-        states = BrokerStates.of(snapshot.brokers, is_loaded=snapshot.brokers_loaded)
+        states = BrokerStates.in_snapshot(snapshot)
         look = PartitionLook(
             states,
             self._marks.current(),

@@ -1,0 +1,33 @@
+"""What is known about leader elections: who may be elected without losing records, and where that was not done."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import TypeAlias
+
+from ktui.frozen import frozen
+
+
+@frozen
+class LeaderCandidates:
+    """The replicas outside the ISR that the controller elects without an operator's consent (KIP-966)."""
+
+    leader_epoch: int
+    """The epoch in which this was observed. It says nothing about any other."""
+    eligible: tuple[int, ...]
+    """Eligible leader replicas (ELR): they hold every committed record."""
+    last_known: tuple[int, ...] = ()
+    """The last leader, which is elected when it returns if no eligible replica is left."""
+
+
+@frozen
+class UncleanElection:
+    """The latest election of one partition that may have lost records."""
+
+    seen_at: float
+    is_certain: bool = True
+    """False if the new leader may have rejoined the ISR unseen, just before it was elected."""
+
+
+CandidatesByTopic: TypeAlias = Mapping[str, Mapping[int, LeaderCandidates]]
+UncleanByTopic: TypeAlias = Mapping[str, Mapping[int, UncleanElection]]

@@ -1,0 +1,62 @@
+"""Unclean leader elections. The partition looks healthy afterwards, so the problem is the event and not a state."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from math import inf
+from typing import Final
+
+from ktui.adapters.cluster.elections import UncleanByTopic, UncleanElection
+from ktui.adapters.cluster.problems.partitions import MOST_PARTITIONS, MOST_TOPICS
+from ktui.adapters.problems.limits import OwnLimits
+from ktui.adapters.problems.model import About, Effect, Kind, Problem, Severity
+
+UNATTENDED_S: Final = 900.0
+"""How long an election is listed where nobody can dismiss it. Its alert must end, or it would hide the next one."""
+
+
+class UncleanProblems:
+    """Lists one problem per topic, and recomputes the list only after an election or an expiry."""
+
+    def __init__(self) -> None:
+        self.keep_s = UNATTENDED_S
+        self.changes_at = inf
+        """When the next election expires, in seconds since the epoch."""
+        self._elections: UncleanByTopic | None = None
+        self._problems: Sequence[Problem] = ()
+
+    def current(self, elections: UncleanByTopic, limits: OwnLimits, now: float) -> Sequence[Problem]:
+        if elections is not self._elections or now >= self.changes_at:
+            recent = {
+                topic: {index: one for index, one in partitions.items() if now < one.seen_at + self.keep_s}
+                for topic, partitions in elections.items()
+            }
+            times = (one.seen_at for partitions in recent.values() for one in partitions.values())
+            self.changes_at = min(times, default=inf) + self.keep_s
+            self._elections, self._problems = elections, _problems(recent, limits)
+        return self._problems
+
+
+def _problems(elections: UncleanByTopic, limits: OwnLimits) -> list[Problem]:
+    """Give the most recently affected topics a problem each, and combine the rest into one."""
+    found = [
+        (_of_topic(topic, partitions), partitions) for topic, partitions in elections.items() if partitions
+    ]
+    found = [pair for pair in found if not limits.ignores(pair[0])]
+    found.sort(key=lambda pair: pair[0].since or 0.0, reverse=True)
+    problems = [problem for problem, _ in found[:MOST_TOPICS]]
+    if rest := [one for _, partitions in found[MOST_TOPICS:] for one in partitions.values()]:
+        problems.append(_problem(About(place="*"), rest))
+    return problems
+
+
+def _of_topic(topic: str, partitions: Mapping[int, UncleanElection]) -> Problem:
+    about = About(topic=topic, partitions=tuple(sorted(partitions)[:MOST_PARTITIONS]))
+    return _problem(about, list(partitions.values()))
+
+
+def _problem(about: About, elections: Sequence[UncleanElection]) -> Problem:
+    """Date the problem from its latest election, so that dismissing one election does not hide the next."""
+    severity = Severity.RED if any(one.is_certain for one in elections) else Severity.AMBER
+    since = max(one.seen_at for one in elections)
+    return Problem(Kind.UNCLEAN_ELECTION, about, severity, since, Effect(may_have_lost=len(elections)))

@@ -1,0 +1,110 @@
+"""Polls the eligible leader replicas (ELR, KIP-966), which Metadata responses leave out.
+
+With ELR, an offline partition has an empty ISR, so only DescribeTopicPartitions shows which broker it needs and
+whether its next election is clean. A healthy cluster gets no requests.
+"""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable, Mapping
+from math import inf
+from typing import Final
+
+from ktui.adapters.cluster.elections import CandidatesByTopic, LeaderCandidates
+from ktui.adapters.cluster.events import EligibleLeadersObserved
+from ktui.adapters.cluster.health import PartitionClass
+from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.partitions import partition_at
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.errors import NotSupported
+from ktui.adapters.connections.link import Lane
+from ktui.adapters.polling.poller import Poller, PollState
+from ktui.adapters.requests.topic_partitions import PAGE, describe_partitions_of
+
+PERIOD_S: Final = 1.0
+REFRESH_S: Final = 5.0
+"""How often a topic is described again: a replica stops being eligible if its broker restarts after a crash."""
+TIMEOUT_S: Final = 5.0
+
+
+class EligibleLeadersPoller(Poller):
+    """Describes about one page of partitions per round, starting with the topics that have waited longest."""
+
+    what = "eligible leaders"
+
+    def __init__(self, state: PollState, snapshot: Callable[[], ClusterSnapshot]) -> None:
+        super().__init__(state)
+        self._snapshot = snapshot
+        self._known: CandidatesByTopic = {}
+        self._described: dict[str, tuple[float, bytes]] = {}
+        """By topic: when it was last described, and its partition table at that time."""
+        self._scanned: tuple[TopicMap | None, Mapping[str, Topic]] = (None, {})
+
+    def period_s(self) -> float:
+        return PERIOD_S
+
+    async def ask(self) -> None:
+        if self.state.mode is Mode.ZOOKEEPER:
+            return
+        affected = self._affected_topics()
+        self._described = {name: last for name, last in self._described.items() if name in affected}
+        known = {name: found for name, found in self._known.items() if name in affected}
+        if due := self._due(affected):
+            known |= await self._describe(due)
+        if known != self._known:
+            self._known = known
+            self.state.sink([EligibleLeadersObserved(self.state.stamp(), known)])
+
+    def _affected_topics(self) -> Mapping[str, Topic]:
+        topics = self._snapshot().topics
+        if topics is not self._scanned[0]:
+            chunks = (chunk for chunk in topics.chunks if chunk.health.troubled)
+            found = {topic.name: topic for chunk in chunks for topic in chunk.topics if _is_affected(topic)}
+            self._scanned = topics, found
+        return self._scanned[1]
+
+    def _due(self, affected: Mapping[str, Topic]) -> list[Topic]:
+        def described_at(topic: Topic) -> float:
+            at, table = self._described.get(topic.name, (-inf, b""))
+            return at if table == topic.table else -inf
+
+        due: list[Topic] = []
+        partitions, now = 0, time.monotonic()
+        for topic in sorted(affected.values(), key=described_at):
+            partitions += topic.partition_count
+            if now - described_at(topic) < REFRESH_S or (due and partitions > PAGE):
+                break
+            due.append(topic)
+        return due
+
+    async def _describe(self, topics: list[Topic]) -> CandidatesByTopic:
+        link = self.state.any_broker(Lane.BULK, timeout_s=TIMEOUT_S)
+        try:
+            described = await describe_partitions_of(link, [topic.name for topic in topics])
+        except NotSupported:  # a release without this request has no ELR either
+            described = {}
+        found: dict[str, dict[int, LeaderCandidates]] = {}
+        for topic in topics:
+            self._described[topic.name] = time.monotonic(), topic.table
+            # The response may already show the next election. The earlier candidates are needed to judge it.
+            candidates = dict(self._known.get(topic.name, {}))
+            for row in described.get(topic.name, ()):
+                is_listed = 0 <= row.index < topic.partition_count
+                if is_listed and row.leader_epoch == partition_at(topic.table, row.index).leader_epoch:
+                    candidates.pop(row.index, None)
+                    if row.eligible or row.last_known:
+                        candidates[row.index] = LeaderCandidates(
+                            row.leader_epoch, row.eligible or (), row.last_known
+                        )
+            if candidates or topic.name in self._known:
+                found[topic.name] = candidates
+        return found
+
+
+def _is_affected(topic: Topic) -> bool:
+    """Return whether the next leader of some partition may come from outside the ISR, cleanly or not."""
+    health = topic.health
+    if health.of_class(PartitionClass.OFFLINE):
+        return True
+    return topic.settings.allows_unclean_election and health.of_class(PartitionClass.UNDER_MIN_ISR) > 0

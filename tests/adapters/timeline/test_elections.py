@@ -1,0 +1,192 @@
+"""Which elections count as unclean, and how long they stay a problem."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+from math import inf
+
+import pytest
+
+from ktui.adapters.alerts.book import HEAL_S, SETTLE_S, AlertBook
+from ktui.adapters.alerts.causes import sightings
+from ktui.adapters.cluster.elections import LeaderCandidates
+from ktui.adapters.cluster.events import ClusterIdentified, EligibleLeadersObserved, SettingsChanged
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.problems.partitions import MOST_TOPICS
+from ktui.adapters.cluster.problems.unclean import UNATTENDED_S
+from ktui.adapters.cluster.reducer_memory import Memory
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.live.picture import ClusterPicture
+from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.live.reducer import Reducer
+from ktui.adapters.problems.book import ProblemsView
+from ktui.adapters.problems.limits import OwnLimits
+from ktui.adapters.problems.model import Kind, Problem
+from ktui.adapters.recordings.event_codec import read_event, write_event
+from ktui.adapters.recordings.plain import from_plain, to_plain
+from ktui.adapters.timeline.kinds import OF_LEADERS
+from ktui.tui.console.put_off import PutOff
+from ktui.tui.problems.words import effect_words, what
+from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster
+from tests.adapters.timeline.test_details import one
+
+CLEAN, UNCLEAN, POSSIBLY = "leader-moved", "unclean-election", "possibly-unclean-election"
+
+
+def led_by_2(*, min_isr: int = 2, allows_unclean: bool = False) -> ScriptedCluster:
+    cluster = ScriptedCluster()
+    cluster.load(one(2, (2,), 4, -1))
+    settings = TopicSettings(min_isr, allows_unclean_election=allows_unclean)
+    cluster.tell(SettingsChanged(cluster.stamp(), {"a": settings}))
+    return cluster
+
+
+def change(cluster: ScriptedCluster, leader: int, isr: tuple[int, ...], epoch: int) -> None:
+    cluster.tell(cluster.topics(one(leader, isr, epoch, -1)))
+    cluster.wait(10)
+
+
+def observe(cluster: ScriptedCluster, candidates: LeaderCandidates) -> None:
+    cluster.tell(EligibleLeadersObserved(cluster.stamp(), {"a": {0: candidates}}))
+
+
+def elections(cluster: ScriptedCluster) -> list[str]:
+    return [entry.kind for entry in cluster.told if entry.kind in OF_LEADERS and entry.after is not None]
+
+
+def unclean(view: ProblemsView) -> list[Problem]:
+    return [problem for problem in view.wrong if problem.kind is Kind.UNCLEAN_ELECTION]
+
+
+def problems(cluster: ScriptedCluster, watch: ProblemWatch | None = None) -> ProblemsView:
+    return (watch or ProblemWatch()).look(cluster.reducer.snapshot, now=cluster.now)
+
+
+def elect_uncleanly(cluster: ScriptedCluster, before: int, after: int, epoch: int) -> None:
+    change(cluster, -1, (before,), epoch - 1)
+    change(cluster, after, (after,), epoch)
+    change(cluster, after, (1, 2, 3), epoch)
+
+
+@pytest.mark.parametrize(
+    ("min_isr", "candidates", "leader", "epoch", "expected"),
+    [
+        pytest.param(2, LeaderCandidates(5, (2,), (2,)), 3, 6, UNCLEAN, id="not eligible"),
+        pytest.param(2, LeaderCandidates(5, (2, 3), (2,)), 3, 6, CLEAN, id="eligible"),
+        pytest.param(2, LeaderCandidates(5, (), (2,)), 2, 6, CLEAN, id="last leader"),
+        pytest.param(2, LeaderCandidates(5, (2,), (2,)), 3, 7, CLEAN, id="an election was missed"),
+        pytest.param(2, LeaderCandidates(3, (2,), (2,)), 3, 6, CLEAN, id="ELR of an earlier outage"),
+        pytest.param(2, None, 3, 6, CLEAN, id="ELR unknown"),
+        pytest.param(1, None, 3, 6, UNCLEAN, id="min ISR 1 makes only the last leader eligible"),
+        pytest.param(1, None, 2, 6, CLEAN, id="min ISR 1 and the last leader"),
+    ],
+)
+def test_an_election_after_the_isr_was_emptied(
+    min_isr: int, candidates: LeaderCandidates | None, leader: int, epoch: int, expected: str
+) -> None:
+    cluster = led_by_2(min_isr=min_isr)
+    change(cluster, -1, (), 5)
+    if candidates is not None:
+        observe(cluster, candidates)
+    change(cluster, leader, (leader,), epoch)
+    assert elections(cluster) == [expected]
+    assert [one.severity for one in unclean(problems(cluster))] == (["red"] if expected == UNCLEAN else [])
+
+
+@pytest.mark.parametrize(
+    ("allows_unclean", "eligible", "isr", "expected"),
+    [
+        (False, (), (3,), CLEAN),
+        (True, (), (3,), POSSIBLY),
+        (True, (), (2, 3), CLEAN),
+        (True, (3,), (3,), CLEAN),
+    ],
+)
+def test_polling_may_have_missed_an_isr_expansion(
+    allows_unclean: bool, eligible: tuple[int, ...], isr: tuple[int, ...], expected: str
+) -> None:
+    cluster = led_by_2(allows_unclean=allows_unclean)
+    observe(cluster, LeaderCandidates(4, eligible))
+    change(cluster, 3, isr, 5)
+    assert elections(cluster) == [expected]
+    assert [one.severity for one in unclean(problems(cluster))] == (["amber"] if expected == POSSIBLY else [])
+
+
+@pytest.mark.parametrize(("leader", "is_problem"), [(3, True), (2, False)])
+def test_a_flagged_election_is_a_problem_unless_the_last_leader_won(leader: int, is_problem: bool) -> None:
+    cluster = ScriptedCluster(LOG)
+    cluster.load(one(2, (2,), 4, 8))
+    cluster.tell(cluster.topics(one(-1, (), 5, 9)))
+    cluster.tell(cluster.topics(one(leader, (leader,), 6, 10), unclean=[("a", 0)]))
+    cluster.wait(10)
+    assert elections(cluster) == [UNCLEAN]
+    assert bool(unclean(problems(cluster))) is is_problem
+
+
+def test_the_problem_outlasts_recovery_until_it_is_dismissed_and_returns_with_the_next_election() -> None:
+    cluster, watch, dismissed = led_by_2(), ProblemWatch(), PutOff()
+    watch.unclean.keep_s = inf
+    elect_uncleanly(cluster, 2, 3, 6)
+    cluster.wait(30 * 86_400)
+    (problem,) = unclean(dismissed.of(problems(cluster, watch), "id"))
+    assert what(problem) == "unclean election on a"
+    assert effect_words(problem.effect) == "records may be lost in 1 partition"
+    dismissed.turn(problem, cluster.now)
+    assert not unclean(dismissed.of(problems(cluster, watch), "id"))
+    elect_uncleanly(cluster, 3, 1, 8)
+    assert unclean(dismissed.of(problems(cluster, watch), "id"))
+
+
+def test_the_alert_fires_at_once_and_resolves_by_itself() -> None:
+    cluster, watch, book = led_by_2(), ProblemWatch(), AlertBook("c")
+
+    def news_after(seconds: float) -> list[tuple[str, bool]]:
+        cluster.wait(seconds)
+        picture = ClusterPicture(cluster.reducer.snapshot, problems=problems(cluster, watch))
+        alerts = book.take(sightings(picture, lambda _: {}), lambda *_: True, cluster.now)
+        return [(alert.key, alert.ends_at is None) for alert in alerts]
+
+    for before, after, epoch in ((2, 3, 6), (3, 1, 8)):
+        elect_uncleanly(cluster, before, after, epoch)
+        assert news_after(0) + news_after(SETTLE_S) == [("unclean-election:a", True)]
+        assert watch.changes_at < cluster.now + UNATTENDED_S
+        assert news_after(UNATTENDED_S) + news_after(HEAL_S) == [("unclean-election:a", False)]
+
+
+@pytest.mark.parametrize("how", ["deleted", "recreated", "another cluster"])
+def test_the_problem_ends_with_its_topic(how: str) -> None:
+    cluster = led_by_2()
+    elect_uncleanly(cluster, 2, 3, 6)
+    events = {
+        "deleted": cluster.topics(removed=["a"]),
+        "recreated": cluster.topics(replace(one(1, (1, 2, 3), 0, -1), id=b"x" * 16)),
+        "another cluster": ClusterIdentified(cluster.stamp(), "other", Mode.KRAFT),
+    }
+    cluster.tell(events[how])
+    assert not unclean(problems(cluster))
+
+
+def test_many_topics_share_one_problem_without_the_ignored_ones() -> None:
+    names = [f"t{number}" for number in range(MOST_TOPICS + 3)]
+    cluster, watch = ScriptedCluster(), ProblemWatch()
+    watch.limits = OwnLimits(ignore=(f"unclean-election:{names[-1]}",))
+    cluster.load(*(replace(one(-1, (2,), 5, -1), name=name) for name in names))
+    cluster.tell(cluster.topics(*(replace(one(3, (3,), 6, -1), name=name) for name in names)))
+    found = {problem.key: problem.effect.may_have_lost for problem in unclean(problems(cluster, watch))}
+    assert (len(found), found["unclean-election:*"]) == (MOST_TOPICS + 1, 2)
+
+
+def test_a_replay_can_start_before_or_after_the_election() -> None:
+    def resume(cluster: ScriptedCluster) -> None:
+        memory, blobs = cluster.reducer.memory(), list[bytes]()
+        events = [read_event(write_event(event, blobs), blobs) for event in memory.events]
+        stored = from_plain(to_plain(replace(memory, events=())), Memory)
+        cluster.reducer = Reducer.recalling(replace(stored, events=tuple(filter(None, events))))
+
+    cluster = led_by_2()
+    change(cluster, -1, (), 5)
+    observe(cluster, LeaderCandidates(5, (2,), (2,)))
+    resume(cluster)
+    change(cluster, 3, (3,), 6)
+    resume(cluster)
+    assert [problem.key for problem in unclean(problems(cluster))] == ["unclean-election:a"]

@@ -1,0 +1,63 @@
+"""A topic's history is in time order, and each row names its own cause."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.timeline.entries import Entry
+from ktui.adapters.timeline.story import TimelineView
+from ktui.tui.lists.name_filter import NameFilter
+from ktui.tui.lists.slices import at_once
+from ktui.tui.text.event_words import folded, what_happened
+from ktui.tui.views.events.rows import StorySearch
+from ktui.tui.views.topic import history_rows
+from ktui.tui.views.topic.history_rows import HistorySearch, because
+from tests.adapters.timeline.scripted_cluster import POLL, ScriptedCluster
+from tests.adapters.timeline.test_details import one
+
+
+def history(timeline: TimelineView, topic: str) -> list[tuple[Entry, str]]:
+    """Return the rows of the history tab: each entry with its cause."""
+    found = at_once(HistorySearch(topic, NameFilter()).find(timeline))
+    return [(story.entry(number), because(story, story.entry(number))) for story, number in found]
+
+
+def overlapping_outages() -> TimelineView:
+    """Broker 3 dies, then 2. Broker 3 returns and is elected uncleanly, then 2 returns."""
+    cluster = ScriptedCluster(POLL, Mode.ZOOKEEPER)
+    cluster.load(one(2, (2, 3), 0, -1))
+    for brokers, state in (
+        ((1, 2), one(2, (2,), 1, -1)),
+        ((1,), one(-1, (2,), 2, -1)),
+        ((1, 3), one(-1, (2,), 2, -1)),
+        ((1, 3), one(3, (3,), 3, -1)),
+        ((1, 2, 3), one(3, (3, 2), 3, -1)),
+    ):
+        cluster.wait(30)
+        cluster.tell(cluster.brokers(*brokers), cluster.topics(state))
+    cluster.wait(30)
+    return cluster.reducer.timeline.view
+
+
+def test_overlapping_outages_are_listed_in_time_order_with_their_causes() -> None:
+    assert [(what_happened(entry), cause) for entry, cause in history(overlapping_outages(), "a")] == [
+        ("ISR 3 → 3,2", "broker 2 returned"),
+        ("ISR nobody → 3", "unclean election"),
+        ("ISR 2 → nobody", "unclean election"),
+        ("UNCLEAN leader none → 3  epoch 3", ""),
+        ("leader 2 → none  epoch 2", "broker 2 left"),
+        ("ISR 2,3 → 2", "broker 3 left"),
+    ]
+
+
+def test_the_limit_keeps_the_newest_rows(monkeypatch: pytest.MonkeyPatch) -> None:
+    timeline = overlapping_outages()
+    everything = history(timeline, "a")
+    monkeypatch.setattr(history_rows, "MOST", 2)
+    assert history(timeline, "a") == everything[:2]
+
+
+def test_filtering_events_by_unclean_finds_only_the_election() -> None:
+    shown = at_once(StorySearch(NameFilter("unclean")).choose(overlapping_outages(), ()))
+    assert [folded(story) for story in shown.stories] == ["1 UNCLEAN election: records of a may be lost"]
