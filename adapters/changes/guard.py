@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 from dataclasses import field
 from enum import StrEnum
 
@@ -10,7 +10,7 @@ from ktui.adapters.changes.change import Confirmation, Subject, SubjectKind
 from ktui.adapters.changes.lock import Lock
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.errors import AdapterError, GuardRefused, NotPermitted
-from ktui.adapters.common.topic_patterns import matches
+from ktui.adapters.common.topic_patterns import matches, matches_as_regex
 from ktui.adapters.connections.target import Target
 from ktui.frozen import frozen
 
@@ -92,6 +92,18 @@ class Guard:
     def protecting(self, topic: str) -> str | None:
         """The pattern that protects a topic; None when none does."""
         return next((p for p in self.protected_topics if matches(p, topic)), None)
+
+    def near_misses(self, topics: Iterable[str]) -> Iterator[str]:
+        """Yield a warning for each pattern that would protect one of these topics if it were a regular expression."""
+        unprotected = [name for name in topics if self.protecting(name) is None]
+        for pattern in self.protected_topics:
+            missed = [name for name in unprotected if matches_as_regex(pattern, name)]
+            if missed:
+                names = missed[0] + (f" and {len(missed) - 1:,} more" if len(missed) > 1 else "")
+                yield (
+                    f"The pattern {pattern!r} does not protect {names}: protected_topics takes the wildcards "
+                    "* and ?, not regular expressions. Correct the profile if this change should be refused."
+                )
 
     def _read_only(self) -> Refusal | None:
         if not self.is_read_only:

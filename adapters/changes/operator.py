@@ -122,7 +122,7 @@ class Operator:
             receiver=draft.receiver or identity.receiver,
             facts=draft.facts,
             impact=draft.impact,
-            warnings=draft.warnings,
+            warnings=(*self._guard.near_misses(operation.topics(change)), *draft.warnings),
             undo=draft.undo,
             command=ktui_line(operation.words(change), self._target),
             kafka_command=kafka_line(kafka_words, self._target) if kafka_words else None,

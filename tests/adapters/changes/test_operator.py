@@ -379,3 +379,22 @@ async def test_zookeeper_mode_is_done_when_the_marker_goes(admin: FakeAdmin, ope
     plan = await operator.plan(DeleteTopic("orders"))
     admin.on_change = lambda: asyncio.get_running_loop().call_later(0.01, admin.marked.clear)
     assert (await operator.apply(plan, typed="orders")).is_done
+
+
+@pytest.mark.parametrize(
+    ("patterns", "warns"),
+    [
+        (("orders.*",), True),
+        (("ord.rs",), True),
+        (("orders.?",), True),
+        (("orders.*", "orders"), False),
+        (("payments.*",), False),
+    ],
+)
+async def test_a_plan_warns_of_a_pattern_that_was_meant_as_a_regular_expression(
+    admin: FakeAdmin, operator_of: Make, patterns: tuple[str, ...], warns: bool
+) -> None:
+    admin.put("orders", ((1, 2),))
+    plan = await operator_of(Target(protected_topics=patterns)).plan(DeleteTopic("orders"))
+    warning = f"The pattern {patterns[0]!r} does not protect orders"
+    assert any(each.startswith(warning) for each in plan.warnings) == warns
