@@ -35,6 +35,7 @@ HOLDS_S: Final[Mapping[Kind, float]] = {
     Kind.TASK_FAILED: 60,
     Kind.UNDER_REPLICATED: 300,
     Kind.DISK_FULL: 300,
+    Kind.INTERNAL_TOPIC_MISSING: 300,
     Kind.GROUP_STUCK: 300,
     Kind.GROUP_LOSING_RECORDS: 300,
     Kind.GROUP_BEHIND: 300,
@@ -76,6 +77,7 @@ _FOUND_WITHIN_S: Final[Mapping[str, float]] = {
     Kind.DISK_FULL: growth.LEAST_S + growth.STEP_S + _SPARE_S,
     Kind.MOVE_STUCK: copies.STUCK_S + _SPARE_S,
     Kind.THROTTLE_LEFT: _SPARE_S,
+    Kind.INTERNAL_TOPIC_MISSING: _SPARE_S,
     Kind.CERTIFICATE_ENDS: _SPARE_S,
 }
 """How long a watcher that has just started needs to find these again."""

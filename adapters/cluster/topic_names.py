@@ -11,8 +11,11 @@ from collections.abc import Iterable
 from typing import Final
 
 MAX_LENGTH: Final = 249
+OFFSETS_TOPIC: Final = "__consumer_offsets"
+TRANSACTION_TOPIC: Final = "__transaction_state"
+SHARE_STATE_TOPIC: Final = "__share_group_state"
 INTERNAL_TOPICS: Final = frozenset(
-    {"__consumer_offsets", "__transaction_state", "__share_group_state", "__cluster_metadata"}
+    {OFFSETS_TOPIC, TRANSACTION_TOPIC, SHARE_STATE_TOPIC, "__cluster_metadata"}
 )
 _ILLEGAL: Final = re.compile(r"[^a-zA-Z0-9._-]")
 

@@ -23,6 +23,7 @@ from ktui.adapters.polling.disks import DisksPoller
 from ktui.adapters.polling.each_controller import EachControllerPoller
 from ktui.adapters.polling.eligible_leaders import EligibleLeadersPoller
 from ktui.adapters.polling.head_start import HeadStart
+from ktui.adapters.polling.internal_topics import InternalTopicsPoller
 from ktui.adapters.polling.log_coverage import LogStanding
 from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller, ModePoller, MovesPoller
 from ktui.adapters.polling.poller import Poller, PollState
@@ -103,6 +104,8 @@ class PollSource:
             self._questions.append(self.certificates)
         self.throttles = ThrottlesPoller(self.state, (self.moving, self.topics), self._topic_names)
         self.disks = DisksPoller(self.state)
+        self.internal_topics = InternalTopicsPoller(self.state, self._snapshot)
+        self._questions.append(self.internal_topics)
         if with_log_dirs or counts_hidden:
             self._questions += [self.throttles, self.log_dirs if with_log_dirs else self.disks]
         self._questions += [DefaultsPoller(self.state)] if self.state.target.live_log else []

@@ -9,7 +9,7 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault, Mode
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, BrokerState, ClusterSnapshot, Fault, Mode
 from ktui.adapters.cluster.served import ServedTopics
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer, WrongCluster
 from ktui.adapters.connections.pool import BrokerPool
@@ -97,6 +97,13 @@ class OpenCluster:
         )
         topics = ServedTopics().follow(snapshot.topics, refusing)
         return replace(snapshot, brokers=tuple(brokers), topics=topics)
+
+    async def with_internal_topics(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+        """Add a fault for each internal topic that is missing and cannot be created."""
+        await self._cluster.poll.internal_topics.check()
+        others = (fault for fault in snapshot.faults if fault.what != INTERNAL_TOPIC)
+        found = (fault for fault in self.newest().faults if fault.what == INTERNAL_TOPIC)
+        return replace(snapshot, faults=(*others, *found))
 
     async def _listener_fault(self) -> Fault | None:
         """Wait for the check of the advertised addresses. Other commands can work without them and do not wait."""
@@ -246,6 +253,7 @@ async def open_cluster(
         ahead=ahead,
     )
     made.poll.topics.hidden.counts_at_any_size = at_any_size
+    made.poll.internal_topics.is_on_demand = True
     # A broker thinks about the next question while we take in what was answered before.
     pictures.is_held = lambda: made.poll.settings.has_more_to_ask
     cluster = OpenCluster(made, changed, with_connectors=with_connectors)

@@ -18,6 +18,7 @@ from ktui.adapters.cluster.model import (
 )
 from ktui.adapters.cluster.problems.brokers import away, unreachable
 from ktui.adapters.cluster.problems.controllers import controllers
+from ktui.adapters.cluster.problems.internal_topics import internal_topics
 from ktui.adapters.cluster.problems.moves import moves
 from ktui.adapters.cluster.problems.notes import deletion_waits, leaders_away, one_copy, versions_differ
 from ktui.adapters.cluster.problems.partitions import unexplained
@@ -39,6 +40,7 @@ OF_THE_CLUSTER: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]
     unreachable,
     away,
     storage,
+    internal_topics,
     throttles,
     versions_differ,
     leaders_away,

@@ -7,6 +7,8 @@
 | topics on screen | 1 s, by name |
 | settings of a topic | once, again after 10 min; every 15 s where something is wrong |
 | log directories | 30 s, 2 min where answers are large |
+| settings of missing internal topics | when brokers change, and every 10 min; 30 s while one cannot be created |
+| a new connection to the advertised addresses | 5 s, only while no broker responds there |
 
 A limit of traffic in a profile is kept as a mean: before the next question ktui waits for what it moved
 beyond the limit. Only brokers and the controller are exempt.

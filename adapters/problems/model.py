@@ -30,6 +30,7 @@ class Kind(StrEnum):
     PARTITIONS_OFFLINE = "partitions-offline"
     UNDER_MIN_ISR = "under-min-isr"
     UNCLEAN_ELECTION = "unclean-election"
+    INTERNAL_TOPIC_MISSING = "internal-topic-missing"
     LOG_DIRECTORY_FAILED = "log-directory-failed"
     DISK_FULL = "disk-full"
     GROUP_LOSING_RECORDS = "group-losing-records"
@@ -149,6 +150,8 @@ class Act(StrEnum):
     """`ktui partition reassignments --clear-throttle`."""
     CHECK_LISTENERS = "check-listeners"
     """Fix `advertised.listeners`, or the route to those addresses."""
+    ADD_BROKERS = "add-brokers"
+    """Or lower the replication factor that needs them."""
 
 
 @frozen

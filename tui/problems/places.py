@@ -16,6 +16,7 @@ _BY_KIND: Final[Mapping[Kind, ScreenName]] = {
     Kind.MOVE_STUCK: ScreenName.MOVES,
     Kind.THROTTLE_LEFT: ScreenName.MOVES,
     Kind.CERTIFICATE_ENDS: ScreenName.BROKERS,
+    Kind.INTERNAL_TOPIC_MISSING: ScreenName.BROKERS,
     Kind.VERSIONS_DIFFER: ScreenName.BROKERS,
 }
 

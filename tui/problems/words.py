@@ -100,6 +100,7 @@ _TITLES: Final[Mapping[Kind, Callable[[Problem], str]]] = {
     Kind.UNDER_MIN_ISR: _topic("refuses writes", "more topics refuse writes"),
     Kind.UNDER_REPLICATED: _topic("lacks copies", "more topics lack copies"),
     Kind.UNCLEAN_ELECTION: lambda problem: _unclean_election(problem),
+    Kind.INTERNAL_TOPIC_MISSING: lambda problem: f"{safe(problem.about.place or '')} cannot be created",
     Kind.LOG_DIRECTORY_FAILED: _broker("has lost a disk"),
     Kind.DISK_FULL: lambda problem: _broker(
         "has a disk that is nearly full" if problem.effect.left_s is None else "has a disk that fills up"
@@ -212,6 +213,8 @@ def next_step(problem: Problem) -> NextStep:
             return NextStep(f"start it, or unregister {about.broker}", "unregister")
         case Act.CLEAR_THROTTLE:
             return NextStep("take it off", "clear-throttle")
+        case Act.ADD_BROKERS:
+            return NextStep("add brokers or lower the setting")
         case Act.CHECK_LISTENERS:
             return NextStep("check advertised.listeners")
         case _:

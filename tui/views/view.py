@@ -11,7 +11,7 @@ from textual.containers import Vertical
 from textual.widget import Widget
 from textual.worker import Worker, WorkerState
 
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, Fault
 from ktui.adapters.groups.view import NOTHING, Wanted
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.tui.actions.command_kinds import NotUnderstood
@@ -231,7 +231,9 @@ class View(Vertical):
         """What could not be read, except for what follows from a loss that is reported anyway."""
         snapshot = self.state.snapshot
         follows = OF_CONTROLLER if snapshot.has_no_controller else frozenset()
-        return [fault for fault in snapshot.faults if fault.what not in follows]
+        return [
+            fault for fault in snapshot.faults if fault.what not in follows and fault.what != INTERNAL_TOPIC
+        ]
 
     def show_faults(self) -> None:
         lines = fault_lines(self.faults(), self.state.now(), self.FAULTS_SHOWN)

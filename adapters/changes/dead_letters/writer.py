@@ -9,6 +9,7 @@ import asyncio
 import time
 from collections import Counter
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextlib import suppress
 from datetime import timedelta
 from functools import partial
 from typing import Final, TypeVar
@@ -17,12 +18,16 @@ from ktui.adapters.changes.dead_letters import requests
 from ktui.adapters.changes.dead_letters.choice import Outgoing
 from ktui.adapters.changes.extras import best_effort
 from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext
-from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.cluster.topic_names import TRANSACTION_TOPIC
+from ktui.adapters.common.errors import AdapterError, Refused
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.dead_letters.journal import Written
 from ktui.adapters.dead_letters.logs import TopicLog, retried
+from ktui.adapters.protocol.error_code_list import Code
 from ktui.adapters.records.writing.batch_bytes import ProducerId, batch_bytes
 from ktui.adapters.records.writing.new_records import NewRecord
+from ktui.adapters.requests.describe_cluster import describe_cluster
+from ktui.adapters.requests.internal_topics import uncreatable_message, uncreatable_topics
 
 T = TypeVar("T")
 TRANSACTION_TIMEOUT: Final = timedelta(seconds=30)
@@ -121,12 +126,30 @@ class BatchWriter:
             return await self._admin.at_any(ask, Lane.ADMIN)
         if self._coordinator is None:
             find = partial(requests.coordinator_of, transactional_id=self.transactional_id)
-            self._coordinator = await self._admin.at_any(find)
+            try:
+                self._coordinator = await self._admin.at_any(find)
+            except Refused as error:
+                raise await self._explained(error) from None
         try:
             return await self._admin.at_broker(self._coordinator, ask)
         except AdapterError:
             self._coordinator = None
             raise
+
+    async def _explained(self, error: Refused) -> Refused:
+        """Return a final error with the cause if the transaction log cannot be created, else the same error."""
+        if error.code != Code.COORDINATOR_NOT_AVAILABLE:
+            return error
+        with suppress(AdapterError):
+            brokers = (await self._admin.at_any(describe_cluster)).brokers
+            for broker in [one.id for one in brokers if not one.is_fenced][:1]:
+                find = partial(
+                    uncreatable_topics, broker=broker, broker_count=len(brokers), topics=[TRANSACTION_TOPIC]
+                )
+                for topic, reason in (await self._admin.at_broker(broker, find, Lane.READ)).items():
+                    error = Refused(error.code, error.name, f"{error}. {uncreatable_message(topic, reason)}")
+                    error.is_retriable = False
+        return error
 
     async def _retried(self, ask: Callable[[], Awaitable[T]]) -> T:
         return await retried(ask, self._patience_s)

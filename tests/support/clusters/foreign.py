@@ -72,6 +72,10 @@ class Foreign:
     """Ports of brokers that have one of their own."""
     free_percent: int | None = None
     """Of the disk of each broker; None: nobody may know."""
+    configs: dict[str, str] = field(default_factory=lambda: {"min.insync.replicas": "2"})
+    """The configuration of every topic and broker."""
+    topic_errors: dict[str, int] = field(default_factory=dict)
+    """Error codes for topics that a Metadata request names."""
 
     def __enter__(self) -> Self:
         self._stranger = Stranger(self._serve)
@@ -159,11 +163,16 @@ def _metadata(server: Foreign, request: Any) -> dict[str, Any]:
         "partitions": partitions,
         "topic_authorized_operations": -(2**31),
     }
+    failed = [
+        {**topic, "name": name, "error_code": code, "partitions": []}
+        for name, code in server.topic_errors.items()
+        if name in (asked or ())
+    ]
     return {
         "brokers": server._all_brokers(),
         "cluster_id": CLUSTER_ID,
         "controller_id": 2,
-        "topics": [topic] if asked is None or TOPIC in asked else [],
+        "topics": [topic, *failed] if asked is None or TOPIC in asked else failed,
         "cluster_authorized_operations": -(2**31),
     }
 
@@ -193,7 +202,7 @@ def _list_offsets(server: Foreign, request: Any) -> dict[str, Any]:
 
 
 def _describe_configs(server: Foreign, request: Any) -> dict[str, Any]:
-    configs = [{"name": "min.insync.replicas", "value": "2", "config_source": 5}]
+    configs = [{"name": name, "value": value, "config_source": 5} for name, value in server.configs.items()]
     return {
         "results": [
             {"resource_type": one.resource_type, "resource_name": one.resource_name, "configs": configs}

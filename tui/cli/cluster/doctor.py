@@ -46,7 +46,8 @@ Tell = Callable[[str], None]
 def doctor(target: Target, *, bundle: Path | None, retry_zookeeper: bool = False) -> None:
     """What is installed, whether the cluster can be reached and which step fails, what the principal may do.
 
-    Without an address it looks at the installation only. Exits 0 when all is well, 2 when an address fails.
+    Without an address it looks at the installation only. Exits 0 when all is well, 2 when an address fails,
+    and 1 when consumer groups cannot work because __consumer_offsets cannot be created.
     """
     run_command(lambda: _doctor(target, bundle, retry_zookeeper=retry_zookeeper))
 
@@ -112,6 +113,7 @@ async def _by_zookeeper(target: Target, where: str, tell: Tell) -> Target:
 async def _brokers(target: Target, tell: Tell, *, retry_zookeeper: bool) -> Exit:
     from ktui.adapters.live.checkup import Rights, check_up
     from ktui.tui.cli.cluster.doctor_text import finding_lines
+    from ktui.tui.cli.cluster.doctor_topics import check_topics
 
     is_well = True
     async for finding in check_up(target):
@@ -120,7 +122,7 @@ async def _brokers(target: Target, tell: Tell, *, retry_zookeeper: bool) -> Exit
             tell(line)
         if isinstance(finding, Rights) and finding.cluster_id is not None:
             _report_withheld(finding.cluster_id, tell, retry=retry_zookeeper)
-    return Exit.DONE if is_well else Exit.NO_CONNECTION
+    return await check_topics(target, tell) if is_well else Exit.NO_CONNECTION
 
 
 def _report_withheld(cluster_id: str, tell: Tell, *, retry: bool) -> None:

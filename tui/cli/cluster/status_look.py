@@ -46,6 +46,8 @@ async def look_at(
 
     asking = None if not target.connect else asyncio.create_task(_connectors(target))
     snapshot = await cluster.as_reached(await cluster.snapshot())
+    if snapshot.listener_fault is None:
+        snapshot = await cluster.with_internal_topics(snapshot)
     seen = None if asking is None else await _with_members(await asking, cluster, snapshot, dated)
     connectors = NOT_ASKED if seen is None else seen.view
     groups = EMPTY_GROUPS if groups_s is None else await _groups(cluster, snapshot, groups_s)

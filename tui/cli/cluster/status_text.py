@@ -8,6 +8,7 @@ from itertools import islice
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import (
     CERTIFICATE,
+    INTERNAL_TOPIC,
     THROTTLE,
     Broker,
     BrokerState,
@@ -36,7 +37,9 @@ def status_lines(snapshot: ClusterSnapshot, *, limit: int | None, is_replay: boo
         lines += ["", "NOT COMPLETE: time ran out before all was read"]
     warnings = [fault for fault in snapshot.faults if fault.what == CERTIFICATE]
     left = [fault for fault in snapshot.faults if fault.what == THROTTLE]
-    not_read = [fault for fault in snapshot.faults if fault.what not in (CERTIFICATE, THROTTLE)]
+    not_read = [
+        fault for fault in snapshot.faults if fault.what not in (CERTIFICATE, THROTTLE, INTERNAL_TOPIC)
+    ]
     return [*lines, *_faults("Soon", warnings), *_faults("Left behind", left), *_faults("Not read", not_read)]
 
 

@@ -15,6 +15,7 @@ from ktui.tui.cli.exits import Exit, complain
 from ktui.tui.cli.groups.json import describe_document, list_document
 from ktui.tui.cli.groups.text import describe_lines, list_lines
 from ktui.tui.cli.printing import print_json, print_lines, tell_faults
+from ktui.tui.text.internal_topics import why_no_groups
 from ktui.tui.text.sanitise import safe
 
 
@@ -28,13 +29,16 @@ async def list_groups(target: Target, *, with_lag: bool, as_json: bool) -> int:
         groups = list((await reader.list_all()).values())
         _check(reader, groups)
         details = await reader.details(groups) if with_lag else None
+        why = None if groups else why_no_groups(await cluster.with_internal_topics(snapshot))
     if as_json:
         print_json(list_document(groups, details, reader.faults))
     else:
         print_lines(list_lines(groups, details, is_coloured=takes_colour()))
         tell_faults(reader.faults)
-        if not groups:
+        if not groups and why is None:
             complain("There are no groups, or none that this principal may Describe.")
+    if why is not None:
+        complain(f"There are no groups. {why}")
     return Exit.DONE
 
 
@@ -55,6 +59,7 @@ async def describe_groups(
         _check(reader, groups)
         details = await reader.details(groups, over_s=over_s)
         settings = {} if as_json else await reader.settings_of(details.values())
+        why = None if known else why_no_groups(await cluster.with_internal_topics(snapshot))
     if as_json:
         print_json(describe_document(groups, details, reader.faults))
     else:
@@ -66,6 +71,8 @@ async def describe_groups(
     for name in missing:
         absent = f"There is no group {name}, or this principal may not Describe it."
         complain(safe(offline_group(name) if name in offline else absent))
+    if why is not None:
+        complain(why)
     is_hidden = any(detail.is_partial for detail in details.values())
     return Exit.REFUSED if missing or is_hidden else Exit.DONE
 

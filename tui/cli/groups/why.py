@@ -20,6 +20,7 @@ from ktui.tui.cli.exits import Exit, complain
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.exports.record_json import plain_json
 from ktui.tui.text.formats import age
+from ktui.tui.text.internal_topics import why_no_groups
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.causes.words import (
     TITLES,
@@ -41,7 +42,10 @@ async def why_group(target: Target, name: str, *, most_s: float | None, as_json:
     """Print the causes, or that there is none; refused where a missing right keeps that from being told."""
     longest_s = LONGEST_S if most_s is None else most_s
     async with open_cluster(target) as cluster:
-        with_topics(await cluster.snapshot())
+        snapshot = await cluster.with_internal_topics(with_topics(await cluster.snapshot()))
+        if (why := why_no_groups(snapshot)) is not None:
+            complain(f"Group {safe(name)} cannot start. {why}")
+            return Exit.REFUSED
         inspection = Inspection(cluster.pool, cluster.newest, name, timeout_s=target.timeout_s)
         facts = await inspection.until_settled(
             longest_s, waits=lambda: complain(f"note: watching the group for up to {age(longest_s)}")

@@ -17,8 +17,11 @@ from ktui.adapters.live.checkup import Reached, Rights, reach
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.tui.cli.cluster.doctor_text import finding_lines, guard_lines
 from ktui.tui.profiles.redacted import redacted
+from tests.support.clusters.foreign import Foreign
 from tests.support.network.strangers import closed_port
+from tests.tui.cli.cluster.test_status_all import status as run_with_config
 from tests.tui.cli.test_root import ktui
+from tests.tui.clusters.test_known import profile
 
 
 def test_an_address_that_refuses_is_told_with_its_step_and_what_to_try() -> None:
@@ -114,6 +117,17 @@ def test_what_guards_a_profile_is_told_and_what_guards_less_than_it_seems() -> N
         "  changes    not locked (environment test)"
     ]
     assert not list(guard_lines(Target()))
+
+
+def test_each_pattern_shows_how_many_topics_it_matches(tmp_path: Path) -> None:
+    with Foreign() as server:
+        config = profile("a", server.address, 'protected_topics = ["orders.*", "ord*"]')
+        printed = run_with_config(tmp_path, config, "doctor", "-p", "a").stdout
+    assert (
+        "orders.* matches 0 of 1 visible topic; it is not a regular expression, so it misses orders"
+        in printed
+    )
+    assert "ord* matches 1 of 1 visible topic\n" in printed
 
 
 def test_no_secret_is_left_in_a_redacted_file() -> None:

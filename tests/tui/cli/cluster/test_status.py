@@ -79,7 +79,7 @@ def test_a_cluster_that_died_is_not_shown_as_it_was(
     async def as_reached(told: ClusterSnapshot) -> ClusterSnapshot:
         return told
 
-    cluster.snapshot, cluster.as_reached = snapshot, as_reached
+    cluster.snapshot, cluster.as_reached, cluster.with_internal_topics = snapshot, as_reached, as_reached
     monkeypatch.setattr("ktui.adapters.live.one_round.open_cluster", open_cluster)
     monkeypatch.setattr("ktui.adapters.polling.head_start.head_start", nobody_asked)
     monkeypatch.setattr(status, "run_command", lambda work: asyncio.run(work()))

@@ -1,0 +1,69 @@
+"""Reports internal topics that cannot be created with the brokers that the cluster has."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from math import inf
+from time import monotonic
+from typing import Final
+
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, VERSIONS, ClusterSnapshot, Mode
+from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer
+from ktui.adapters.connections.link import Lane
+from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
+from ktui.adapters.requests.internal_topics import REPLICATION_SETTINGS, uncreatable_topics
+
+PERIOD_S: Final = 2.0
+RECHECK_S: Final = 600.0
+"""The settings change only with a restart."""
+RECHECK_FAULT_S: Final = 30.0
+
+
+class InternalTopicsPoller(Poller):
+    """Sends a request only when the missing internal topics or the brokers change, or the last result is old."""
+
+    what = "internal topic settings"
+
+    def __init__(self, state: PollState, snapshot: Callable[[], ClusterSnapshot]) -> None:
+        super().__init__(state)
+        self._snapshot = snapshot
+        self._checked: tuple[list[str], list[int], int] | None = None
+        self._due_at = -inf
+        self.is_on_demand = False
+        """Set for commands, which call `check` themselves if they need the result."""
+
+    def period_s(self) -> float:
+        return PERIOD_S
+
+    async def ask(self) -> None:
+        if not self.is_on_demand:
+            await self.check()
+
+    async def check(self) -> None:
+        """Update the faults. A principal that may not read the brokers' settings gets none."""
+        snapshot, up = self._snapshot(), self.state.up
+        if not snapshot.is_loaded or not up:
+            return
+        missing = [name for name in REPLICATION_SETTINGS if snapshot.topics.get(name) is None]
+        # A KRaft controller also places replicas on registered brokers that are down.
+        count = len(up) if self.state.mode is Mode.ZOOKEEPER else max(len(up), len(snapshot.brokers))
+        if (missing, up, count) == self._checked and monotonic() < self._due_at:
+            return
+        self._checked = missing, up, count
+        try:
+            reasons = await self._reasons(missing, count) if missing else {}
+        except (ConnectFailed, NoAnswer):
+            self._due_at = monotonic() + RECHECK_FAULT_S
+            return
+        except AdapterError:
+            reasons = {}
+        self._due_at = monotonic() + (RECHECK_FAULT_S if reasons else RECHECK_S)
+        for topic, reason in reasons.items():
+            self.state.failed(INTERNAL_TOPIC, topic, reason)
+        self.state.forget(INTERNAL_TOPIC, reasons)
+
+    async def _reasons(self, missing: list[str], count: int) -> dict[str, str]:
+        silent = self.state.troubled(VERSIONS)
+        broker = min(self.state.nearest_first(self.state.up), key=lambda one: f"broker {one}" in silent)
+        link = self.state.pool.link(broker, Lane.READ, timeout_s=QUICK_S)
+        return await uncreatable_topics(link, broker, count, missing)

@@ -1,0 +1,67 @@
+"""Internal topics that need more replicas than there are brokers."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+
+import pytest
+
+from ktui.adapters.connections.target import Target
+from ktui.adapters.protocol.error_code_list import Code
+from ktui.tui.cli.cluster.doctor import _doctor
+from ktui.tui.cli.cluster.status import _status
+from ktui.tui.cli.groups.reading import list_groups
+from ktui.tui.cli.groups.why import why_group
+from tests.support.clusters.foreign import MISSING, Foreign, refusing
+from tests.support.patience import PATIENCE_S
+
+OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"
+CAUSE = "offsets.topic.replication.factor is 4, but the cluster has 3 brokers"
+
+
+@pytest.fixture
+def server() -> Iterator[Foreign]:
+    with refusing(MISSING) as server:
+        server.configs |= {
+            "offsets.topic.replication.factor": "4",
+            "transaction.state.log.replication.factor": "4",
+        }
+        server.topic_errors |= dict.fromkeys((OFFSETS, TRANSACTIONS), Code.UNKNOWN_TOPIC_OR_PARTITION)
+        yield server
+
+
+def target_of(server: Foreign) -> Target:
+    return Target(bootstrap_servers=(server.address,), timeout_s=PATIENCE_S)
+
+
+@pytest.mark.parametrize(
+    ("factor", "error", "is_problem"),
+    [
+        ("4", Code.UNKNOWN_TOPIC_OR_PARTITION, True),
+        pytest.param("4", Code.INVALID_REPLICATION_FACTOR, True, id="old broker"),
+        pytest.param("4", Code.TOPIC_AUTHORIZATION_FAILED, False, id="hidden by ACLs"),
+        pytest.param("3", Code.UNKNOWN_TOPIC_OR_PARTITION, False, id="enough brokers"),
+    ],
+)
+async def test_status_reports_only_what_is_proven(
+    server: Foreign, capsys: pytest.CaptureFixture[str], factor: str, error: int, is_problem: bool
+) -> None:
+    server.configs["offsets.topic.replication.factor"], server.topic_errors[OFFSETS] = factor, error
+    code = await _status(target_of(server), as_json=True, limit=None, watch_s=None, is_strict=True)
+    severities = {each["key"]: each["severity"] for each in json.loads(capsys.readouterr().out)["wrong"]}
+    assert severities.get(f"internal-topic-missing:{OFFSETS}") == ("red" if is_problem else None)
+    assert severities[f"internal-topic-missing:{TRANSACTIONS}"] == "note"
+    assert code == int(is_problem)
+
+
+async def test_commands_name_the_setting(server: Foreign, capsys: pytest.CaptureFixture[str]) -> None:
+    target = target_of(server)
+    await _status(target, as_json=False, limit=None, watch_s=None)
+    assert CAUSE in capsys.readouterr().out
+    assert await list_groups(target, with_lag=False, as_json=False) == 0
+    assert CAUSE in capsys.readouterr().err
+    assert await why_group(target, "app", most_s=1, as_json=False) == 1
+    assert CAUSE in capsys.readouterr().err
+    assert await _doctor(target, None, retry_zookeeper=False) == 1
+    assert CAUSE in capsys.readouterr().out

@@ -1,0 +1,81 @@
+"""The topic checks of `ktui doctor`: internal topics that cannot be created, and what the profile's patterns match."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import partial
+
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.common.topic_patterns import matches, matches_as_regex
+from ktui.adapters.connections.link import Lane
+from ktui.adapters.connections.pool import BrokerPool
+from ktui.adapters.connections.target import Target
+from ktui.adapters.requests.describe_cluster import describe_cluster
+from ktui.adapters.requests.internal_topics import uncreatable_message, uncreatable_topics
+from ktui.adapters.requests.metadata.decoder import MetadataDecoder, in_steps
+from ktui.adapters.requests.metadata.request import fetch_metadata
+from ktui.tui.cli.colour import takes_colour, toned
+from ktui.tui.cli.exits import Exit
+from ktui.tui.text.formats import counted
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Tone
+
+
+async def check_topics(target: Target, tell: Callable[[str], None]) -> Exit:
+    """Print the results for a cluster that is reachable. Return UNHEALTHY if consumer groups cannot work."""
+    pool = BrokerPool(target.bootstrap_servers, target.security_for_brokers())
+    try:
+        try:
+            reasons = await _uncreatable(pool, target.timeout_s)
+        except AdapterError as error:
+            reasons = {}
+            tell(f"  internal   topics were not checked: {safe(str(error))}")
+        for topic, reason in reasons.items():
+            label, tone = ("problem", Tone.BAD) if topic == OFFSETS_TOPIC else ("note", Tone.NORMAL)
+            tell(
+                toned(f"  {label:<10} {uncreatable_message(topic, reason)}", tone, is_coloured=takes_colour())
+            )
+        if target.protected_topics or target.mask_rules:
+            try:
+                for line in pattern_lines(target, await _topic_names(pool, target.timeout_s)):
+                    tell(line)
+            except AdapterError as error:
+                tell(f"  patterns   the number of matching topics is unknown: {safe(str(error))}")
+    finally:
+        await pool.close()
+    return Exit.UNHEALTHY if OFFSETS_TOPIC in reasons else Exit.DONE
+
+
+def pattern_lines(target: Target, topics: Sequence[str]) -> Iterator[str]:
+    """Yield a line for each pattern with the number of visible topics that it matches."""
+    masked = dict.fromkeys(rule.topic for rule in target.mask_rules)
+    for label, patterns in (("protected", target.protected_topics), ("masked", masked)):
+        for pattern in patterns:
+            matched = set(filter(partial(matches, pattern), topics))
+            missed = sorted(
+                name for name in topics if name not in matched and matches_as_regex(pattern, name)
+            )
+            line = (
+                f"  {label:<10} {pattern} matches {len(matched):,} of {counted(len(topics), 'visible topic')}"
+            )
+            if missed:
+                more = f" and {len(missed) - 1:,} more" if len(missed) > 1 else ""
+                line += f"; it is not a regular expression, so it misses {safe(missed[0])}{more}"
+            tone = Tone.WARN if missed or not matched else Tone.NORMAL
+            yield toned(line, tone, is_coloured=takes_colour())
+
+
+async def _uncreatable(pool: BrokerPool, timeout_s: float) -> Mapping[str, str]:
+    brokers = (await describe_cluster(pool.bootstrap_link(Lane.READ, timeout_s=timeout_s))).brokers
+    pool.learn({broker.id: Address(broker.host, broker.port) for broker in brokers})
+    active = next((broker.id for broker in brokers if not broker.is_fenced), None)
+    if active is None:
+        raise AdapterError("no broker is active")
+    return await uncreatable_topics(pool.link(active, Lane.READ, timeout_s=timeout_s), active, len(brokers))
+
+
+async def _topic_names(pool: BrokerPool, timeout_s: float) -> list[str]:
+    raw = await fetch_metadata(pool.bootstrap_link(Lane.READ, timeout_s=timeout_s), None)
+    return [topic.name for topic in (await in_steps(MetadataDecoder().whole(raw))).changed]

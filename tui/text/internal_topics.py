@@ -1,0 +1,15 @@
+"""Explains that an internal topic cannot be created, wherever that shows as something else."""
+
+from __future__ import annotations
+
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, ClusterSnapshot
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
+from ktui.adapters.requests.internal_topics import uncreatable_message
+
+
+def why_no_groups(snapshot: ClusterSnapshot) -> str | None:
+    """Return why no group can exist, or None if the offsets topic is not known to be the cause."""
+    for fault in snapshot.faults:
+        if (fault.what, fault.where) == (INTERNAL_TOPIC, OFFSETS_TOPIC):
+            return uncreatable_message(OFFSETS_TOPIC, fault.reason)
+    return None
