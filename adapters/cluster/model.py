@@ -13,6 +13,7 @@ from typing import Final
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
+from ktui.adapters.cluster.min_isr import any_strict
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.frozen import frozen
 
@@ -139,6 +140,8 @@ ZOOKEEPER_IS_SILENT: Final = "ZooKeeper does not answer; "
 """How the reason of that fault begins where ZooKeeper answered before."""
 MIN_ISR: Final = "min.insync.replicas"
 """The `what` of the fault that the settings of topics cannot be read."""
+REASSIGNMENTS: Final = "reassignments"
+"""The `what` of the fault that reassignments cannot be listed."""
 VERSIONS: Final = "broker versions"
 """The `what` of the fault that a broker does not answer us, whatever others say of it."""
 THROTTLE: Final = "throttle"
@@ -266,6 +269,17 @@ class ClusterSnapshot:
     def knows_topics(self) -> bool:
         """Whether what is counted of topics is more than what may not be seen."""
         return self.is_loaded and not self.sees_no_topic
+
+    @property
+    def knows_min_isr_counts(self) -> bool:
+        """Return whether the numbers of partitions under and at min ISR are known.
+
+        A full ISR proves that a partition is neither, unless a broker may require more replicas than there are.
+        """
+        is_unread = any(fault.what == MIN_ISR for fault in self.faults)
+        if is_unread and any_strict(broker.version for broker in self.brokers):
+            return False
+        return not self.topics.health.unjudged
 
     @property
     def shares(self) -> Mapping[int, BrokerShare]:

@@ -7,7 +7,6 @@ from math import inf
 from operator import is_
 from typing import Final
 
-from ktui.adapters.cluster.min_isr import any_strict
 from ktui.adapters.cluster.model import (
     MIN_ISR,
     NO_ZOOKEEPER,
@@ -118,18 +117,13 @@ def _not_known(snapshot: ClusterSnapshot) -> Sequence[str]:
         gaps.append("topics")
     elif snapshot.hides_topics:
         gaps.append("some topics")
-    if any(fault.what == MIN_ISR for fault in snapshot.faults) and _needs_min_isr(snapshot):
+    if any(fault.what == MIN_ISR for fault in snapshot.faults) and not snapshot.knows_min_isr_counts:
         gaps.append(MIN_ISR)
     if snapshot.controller is None and not snapshot.has_no_controller:
         gaps.append("controller")
     if snapshot.is_partial:
         gaps.append("what took too long")
     return tuple(dict.fromkeys(gaps))
-
-
-def _needs_min_isr(snapshot: ClusterSnapshot) -> bool:
-    """Where all copies are in sync it tells nothing, unless a broker may ask for more than there are."""
-    return snapshot.topics.health.unjudged > 0 or any_strict(broker.version for broker in snapshot.brokers)
 
 
 def _out_of_reach(snapshot: ClusterSnapshot) -> Iterator[str]:

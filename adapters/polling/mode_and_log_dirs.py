@@ -11,7 +11,7 @@ from time import monotonic
 from typing import Final
 
 from ktui.adapters.cluster.events import ClusterIdentified, LogDirsObserved, MovingChanged, VersionsInferred
-from ktui.adapters.cluster.model import VERSIONS, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import REASSIGNMENTS, VERSIONS, ClusterSnapshot, Mode
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer, NotPermitted
 from ktui.adapters.connections.answer_times import timed
 from ktui.adapters.connections.link import Lane, Link
@@ -42,7 +42,7 @@ OnSizes = Callable[[int, Mapping[str, Mapping[int, int]], float], Awaitable[None
 class MovesPoller(Poller):
     """Which partitions are being reassigned: the controller knows."""
 
-    what = "reassignments"
+    what = REASSIGNMENTS
 
     def __init__(self, state: PollState, snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot) -> None:
         """`snapshot` has what a better source told."""

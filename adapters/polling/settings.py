@@ -40,6 +40,7 @@ BRIEF_LANES: Final = (Lane.BULK, Lane.WHOLE)
 AT_ONCE: Final = 3
 """Questions under way: a broker begins with the next one while we take in what it said."""
 ANSWER_S: Final = 10.0
+_NOT_REPORTED: Final = Refused(0, "NOT_REPORTED", "the server does not report this setting")
 
 
 class SettingsPoller(Poller):
@@ -190,6 +191,7 @@ class SettingsPoller(Poller):
             else:
                 self._refused[name] = refusals[name]
         if told := {name: value for name, value in settings.items() if name in asked}:
+            self._refused |= {name: _NOT_REPORTED for name, value in told.items() if value.min_isr is None}
             self.state.tell(SettingsChanged(self.state.stamp(), told))
 
     def _link(self, lane: Lane) -> Link:

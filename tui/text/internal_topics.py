@@ -13,3 +13,8 @@ def why_no_groups(snapshot: ClusterSnapshot) -> str | None:
         if (fault.what, fault.where) == (INTERNAL_TOPIC, OFFSETS_TOPIC):
             return uncreatable_message(OFFSETS_TOPIC, fault.reason)
     return None
+
+
+def no_groups_hint(problems_key: str) -> str:
+    """Return a line for an empty list of groups that fits 80 columns."""
+    return f"No groups: {OFFSETS_TOPIC} cannot be created. Press {problems_key} for the cause."

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.model import Fault
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, Fault
 from ktui.adapters.groups.view import EMPTY_GROUPS, NOTHING, GroupsView, Wanted
 from ktui.tui.kinds.groups import GroupHere
 from ktui.tui.lists.kept_order import RESORT_S
@@ -242,3 +242,11 @@ async def test_below_a_short_list_stand_the_partitions_of_the_selected_group() -
         await ui.press("j")
         await ui.until(lambda: "─ billing " in ui.text)
         assert "COMMITTED" in ui.text
+
+
+async def test_an_empty_list_points_to_an_offsets_topic_that_cannot_be_created() -> None:
+    fault = Fault(INTERNAL_TOPIC, "__consumer_offsets", "offsets.topic.replication.factor is 4", NOW)
+    async with console(replace(small(), faults=(fault,))) as ui:
+        await ui.press("6")
+        await give(ui, replace(EMPTY_GROUPS, is_listed=True))
+        assert "No groups: __consumer_offsets cannot be created. Press 5 for the cause." in ui.text

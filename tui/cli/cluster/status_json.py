@@ -9,7 +9,7 @@ from typing import Any
 
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.health import SEVERITY, PartitionClass
-from ktui.adapters.cluster.model import Broker, ClusterSnapshot, Fault, QuorumReplica
+from ktui.adapters.cluster.model import REASSIGNMENTS, Broker, ClusterSnapshot, Fault, QuorumReplica
 from ktui.adapters.cluster.partitions import Partition, partition_at
 from ktui.adapters.cluster.topics import Topic
 from ktui.tui.text.times import LATEST_S
@@ -33,7 +33,7 @@ def status_document(snapshot: ClusterSnapshot, *, limit: int | None) -> Json:
         "brokers": [_broker(broker, snapshot) for broker in snapshot.brokers],
         "counts": counts(snapshot),
         "problems": [_problem(snapshot, *problem) for problem in problems],
-        "problems_total": problems_total(snapshot),
+        "problems_total": problems_total(snapshot) if snapshot.knows_topics else None,
         "faults": [*_no_controller(snapshot), *map(_fault, snapshot.faults)],
     }
 
@@ -57,23 +57,24 @@ def iso(instant: float | None) -> str | None:
     return datetime.fromtimestamp(instant, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 
-def counts(snapshot: ClusterSnapshot) -> Json:
-    """Counts by class; null while the topics are not known, the two min-ISR ones while it is not known."""
-    if not snapshot.knows_topics:
-        names = ("topics", "partitions", "offline", "under_min_isr", "at_min_isr", "under_replicated")
-        return dict.fromkeys((*names, "not_preferred_leader", "moving"))
+def counts(snapshot: ClusterSnapshot) -> dict[str, int | None]:
+    """Return the counts of topics and partitions. A count that could not be determined is None, never 0."""
     health = snapshot.topics.health
-    is_judged = not health.unjudged
-    return {
-        "topics": len(snapshot.topics),
-        "partitions": snapshot.topics.partition_count,
-        "offline": health.offline,
-        "under_min_isr": health.under_min_isr if is_judged else None,
-        "at_min_isr": health.at_min_isr if is_judged else None,
-        "under_replicated": health.under_replicated,
-        "not_preferred_leader": health.not_preferred_leader,
-        "moving": health.moving,
+    knows_topics = snapshot.knows_topics
+    knows_states = knows_topics and not health.not_loaded
+    knows_min_isr = knows_states and snapshot.knows_min_isr_counts
+    are_listed = all(fault.what != REASSIGNMENTS for fault in snapshot.faults)
+    found = {
+        "topics": (len(snapshot.topics), knows_topics),
+        "partitions": (snapshot.topics.partition_count, knows_topics),
+        "offline": (health.offline, knows_states or health.offline > 0),
+        "under_min_isr": (health.under_min_isr, knows_min_isr),
+        "at_min_isr": (health.at_min_isr, knows_min_isr),
+        "under_replicated": (health.under_replicated, knows_states or health.under_replicated > 0),
+        "not_preferred_leader": (health.not_preferred_leader, knows_states),
+        "moving": (health.moving, (knows_topics and are_listed) or health.moving > 0),
     }
+    return {name: count if is_known else None for name, (count, is_known) in found.items()}
 
 
 Problem = tuple[Topic, Partition, PartitionClass]

@@ -16,7 +16,7 @@ from ktui.adapters.cluster.model import (
     Fault,
     Mode,
 )
-from ktui.tui.cli.cluster.status_json import Problem, problems_total, worst_first
+from ktui.tui.cli.cluster.status_json import Problem, counts, problems_total, worst_first
 from ktui.tui.text.migration import copied_words, sides_words
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.sources import told_by
@@ -109,15 +109,13 @@ def _partitions(snapshot: ClusterSnapshot) -> Iterator[str]:
     if not snapshot.knows_topics:
         yield "Partitions  not known"
         return
-    health, topics = snapshot.topics.health, snapshot.topics
+    topics = snapshot.topics
     noun = "topic" if len(topics) == 1 else "topics"
     yield f"Partitions  {topics.partition_count} in {len(topics)} {noun}"
-    judged = not health.unjudged
     yield (
-        f"  offline {health.offline}  under min ISR {health.under_min_isr if judged else '?'}"
-        f"  at min ISR {health.at_min_isr if judged else '?'}  under-replicated {health.under_replicated}"
-        f"  not at preferred leader {health.not_preferred_leader}  moving {health.moving}"
-    )
+        "  offline {offline}  under min ISR {under_min_isr}  at min ISR {at_min_isr}"
+        "  under-replicated {under_replicated}  not at preferred leader {not_preferred_leader}  moving {moving}"
+    ).format_map({name: _number(count) for name, count in counts(snapshot).items()})
 
 
 def _problems(snapshot: ClusterSnapshot, limit: int | None) -> Iterator[str]:

@@ -79,9 +79,10 @@ def _offender_or_all(plans: Sequence[Plan], typed: Mapping[str, str | None]) -> 
 def _impact_lines(plan: Plan) -> list[str]:
     impact = plan.impact
     assert impact is not None
+    partitions = "? partitions" if impact.partitions is None else counted(impact.partitions, "partition")
     lines = [
         f"{safe(plan.name)}  id {topic_id_text(impact.topic_id) or '?'}  "
-        f"{counted(impact.partitions or 0, 'partition')}  RF {number(impact.replication_factor)}  "
+        f"{partitions}  RF {number(impact.replication_factor)}  "
         f"size {size_in_words(impact.size_bytes)}  on cluster {safe(plan.cluster_id or '?')}"
     ]
     return lines + [f"  {safe(warning)}" for warning in plan.warnings]

@@ -20,7 +20,7 @@ from ktui.tui.exports.new_files import write_new
 from ktui.tui.kinds.groups import GroupHere
 from ktui.tui.text.chart_data import file_stem
 from ktui.tui.text.formats import counted
-from ktui.tui.text.internal_topics import why_no_groups
+from ktui.tui.text.internal_topics import no_groups_hint, why_no_groups
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.groups import group_rows
 from ktui.tui.views.groups.notes import kept_in
@@ -106,8 +106,8 @@ class GroupView(TabbedView):
         if group is None:
             if not self.state.groups.is_listed:
                 return "Asking the coordinators for their groups…"
-            if (why := why_no_groups(self.state.snapshot)) is not None:
-                return f"There is no group {safe(self.subject)}. {why}"
+            if why_no_groups(self.state.snapshot) is not None:
+                return no_groups_hint(self.state.key("problems"))
             return f"There is no group {safe(self.subject)}, or this principal may not see it."
         is_replay = self.state.player is not None
         if detail is None or (detail.seen is None and detail.parts is None and not detail.reason):

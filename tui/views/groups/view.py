@@ -16,7 +16,7 @@ from ktui.tui.kinds.groups import GroupHere
 from ktui.tui.lists.kept_order import RESORT_S
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import number
-from ktui.tui.text.internal_topics import why_no_groups
+from ktui.tui.text.internal_topics import no_groups_hint, why_no_groups
 from ktui.tui.views.detailed_table import DetailedTableView
 from ktui.tui.views.groups import rows
 from ktui.tui.views.groups.details import GroupLook, group_lines
@@ -125,8 +125,8 @@ class GroupListView(DetailedTableView):
             return super().empty_text(model)
         if view.stale_coordinators:
             return "No group is known; not every broker has told of its groups."
-        if (why := why_no_groups(self.state.snapshot)) is not None:
-            return f"There are no groups. {why}"
+        if why_no_groups(self.state.snapshot) is not None:
+            return no_groups_hint(self.state.key("problems"))
         return "There are no groups, or none that this principal may Describe."
 
     def faults(self) -> Sequence[Fault]:

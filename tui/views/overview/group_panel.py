@@ -6,12 +6,14 @@ from collections.abc import Mapping
 from functools import lru_cache
 from typing import Final
 
+from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.groups.judgement import has_members
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.view import GroupsView, Wanted
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.cells.lag_cells import CATCHES_UP, behind_cell, is_behind, keeps_up
 from ktui.tui.text.formats import counted, number, rate
+from ktui.tui.text.internal_topics import why_no_groups
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.overview.facts import Opens, OverviewFacts
 from ktui.widgets.panels.panel import Panel, PanelRow
@@ -55,9 +57,7 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     view = facts.groups
     title = Run("Consumer groups", Tone.TITLE)
     if not view.listed:
-        missing = "not in the recording" if facts.is_replay else "reading…"
-        words = "None that you may see." if view.is_listed else missing
-        return Panel((title,), rows=(PanelRow((Run(words, Tone.MUTED),), Opens(GROUPS)),))
+        return Panel((title,), rows=(PanelRow((Run(_why_empty(facts), Tone.MUTED),), Opens(GROUPS)),))
     late = behind(view)
     current = (group.name for group in view.listed[:ASKED] if not view.is_stale(group))
     calm = [name for name in current if _keeps_up(view.details.get(name))]
@@ -74,6 +74,16 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         counts = (Run(f" behind {number(len(late))}", Tone.WARN), Run(f" of {count}", Tone.MUTED))
     heads = Run(f"lag{fit('for', _BEHIND + 1, Align.RIGHT)}", Tone.MUTED)
     return Panel((title, *counts), (heads,) if late else (), tuple(shown))
+
+
+def _why_empty(facts: OverviewFacts) -> str:
+    if not facts.groups.is_listed:
+        return "not in the recording" if facts.is_replay else "reading…"
+    if facts.groups.stale_coordinators:
+        return "Unknown: not every broker listed its groups."
+    if why_no_groups(facts.snapshot) is not None:
+        return f"None: {OFFSETS_TOPIC} cannot be created."
+    return "None that you may see."
 
 
 def _unsaid(view: GroupsView) -> str:

@@ -26,6 +26,7 @@ def test_topics_that_may_not_be_seen_are_not_counted_as_none() -> None:
     blind = kraft([], faults=(Fault(*NONE_TOLD, "needs Describe on Topic", NOW),))
     document = status_document(blind, limit=None)
     assert set(document["counts"].values()) == {None}
+    assert document["problems_total"] is None
     assert {broker["replicas"] for broker in document["brokers"]} == {None}
     assert "Partitions  not known" in status_lines(blind, limit=None)
     assert status_document(kraft([]), limit=None)["counts"]["partitions"] == 0

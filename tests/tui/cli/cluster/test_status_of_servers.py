@@ -13,7 +13,7 @@ from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.connections.target import Target
 from ktui.tui.cli.cluster.status import _status
 from ktui.tui.cli.exits import Exit
-from tests.support.clusters.foreign import Foreign, refusing
+from tests.support.clusters.foreign import MISSING, Foreign, refusing
 from tests.support.network.strangers import black_hole
 
 INVALID_REQUEST = 42
@@ -84,3 +84,23 @@ async def test_disks_that_fill_up_are_told_where_brokers_tell_of_them(
     assert text.startswith("3 things are wrong, worst first")
     assert (code, document["not_looked_at"]) == (Exit.DONE, ["groups", "connectors"])
     assert unknown["not_looked_at"] == ["groups", "connectors", "disks"]
+
+
+async def test_reassignments_that_cannot_be_listed_are_not_zero(capsys: pytest.CaptureFixture[str]) -> None:
+    with refusing(MISSING) as server:
+        _, document, text = await status_of(server, capsys)
+    assert (document["counts"]["moving"], document["counts"]["offline"]) == (None, 0)
+    assert "moving ?" in text
+    assert "reassignments (cluster): " in text
+
+
+async def test_a_server_without_min_isr_has_unknown_counts_and_a_reason(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("ktui.adapters.polling.mode_and_log_dirs.release_of", lambda _: "2.6")
+    with refusing(MISSING, configs={}) as server:
+        _, document, text = await status_of(server, capsys)
+    assert (document["counts"]["under_min_isr"], document["counts"]["at_min_isr"]) == (None, None)
+    assert "min.insync.replicas" in document["not_known"]
+    assert "under min ISR ?  at min ISR ?" in text
+    assert "the server does not report this setting" in text

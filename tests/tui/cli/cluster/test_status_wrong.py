@@ -98,7 +98,7 @@ def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
     async def open_cluster(_: Target, **__: object) -> AsyncIterator[SimpleNamespace]:
         yield cluster
 
-    cluster.snapshot, cluster.as_reached = snapshot, as_reached
+    cluster.snapshot, cluster.as_reached, cluster.with_internal_topics = snapshot, as_reached, as_reached
     monkeypatch.setattr(one_round, "open_cluster", open_cluster)
 
 

@@ -51,7 +51,9 @@ def shown(monkeypatch: pytest.MonkeyPatch, members: AnsweringLink) -> dict[str, 
     @asynccontextmanager
     async def open_cluster(target: Target, **_: object) -> AsyncIterator[Any]:
         pool = SimpleNamespace(link=lambda broker, lane, *, timeout_s: members)
-        yield SimpleNamespace(as_reached=as_reached, snapshot=snapshot, silence=None, pool=pool)
+        yield SimpleNamespace(
+            with_internal_topics=as_reached, as_reached=as_reached, snapshot=snapshot, silence=None, pool=pool
+        )
 
     monkeypatch.setattr(one_round, "open_cluster", open_cluster)
     return told

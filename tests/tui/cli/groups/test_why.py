@@ -30,6 +30,9 @@ def facts(monkeypatch: pytest.MonkeyPatch) -> Callable[[GroupFacts], None]:
         async def snapshot(self) -> ClusterSnapshot:
             return ClusterSnapshot(is_loaded=True)
 
+        async def with_internal_topics(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
+            return snapshot
+
         newest = snapshot
 
     @asynccontextmanager

@@ -10,6 +10,7 @@ from textual.geometry import Size
 
 from ktui.adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, Fault, Sizes
 from ktui.adapters.groups.model import GroupDetail, LagStatus
+from ktui.adapters.groups.view import EMPTY_GROUPS
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.problems.book import ProblemBook
 from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity
@@ -352,3 +353,9 @@ def test_what_is_out_of_sync_is_not_called_none_before_the_topics_are_read() -> 
     brokers = (broker(1), broker(2, BrokerState.MISSING, since=NOW - 41))
     shown = lines(broker_panel(facts(kraft([], brokers=brokers, is_loaded=False)), 60, 5))
     assert "✕ 2 b missing 41s" in shown
+
+
+def test_groups_that_could_not_be_listed_are_not_shown_as_none() -> None:
+    groups = replace(EMPTY_GROUPS, is_listed=True, stale_coordinators=frozenset({1}))
+    panel = group_panel(facts(small(), groups=groups), 70, 8)
+    assert lines(panel) == ["Unknown: not every broker listed its groups."]

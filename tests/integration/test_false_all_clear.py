@@ -1,0 +1,52 @@
+"""A real broker that looks healthy in its metadata and cannot serve clients."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import pytest
+
+from ktui.adapters.changes.dead_letters.writer import BatchWriter
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.watch import Patience
+from ktui.adapters.common.addresses import parse_addresses
+from ktui.adapters.common.errors import Refused
+from ktui.adapters.connections.target import Target
+from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.sandbox.spec import HOST, Mode
+from tests.integration.lone_node import LoneNode, lone_node
+from tests.support.patience import PATIENCE_S
+from tests.tui.cli.test_root import ktui
+
+pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+
+KAFKA_DEFAULTS = {"offsets.topic.replication.factor": "3", "transaction.state.log.replication.factor": "3"}
+
+
+@pytest.fixture(scope="module", params=[Mode.KRAFT, Mode.ZOOKEEPER], ids=str)
+def node(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFactory) -> Iterator[LoneNode]:
+    folder = tmp_path_factory.mktemp("node")
+    with lone_node(request.param, folder, KAFKA_DEFAULTS, is_outer_elsewhere=True) as node:
+        yield node
+
+
+def test_status_fails_when_the_advertised_port_is_closed(node: LoneNode) -> None:
+    done = ktui("status", "-b", f"{HOST}:{node.outer_port}", "--timeout", "30")
+    assert done.returncode == 2
+    assert f"advertises {node.outer}" in done.stdout.splitlines()[0]
+
+
+@pytest.mark.parametrize("command", ["status --strict", "doctor", "group why app"])
+def test_commands_say_why_no_group_can_start(node: LoneNode, command: str) -> None:
+    done = ktui(*command.split(), "-b", node.inner, "--timeout", "30")
+    assert done.returncode == 1
+    assert "offsets.topic.replication.factor is 3, but the cluster has 1 broker" in done.stdout + done.stderr
+
+
+async def test_a_transactional_producer_says_why_there_is_no_coordinator(node: LoneNode) -> None:
+    target = Target(bootstrap_servers=parse_addresses(node.inner, "-b"), timeout_s=PATIENCE_S)
+    async with open_cluster(target) as cluster:
+        await cluster.reached()
+        context = ApplyContext(cluster.operator.admin, Patience(), PATIENCE_S, lambda _: None)
+        with pytest.raises(Refused, match=r"transaction\.state\.log\.replication\.factor is 3"):
+            await BatchWriter(context, {}, "ktui-test").start()
