@@ -1,0 +1,32 @@
+"""With both replicas of a partition down, the stale one is never simply to be started."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import Fault
+from tests.integration.real import Real
+from tests.support.clients.independent import wait_until
+from tests.support.patience import PATIENCE_S
+
+pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+
+
+def test_the_replica_that_stopped_last_is_started_first(healed: Sandbox, tmp_path: Path) -> None:
+    real, name = Real.of(healed, tmp_path), "start-order"
+    real.client.create(name, assignment=[[2, 3]])
+    try:
+        for stopped, leader in ((2, 3), (3, -1)):
+            healed.fault(Fault.KILL, f"broker-{stopped}")
+            wait_until(
+                lambda to=leader: real.client.topic(name)[0].leader == to, PATIENCE_S, "the leader changes"
+            )
+        lines = real.ktui("status").stdout.splitlines()
+        stale = next(line for line in lines if "broker 2 is missing" in line or "broker 2 is fenced" in line)
+        assert "start broker 3 first" in stale or "start the broker that stopped last first" in stale
+    finally:
+        healed.up()
+        real.client.delete(name)
