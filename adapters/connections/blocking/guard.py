@@ -11,7 +11,7 @@ from functools import partial
 from typing import Final, NamedTuple, TypeVar
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, BadAnswer, ConnectionBroke, RequestWithheld
+from ktui.adapters.common.errors import AdapterError, BadAnswer, ConnectionBroke, NoAnswer, RequestWithheld
 from ktui.adapters.connections.blocking.broker_view import BrokerView, fetch_view, is_migrating
 from ktui.adapters.connections.blocking.classify import may_block, topic_created_by, was_read_from_zookeeper
 from ktui.adapters.connections.blocking.slots import ClusterSlots, Slot, Unanswered
@@ -29,6 +29,7 @@ DRAIN_S: Final = 2.0
 """How long closing waits for a response. Exiting without it leaves the slot occupied."""
 _LATE_RESPONSE_S: Final = 600.0
 """By default, brokers close a connection that has been idle for this long."""
+_ABORT_S: Final = 0.2
 _BRIEF_WAIT_S: Final = 0.05
 _POLL_S: Final = 0.01
 
@@ -68,7 +69,8 @@ class BlockingGuard:
     def __init__(self, read_registrations: ReadRegistrations | None = None) -> None:
         self.read_registrations = read_registrations
         """Set if the user gave ZooKeeper's address."""
-        self._pending: dict[asyncio.Task[bytes], Permit] = {}
+        self._pending: dict[asyncio.Task[bytes], tuple[Permit, Connection]] = {}
+        self._is_closed = False
 
     async def admit(
         self, connection: Connection, request: RawRequest, deadline: float, *, has_alternatives: bool
@@ -81,29 +83,37 @@ class BlockingGuard:
         if not may_block(connection.versions, request):
             return None
         admission = _Admission(connection, request, deadline, self.read_registrations)
-        return await admission.run(has_alternatives=has_alternatives)
+        permit = await admission.run(has_alternatives=has_alternatives)
+        if permit is not None and self._is_closed:  # nobody would wait for the response
+            permit.slot.write(None)
+            permit.slot.lock.release()
+            raise NoAnswer(f"{connection.address}: the connections were closed")
+        return permit
 
     def send(self, permit: Permit, connection: Connection, request: RawRequest) -> asyncio.Task[bytes]:
         """Send the request in a task that outlives its caller, because a late response frees the slot."""
         task = asyncio.create_task(_exchange(permit, connection, request))
-        self._pending[task] = permit
+        self._pending[task] = permit, connection
         task.add_done_callback(self._release)
         return task
 
     def _release(self, task: asyncio.Task[bytes]) -> None:
-        self._pending.pop(task).slot.lock.release()
+        permit, _ = self._pending.pop(task)
+        permit.slot.lock.release()
         if not task.cancelled():
             task.exception()  # the caller may be gone
 
     async def close(self) -> None:
         """Wait briefly for responses that are not overdue, then abandon the remaining requests."""
-        now = time.time()
-        if expected := [task for task, permit in self._pending.items() if now < permit.request.overdue_at]:
+        self._is_closed, now = True, time.time()
+        if expected := [
+            task for task, (permit, _) in self._pending.items() if now < permit.request.overdue_at
+        ]:
             await asyncio.wait(expected, timeout=DRAIN_S)
-        if remaining := list(self._pending):
-            for task in remaining:
-                task.cancel()
-            await asyncio.wait(remaining)
+        for _, connection in self._pending.values():
+            connection.abort()
+        if self._pending:
+            await asyncio.wait(list(self._pending), timeout=_ABORT_S)
 
 
 async def _exchange(permit: Permit, connection: Connection, request: RawRequest) -> bytes:
@@ -299,5 +309,7 @@ def allow_retry(cluster_id: str | None) -> str:
     if cleared:
         parts.append(f"Requests that need ZooKeeper are allowed again on {name_brokers(cleared)}.")
     if waiting:
-        parts.append(f"Still waiting for {name_brokers(waiting)}: requests resume when ZooKeeper is back.")
+        parts.append(
+            f"A running ktui still waits for {name_brokers(waiting)}. Requests resume with the response."
+        )
     return " ".join(parts) or "No broker has an unanswered request."

@@ -40,6 +40,8 @@ class FileLock:
         self._path = path
         self._in_process = threading.Lock()
         self.descriptor: int | None = None
+        self.is_writable = True
+        """Whether the file could be opened and locked the last time."""
 
     def try_acquire(self) -> bool:
         """Take the lock if it is free. Never waits."""
@@ -54,6 +56,7 @@ class FileLock:
             return False
         except OSError:
             self._close()
+        self.is_writable = self.descriptor is not None
         return True
 
     def release(self) -> None:
@@ -78,15 +81,12 @@ class Slot:
         self.queue = FileLock(path.with_suffix(".queue"))
         """Held by the next sender in line, so that back-to-back requests of one process starve no other."""
         self._path = path
-        self._is_in_memory = False
         self._in_memory: Unanswered | None = None
 
     def read(self) -> Unanswered | None:
         """Return the recorded request. Needs no lock."""
-        if self._in_memory is not None:
-            return self._in_memory
-        if self._is_in_memory and self.lock.descriptor is None:
-            return None
+        if self._in_memory is not None or not self.lock.is_writable:
+            return self._in_memory  # a record in a read-only file could never be cleared
         try:
             with self._path.open("rb") as file:
                 data = file.read(_LARGEST_RECORD)
@@ -96,10 +96,8 @@ class Slot:
 
     def write(self, request: Unanswered | None) -> None:
         """Record a request, or clear the slot. The caller holds the lock."""
-        self._is_in_memory = not self._save(
-            b"" if request is None else json.dumps(request._asdict()).encode()
-        )
-        self._in_memory = request if self._is_in_memory else None
+        is_saved = self._save(b"" if request is None else json.dumps(request._asdict()).encode())
+        self._in_memory = None if is_saved else request
 
     def _save(self, data: bytes) -> bool:
         if self.lock.descriptor is None:

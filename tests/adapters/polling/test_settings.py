@@ -8,11 +8,12 @@ from typing import Any
 import pytest
 
 from ktui.adapters.cluster.events import SettingsChanged
+from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import NoAnswer, NotPermitted, Refused
+from ktui.adapters.common.errors import NoAnswer, NotPermitted, Refused, RequestWithheld
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.polling import settings as module
-from ktui.adapters.polling.settings import AT_ONCE, BATCH, SettingsPoller
+from ktui.adapters.polling.settings import AT_ONCE, BATCH, ZOOKEEPER_BATCH, SettingsPoller
 from ktui.adapters.protocol.error_codes import Code
 from ktui.adapters.protocol.topic_settings import TOPIC_NAMES, topic_settings
 from ktui.adapters.requests.topic_settings import ToldSettings
@@ -79,6 +80,32 @@ async def test_what_matters_goes_first_in_bounded_batches_of_which_some_are_unde
     assert question.all_asked.is_set()
     assert sorted(chain.from_iterable(broker.asked)) == names
     assert broker.keys == {TOPIC_NAMES}
+
+
+async def test_zookeeper_mode_brokers_get_small_batches(broker: Broker) -> None:
+    poll_state, _ = state()
+    poll_state.mode = Mode.ZOOKEEPER
+    poller = SettingsPoller(poll_state)
+    poller.on_names([f"t{i}" for i in range(2 * ZOOKEEPER_BATCH)], [], [])
+    await poller.ask()
+    assert [len(batch) for batch in broker.asked] == [ZOOKEEPER_BATCH] * 2
+
+
+async def test_a_withheld_request_ends_the_round_and_leaves_its_topics_due(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    attempts = []
+
+    async def withhold(link: NowhereLink, names: Sequence[str], keys: Sequence[str]) -> ToldSettings:
+        attempts.append(names)
+        raise RequestWithheld("DescribeConfigs not sent")
+
+    monkeypatch.setattr(module, "fetch_topic_settings", withhold)
+    poller = SettingsPoller(state()[0])
+    poller.on_names([f"t{i}" for i in range(AT_ONCE * BATCH)], [], [])
+    with pytest.raises(RequestWithheld):
+        await poller.ask()
+    assert (len(attempts), poller.left) == (1, AT_ONCE * BATCH)
 
 
 async def test_a_command_asks_only_for_what_says_how_bad_a_problem_is(broker: Broker) -> None:

@@ -7,6 +7,8 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.model import NO_BROKER, Fault
+from ktui.adapters.connections.blocking.guard import unanswered_brokers
+from ktui.adapters.connections.blocking.slots import ClusterSlots, Unanswered
 from tests.tui.builders import NOW, kraft, small, topic, without_broker_2, zookeeper
 from tests.tui.harness import console
 
@@ -90,6 +92,20 @@ async def test_ten_times_the_same_sentence_is_one_toast() -> None:
             await ui.press("r")
         assert ui.feed.refreshes == 10
         assert ui.text.count("Asking the cluster now.") == 1
+
+
+async def test_withheld_requests_are_retried_by_their_command_and_not_by_refresh() -> None:
+    async with console(small()) as ui:
+        cluster_id = ui.app.state.snapshot.cluster_id
+        slot = ClusterSlots(cluster_id).of(1)
+        assert slot.lock.try_acquire()
+        slot.write(Unanswered(sent_at=0, overdue_at=0))
+        slot.lock.release()
+        await ui.press("r")
+        assert unanswered_brokers(cluster_id) == [1]
+        await ui.press("colon", *"retry-zookeeper", "enter")
+        assert unanswered_brokers(cluster_id) == []
+        assert "Requests that need ZooKeeper are allowed" in ui.text
 
 
 async def test_what_a_key_did_takes_the_place_of_what_the_key_before_did() -> None:

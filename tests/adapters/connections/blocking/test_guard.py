@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import asyncio
+import errno
+import os
 import sys
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager, suppress
@@ -198,7 +200,7 @@ async def test_the_late_response_frees_the_broker(monkeypatch: pytest.MonkeyPatc
             await describe(pool.link(1, Lane.BULK, timeout_s=0.5))
         with pytest.raises(RequestWithheld, match="ZooKeeper may be down"):
             await describe(link_to(pool, lane=Lane.WHOLE))
-        assert allow_retry(CLUSTER_ID).startswith("Still waiting for broker 1")
+        assert allow_retry(CLUSTER_ID).startswith("A running ktui still waits for broker 1")
         cluster.zookeeper_up.set()
         await until(lambda: not unanswered_brokers(CLUSTER_ID))
         await describe(link_to(pool))
@@ -211,6 +213,17 @@ async def test_closing_waits_for_a_response_on_its_way(monkeypatch: pytest.Monke
             await give_up_on(cluster, link_to(pool))
             asyncio.get_running_loop().call_later(0.05, cluster.zookeeper_up.set)
         assert unanswered_brokers(CLUSTER_ID) == []
+
+
+async def test_closing_fails_an_open_request_instead_of_cancelling_it() -> None:
+    async with stub_cluster() as cluster:
+        cluster.zookeeper_up.clear()
+        async with pool_for(cluster) as pool:
+            request = asyncio.create_task(describe(link_to(pool)))
+            await until(lambda: cluster.blocked[1])
+        with pytest.raises(NoAnswer):
+            await request
+        assert unanswered_brokers(CLUSTER_ID) == [1]
 
 
 async def test_a_deliberate_retry_allows_one_more_request() -> None:
@@ -314,6 +327,17 @@ async def test_the_limit_holds_per_process_without_a_writable_state_directory(st
             await describe(link_to(pool))
         cluster.zookeeper_up.set()
         allow_retry(CLUSTER_ID)
+        await describe(link_to(pool))
+
+
+async def test_a_record_that_cannot_be_cleared_is_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
+    def refuse(*_: object) -> int:
+        raise OSError(errno.EROFS, "Read-only file system")
+
+    async with stub_cluster() as cluster, pool_for(cluster) as pool:
+        await abandon_request(cluster)
+        cluster.zookeeper_up.set()
+        monkeypatch.setattr(os, "open", refuse)
         await describe(link_to(pool))
 
 
