@@ -95,7 +95,7 @@ def test_brokers_keep_serving(
     read_configs = ("config", "get", "--topic", TOPIC, *address)
     most_seen = runs = 0
     with WatchProcess(tmp_path, *address), Terminal(ktui(*address), env=state) as console:
-        console.wait_for(TOPIC, PATIENCE_S)
+        console.wait_for("2/2 brokers", PATIENCE_S)
         assert run(state, *read_configs).returncode == 0
         sandbox.fault(Fault.KILL, "zookeeper-1")
         end = time.monotonic() + 60 * MINUTES
