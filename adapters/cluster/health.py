@@ -55,6 +55,8 @@ class Health:
     not_loaded: int = 0
     troubled: int = 0
     """Partitions of any class but OK, each once."""
+    without_replicas: int = 0
+    """Partitions for which the server returns no replica list, so that their ISR is unknown."""
 
     @property
     def worst(self) -> PartitionClass:
@@ -161,6 +163,7 @@ def _judged(leader: int, replicas_number: int, isr_number: int, min_isr: int | N
             at_min_isr=int(which is PartitionClass.AT_MIN_ISR),
             under_replicated=int(short),
             unjudged=int(short and min_isr is None and leader != NO_LEADER),
+            without_replicas=int(not replicas),
             troubled=int(which is not PartitionClass.OK),
             not_preferred_leader=int(leader != NO_LEADER and bool(replicas) and leader != replicas[0]),
         )

@@ -282,6 +282,11 @@ class ClusterSnapshot:
         return not self.topics.health.unjudged
 
     @property
+    def knows_replicas(self) -> bool:
+        """Whether the replica counts in `shares` are complete. Some servers return only leaders."""
+        return self.knows_topics and not self.topics.health.without_replicas
+
+    @property
     def shares(self) -> Mapping[int, BrokerShare]:
         return self.topics.shares
 

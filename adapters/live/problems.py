@@ -117,6 +117,8 @@ def _not_known(snapshot: ClusterSnapshot) -> Sequence[str]:
         gaps.append("topics")
     elif snapshot.hides_topics:
         gaps.append("some topics")
+    if snapshot.topics.health.without_replicas:
+        gaps.append("replicas")
     if any(fault.what == MIN_ISR for fault in snapshot.faults) and not snapshot.knows_min_isr_counts:
         gaps.append(MIN_ISR)
     if snapshot.controller is None and not snapshot.has_no_controller:

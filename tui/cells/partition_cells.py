@@ -88,7 +88,7 @@ def leader_cell(partition: Partition, changed: frozenset[ChangedPart] = frozense
 
 def replicas_cell(partition: Partition, states: BrokerStates) -> Cell:
     """`1 2✕ 3!` in the order of assignment; all in sync is grey."""
-    if not partition.is_loaded:
+    if not partition.is_loaded or not partition.replicas:
         return Run(UNKNOWN, Tone.MUTED)
     runs: list[Run] = []
     for position, broker in enumerate(partition.replicas):
@@ -104,7 +104,7 @@ def replicas_cell(partition: Partition, states: BrokerStates) -> Cell:
 
 def isr_cell(partition: Partition, changed: frozenset[ChangedPart] = frozenset()) -> Run:
     """`2/3`: replicas in sync of all."""
-    if not partition.is_loaded:
+    if not partition.is_loaded or not partition.replicas:
         return Run(UNKNOWN, Tone.MUTED)
     short = len(partition.isr) < len(partition.replicas)
     tone = Tone.WARN if short else Tone.MUTED

@@ -89,9 +89,10 @@ def _line(topic: Topic, index: int, states: BrokerStates, width: int, means: str
         class_run(which),
     )
     tone = Tone.NORMAL if width >= WIDE else CLASS_TONE[which]
+    otherwise = "in sync" if partition.replicas else "replicas unknown"
     return (
         *_row(cells, width),
-        Run(means or consequence(partition, which, states, topic.name) or "in sync", tone),
+        Run(means or consequence(partition, which, states, topic.name) or otherwise, tone),
     )
 
 

@@ -25,7 +25,12 @@ def calm_sentence(
         return f"Nothing is seen to be wrong; {counted(health.not_loaded, 'partition')} not read yet."
     topics = counted(len(snapshot.topics), "topic")
     partitions = counted(snapshot.topics.partition_count, "partition")
-    known = f"{topics}, {partitions}, all in sync." if snapshot.topics else "there are no topics yet."
+    replication = (
+        f"{number(health.without_replicas)} without a replica list"
+        if health.without_replicas
+        else "all in sync"
+    )
+    known = f"{topics}, {partitions}, {replication}." if snapshot.topics else "there are no topics yet."
     if left := put_off(problems):
         more = f" and {number(len(left) - 1)} more" if len(left) > 1 else ""
         missing = f" Not known: {gaps(problems)}." if problems.not_known else ""
@@ -33,7 +38,7 @@ def calm_sentence(
     if problems.not_known:
         missing = gaps(problems)
         return f"Nothing is seen to be wrong, as far as known. Not known: {missing}. {known[0].upper()}{known[1:]}"
-    if strayed := health.not_preferred_leader:
+    if (strayed := health.not_preferred_leader) and not health.without_replicas:
         places = "leader is not where it" if strayed == 1 else "leaders are not where they"
         advice = "" if elect_key is None else f": press {elect_key}"
         return f"All in sync, but {strayed:,} {places} should be{advice}."

@@ -67,6 +67,8 @@ def health_run(health: Health) -> Run:
         return Run(f"{CLASS_WORD[worst]} {health.of_class(worst):,}", CLASS_TONE[worst])
     if health.not_loaded:
         return Run(f"{NOT_LOADED_WORD} {health.not_loaded:,}", Tone.MUTED)
+    if health.without_replicas:
+        return Run("ISR unknown", Tone.MUTED)
     if health.moving:
         return Run(f"ok, moving {health.moving:,}", Tone.MUTED)
     return Run("ok", Tone.MUTED)

@@ -168,6 +168,6 @@ def _broker(broker: Broker, snapshot: ClusterSnapshot) -> Json:
         "state": str(broker.state),
         "version": broker.version,
         "leaders": share.leaders if share else None,
-        "replicas": share.replicas if share else None,
-        "in_sync": share.in_sync if share else None,
+        "replicas": share.replicas if share and snapshot.knows_replicas else None,
+        "in_sync": share.in_sync if share and snapshot.knows_replicas else None,
     }

@@ -89,8 +89,9 @@ def _brokers(snapshot: ClusterSnapshot) -> Iterator[str]:
     width = max((len(_address(broker)) for broker in snapshot.brokers), default=0)
     for broker in snapshot.brokers:
         share = snapshot.shares.get(broker.id, BrokerShare())
+        replicas, in_sync = (share.replicas, share.in_sync) if snapshot.knows_replicas else ("?", "?")
         numbers = (
-            f"leaders {share.leaders:>6}  replicas {share.replicas:>6}  in sync {share.in_sync:>6}"
+            f"leaders {share.leaders:>6}  replicas {replicas:>6}  in sync {in_sync:>6}"
             if snapshot.knows_topics
             else "partitions not known"
         )

@@ -238,8 +238,8 @@ def _share_cells(snapshot: ClusterSnapshot, broker: Broker, leaders: _Leaders, b
     part = share.leaders / leaders.all if leaders.all else 0.0
     return (
         (*share_bar(part, bar), Run(f"{number(share.leaders):>7}")),
-        Run(number(share.replicas)),
-        Run(number(out), Tone.WARN if out else Tone.MUTED),
+        Run(number(share.replicas) if snapshot.knows_replicas else UNKNOWN),
+        Run(number(out) if snapshot.knows_replicas else UNKNOWN, Tone.WARN if out else Tone.MUTED),
         Run(skew, Tone.MUTED),
     )
 

@@ -301,6 +301,8 @@ class BrokerView(PartitionTableView):
                 PartitionQuestion.LEADERS: "This broker leads no partition.",
                 PartitionQuestion.OUT_OF_SYNC: "Every replica on this broker is in sync.",
             }
+            if snapshot.topics.health.without_replicas and self._ask is not PartitionQuestion.LEADERS:
+                return "Replicas are unknown: the server does not list them."
             return nothing[self._ask]
         return super().empty_text(model)
 

@@ -90,6 +90,8 @@ def _all_in_sync(topic: Topic) -> str:
     health = topic.health
     if health.not_loaded:
         return f"{counted(health.not_loaded, 'partition')} not read yet"
+    if health.without_replicas:
+        return f"the server lists no replicas for {counted(health.without_replicas, 'partition')}"
     words = "every partition has a leader and all replicas in sync"
     if health.not_preferred_leader:
         words += f"; {health.not_preferred_leader:,} not led by the preferred replica"

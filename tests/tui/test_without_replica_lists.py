@@ -1,0 +1,28 @@
+"""Servers such as Event Hubs return a leader for each partition, but no replicas and no ISR."""
+
+from __future__ import annotations
+
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.live.problems import ProblemWatch
+from ktui.tui.cells.partition_cells import isr_cell
+from ktui.tui.problems.calm import calm_sentence
+from ktui.tui.text.words import health_run
+from tests.tui.builders import NOW, kraft, partition, topic
+
+
+def snapshot() -> ClusterSnapshot:
+    return kraft([topic("orders", [partition(index, (), leader=1) for index in range(3)])])
+
+
+def test_leaders_are_counted_by_the_leader_field() -> None:
+    assert {broker: share.leaders for broker, share in snapshot().shares.items()} == {1: 3}
+
+
+def test_the_partitions_are_not_called_in_sync() -> None:
+    assert "in sync" not in calm_sentence(snapshot())
+    assert health_run(snapshot().topics.health).text == "ISR unknown"
+    assert isr_cell(partition(0, (), leader=1)).text == "?"
+
+
+def test_replication_is_listed_as_unknown() -> None:
+    assert "replicas" in ProblemWatch().look(snapshot(), now=NOW).not_known
