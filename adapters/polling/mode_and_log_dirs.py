@@ -74,7 +74,8 @@ class MovesPoller(Poller):
     async def _link_to_controller(self) -> Link:
         """KRaft brokers forward the question; a ZooKeeper-mode broker answers it only as the controller."""
         await self.state.is_oriented.wait()
-        if self.state.mode is not Mode.ZOOKEEPER:
+        # Named controllers mean a migration, in which ZooKeeper-mode brokers forward the request too.
+        if self.state.mode is not Mode.ZOOKEEPER or self.state.target.bootstrap_controllers:
             return self.state.any_broker(Lane.FORWARD)
         await self.state.is_controller_told.wait()
         if self.state.controller_id is None:
