@@ -21,6 +21,7 @@ from ktui.adapters.timeline.timeline import Timeline
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.operator import Operator
+    from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 GRACE_S: Final = 0.5
 """A question that runs into its own time-out has then said which address it was, and at which step."""
@@ -46,6 +47,10 @@ class OpenCluster:
     @property
     def pool(self) -> BrokerPool:
         return self._cluster.pool
+
+    @property
+    def zookeeper(self) -> ZooKeeperSource | None:
+        return self._cluster.zookeeper
 
     @property
     def operator(self) -> Operator:

@@ -6,15 +6,15 @@ By name it answers that a right is missing, also where no such topic is; brokers
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Collection
+from collections.abc import Callable, Collection, Iterable
 from contextlib import suppress
 from math import inf
 from time import monotonic
 from typing import Final
 
 from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD
-from ktui.adapters.common.errors import AdapterError, NotPermitted
-from ktui.adapters.connections.link import Lane
+from ktui.adapters.common.errors import AdapterError, NotPermitted, NotSupported
+from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.polling.poller import QUICK_S, PollState
 from ktui.adapters.requests.log_dirs import describe_log_dirs
 from ktui.adapters.requests.metadata.missing import MissingNames, missing_names
@@ -31,6 +31,33 @@ _RIGHT: Final = "needs Describe on Topic"
 _MAYBE_MORE: Final = "needs Describe on Cluster to tell whether there are more topics"
 
 
+async def unlisted_names(on_disks: Iterable[Collection[str]], listed: Collection[str]) -> set[str]:
+    """Return the topics that have a log directory but are not among those that Metadata `listed`."""
+    names: set[str] = set()
+    for on_disk in on_disks:
+        names.update(name for name in on_disk if name not in listed)
+        await asyncio.sleep(0)  # a large cluster has half a million such names
+    names.discard(_NO_TOPIC)
+    return names
+
+
+async def sort_missing(link: Callable[[], Link], names: Collection[str]) -> MissingNames:
+    """Request these topics by name to learn which are deleted and which are hidden. Raises AdapterError."""
+    found, rest = MissingNames(), sorted(names)
+    for start in range(0, len(rest), NAMES_AT_ONCE):
+        piece = await missing_names(link(), rest[start : start + NAMES_AT_ONCE])
+        found.gone += piece.gone
+        found.hidden += piece.hidden
+    return found
+
+
+def hidden_count(hidden: int, *, is_any: bool) -> str:
+    """Name the missing permission and the number of hidden topics. `is_any`: some topic is visible."""
+    noun = "topic" if hidden == 1 else "topics"
+    more = f"{hidden:,} more {noun}" if is_any else f"the {hidden:,} {noun} that there are"
+    return f"{_RIGHT} of {more}"
+
+
 class HiddenTopics:
     """What we know of topics that we may not describe; reported as a fault, with their number."""
 
@@ -43,17 +70,12 @@ class HiddenTopics:
         self._asks_disks = asks_disks
         self._looked_at = -inf
         self._was_any: bool | None = None
+        self._failures: dict[int, AdapterError] = {}
+        """By broker, why it did not list its replicas in the current count."""
 
     async def sort_out(self, names: Collection[str]) -> MissingNames:
         """Whether topics are gone or only hidden, by asking for them; AdapterError leaves that open."""
-        found, rest = MissingNames(), sorted(names)
-        for start in range(0, len(rest), NAMES_AT_ONCE):
-            piece = await missing_names(
-                self._state.any_broker(Lane.READ), rest[start : start + NAMES_AT_ONCE]
-            )
-            found.gone += piece.gone
-            found.hidden += piece.hidden
-        return found
+        return await sort_missing(lambda: self._state.any_broker(Lane.READ), names)
 
     async def look(self, told: Collection[str], answer_bytes: int) -> None:
         """Count those that disks name and no answer does; `told` are the names that answers have told."""
@@ -66,6 +88,7 @@ class HiddenTopics:
                 await self._state.is_oriented.wait()
         is_large = answer_bytes >= SMALL_BYTES
         may_ask = not is_any or (self._asks_disks and not is_large)
+        self._failures = {}
         try:
             if is_large and self.counts_at_any_size:
                 await self._note_disks()
@@ -75,7 +98,24 @@ class HiddenTopics:
         except AdapterError:
             return  # who answers nothing now is told elsewhere
         else:
-            self._tell(is_any, len(self.names) if may_ask or self._state.may_see_disks else None)
+            if not self.names and (gap := self._gap()) is not None:
+                self._tell(is_any, None, gap)
+            else:
+                self._tell(is_any, len(self.names) if may_ask or self._state.may_see_disks else None)
+
+    def _gap(self) -> str | None:
+        """Explain why a count of zero proves nothing.
+
+        Unless every topic matters, one broker's listing is enough: a silent broker is reported as a fault of its own.
+        """
+        failures = self._failures
+        if not self.counts_at_any_size:
+            failures = {broker: why for broker, why in failures.items() if not isinstance(why, NotSupported)}
+            if len(failures) < len(self._state.up):
+                return None
+        return next(
+            (f"broker {broker} did not list its replicas: {why}" for broker, why in failures.items()), None
+        )
 
     async def look_again(self, told: Collection[str], answer_bytes: int) -> None:
         """Count again at once, if we counted before: disks may have answered or refused since."""
@@ -84,11 +124,7 @@ class HiddenTopics:
             await self.look(told, answer_bytes)
 
     async def _find(self, told: Collection[str], *, may_ask: bool) -> None:
-        untold: set[str] = set()
-        for on_disk in await self._names_on_disk(may_ask=may_ask):
-            untold.update(name for name in on_disk if name not in told)
-            await asyncio.sleep(0)  # a large cluster has half a million such names
-        untold.discard(_NO_TOPIC)
+        untold = await unlisted_names(await self._names_on_disk(may_ask=may_ask), told)
         self.names &= untold
         self.names.update((await self.sort_out(untold - self.names)).hidden)
 
@@ -115,17 +151,18 @@ class HiddenTopics:
             return (await describe_log_dirs(link)).replica_bytes.keys()
         except NotPermitted:
             raise
-        except AdapterError:
-            return ()  # silent, or of a kind that does not tell
+        except AdapterError as error:
+            self._failures[broker] = error
+            return ()
 
-    def _tell(self, is_any: bool, hidden: int | None) -> None:
-        """None: whether there are any is not known."""
+    def _tell(self, is_any: bool, hidden: int | None, gap: str | None = None) -> None:
+        """Report the count. None is unknown, because of `gap` or else for lack of a permission."""
         where, other = (HIDDEN, NONE_TOLD) if is_any else (NONE_TOLD, HIDDEN)
         self._state.works(*other)
         if hidden:
-            noun = "topic" if hidden == 1 else "topics"
-            more = f"{hidden:,} more {noun}" if is_any else f"the {hidden:,} {noun} that there are"
-            self._state.failed(*where, f"{_RIGHT} of {more}")
+            self._state.failed(*where, hidden_count(hidden, is_any=is_any))
+        elif gap is not None:
+            self._state.failed(*where, gap)
         elif hidden is None:
             self._state.failed(*where, _MAYBE_MORE if is_any else f"{_RIGHT}, if there is any")
         else:

@@ -24,6 +24,8 @@ class ApiVersions:
     """The level of each feature; empty while the epoch is not known, when the levels mean nothing."""
     finalized_epoch: int | None = None
     """In KRaft mode an offset of the metadata log, moved by its idle records too."""
+    is_migrating: bool = False
+    """Whether the node has `zookeeper.metadata.migration.enable` set (ZkMigrationReady, KIP-866)."""
 
 
 async def api_versions(link: Link) -> ApiVersions:
@@ -45,4 +47,5 @@ async def api_versions(link: Link) -> ApiVersions:
         if epoch >= 0
         else {},
         epoch if epoch >= 0 else None,
+        bool(getattr(answer, "zk_migration_ready", False)),
     )

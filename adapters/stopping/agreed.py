@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from array import array
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from functools import reduce
 from typing import Final
 
@@ -23,6 +23,11 @@ class Told:
         """Topics of which the broker says something else than the one before it."""
         for state in changed:
             self._states.setdefault(state.name, []).append(state)
+
+    @property
+    def names(self) -> Collection[str]:
+        """The topics that any broker returned."""
+        return self._states.keys()
 
     def put_on(self, topics: TopicMap) -> TopicMap:
         """The same topics with only those copies in sync that are so for all brokers; new topics are among them."""

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Callable, Collection, Mapping
+from collections.abc import Callable, Collection
 from dataclasses import replace
-from typing import Any, Final
+from typing import Final
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.common.errors import AdapterError, NoAnswer, NotPermitted, NotSupported
@@ -21,7 +21,9 @@ from ktui.adapters.stopping.catching_up import Gaps, measure, with_pace
 from ktui.adapters.stopping.eligible import ask_eligible, with_eligible
 from ktui.adapters.stopping.judge import judge
 from ktui.adapters.stopping.majority import CONTROLLERS_UNSEEN
-from ktui.adapters.stopping.model import Judgement, Role, Verdict
+from ktui.adapters.stopping.model import Judgement, Role, Unseen, Verdict
+from ktui.adapters.stopping.preconditions import unverified
+from ktui.adapters.stopping.probes import Probes
 
 LOOK_AGAIN_S: Final = 2.5
 """Longer than a controller may be silent before it no longer counts."""
@@ -31,6 +33,7 @@ ASKED_AT_ONCE: Final = 4
 """Their answers may have megabytes."""
 QUORUM_S: Final = 3.0
 """A broker holds the question while there is no leader."""
+_MIGRATION_HINT: Final = "the cluster is migrating to KRaft; pass -z and --bootstrap-controller"
 
 
 class StopCheck:
@@ -44,8 +47,15 @@ class StopCheck:
         *,
         margin: int = 0,
         timeout_s: float,
+        probes: Probes | None = None,
+        polls_controllers: bool = False,
     ) -> None:
-        """`snapshot` gives the newest. `nodes` and `margin` are as for `judge`."""
+        """`snapshot` gives the newest. `nodes` and `margin` are as for `judge`.
+
+        `polls_controllers`: the user named the controllers, so the snapshot has a quorum that no broker describes.
+        """
+        self._polls_controllers: Final = polls_controllers
+        self._probes: Final = probes or Probes(pool, timeout_s=timeout_s)
         self._pool: Final = pool
         self._snapshot: Final = snapshot
         self._nodes: Final = nodes
@@ -59,7 +69,7 @@ class StopCheck:
     async def look(self) -> Judgement:
         """What this look and the one before it say; it takes two the first time, and after one that failed.
 
-        NoAnswer: nobody answers. NotPermitted, NotSupported: nobody will tell how the controllers are.
+        Raises NoAnswer if no broker responds.
         """
         before, self._last = self._last, None
         age_s = time.time() - self._last_at
@@ -73,11 +83,16 @@ class StopCheck:
 
     async def _look_once(self) -> Judgement:
         """The quorum last: a broker that hangs makes old whatever was asked before. Counting is left to a thread."""
-        snapshot, answering = await self._topics()
-        snapshot = replace(snapshot, **await self._quorum(snapshot))
+        snapshot, answering, visible = await self._topics()
+        evidence = await self._probes.collect(snapshot, answering, visible)
+        if evidence.is_migrating:
+            snapshot = replace(snapshot, mode=Mode.MIGRATING)
+        snapshot, refusal = await self._with_quorum(snapshot)
         found = await asyncio.to_thread(
-            judge, snapshot, self._nodes, answering=answering, margin=self._margin
+            judge, snapshot, self._nodes, answering=answering, margin=self._margin, evidence=evidence
         )
+        if refusal is not None:
+            found = _with_refusal(found, refusal)
         if found.may_stop:
             self._gaps = None
             return found
@@ -86,8 +101,8 @@ class StopCheck:
         before, self._gaps = self._gaps, await measure(self._pool, snapshot, found, self._timeout_s)
         return await asyncio.to_thread(with_pace, found, before, self._gaps)
 
-    async def _topics(self) -> tuple[ClusterSnapshot, frozenset[int]]:
-        """With what all brokers agree on, and those that answered."""
+    async def _topics(self) -> tuple[ClusterSnapshot, frozenset[int], Collection[str]]:
+        """Return the snapshot with the ISRs that all brokers agree on, the brokers that responded, and their topics."""
         snapshot, told, decoder = self._snapshot(), Told(), MetadataDecoder()
         gate, reading = asyncio.Semaphore(ASKED_AT_ONCE), asyncio.Lock()
 
@@ -107,21 +122,44 @@ class StopCheck:
         answering = frozenset(broker for broker, is_heard in zip(up, has_answered, strict=True) if is_heard)
         if not answering:
             raise NoAnswer("no broker answers")
-        return replace(snapshot, topics=await asyncio.to_thread(told.put_on, snapshot.topics)), answering
+        topics = await asyncio.to_thread(told.put_on, snapshot.topics)
+        return replace(snapshot, topics=topics), answering, told.names
 
-    async def _quorum(self, snapshot: ClusterSnapshot) -> Mapping[str, Any]:
-        """The fields of the snapshot that the leader of the controllers knows better."""
+    async def _with_quorum(self, snapshot: ClusterSnapshot) -> tuple[ClusterSnapshot, str | None]:
+        """Return the snapshot with the current quorum, and the reason if brokers will never describe it."""
         if snapshot.mode not in (Mode.KRAFT, Mode.MIGRATING):
-            return {}
+            return snapshot, None
         try:
             answer = await describe_quorum(self._pool.bootstrap_link(Lane.FORWARD, timeout_s=QUORUM_S))
-        except (NotPermitted, NotSupported):
-            if snapshot.mode is Mode.KRAFT and snapshot.quorum is None and not snapshot.has_no_controller:
-                raise
-            return {}
+        except (NotPermitted, NotSupported) as error:
+            # The pollers may still have it, straight from the controllers.
+            polled = self._snapshot()
+            snapshot = replace(snapshot, quorum=polled.quorum, has_no_controller=polled.has_no_controller)
+            if snapshot.mode is Mode.KRAFT:
+                return snapshot, str(error)
+            return snapshot, None if self._polls_controllers else _MIGRATION_HINT
         except AdapterError:
-            return {"quorum": None}
-        return {"quorum": answer.quorum, "has_no_controller": False}
+            return replace(snapshot, quorum=None), None
+        return replace(snapshot, quorum=answer.quorum, has_no_controller=False), None
+
+
+def _with_refusal(found: Judgement, refusal: str) -> Judgement:
+    """Explain an unknown quorum by the refusal, which waiting does not change."""
+    (refused,) = unverified(Unseen.CONTROLLERS, refusal, is_permanent=True)
+    verdicts = (
+        replace(each, blocks=tuple(refused if one == CONTROLLERS_UNSEEN else one for one in each.blocks))
+        for each in found.verdicts
+    )
+    return replace(found, verdicts=tuple(verdicts))
+
+
+def unconfirmed(verdict: Verdict) -> Verdict:
+    """Withhold the yes for a running node that has not been checked twice."""
+    if verdict.is_away or not verdict.may_stop:
+        return verdict
+    if verdict.role is Role.CONTROLLER:
+        return replace(verdict, blocks=(CONTROLLERS_UNSEEN,))
+    return replace(verdict, blocks=unverified(Unseen.CONFIRMATION))
 
 
 def doubted(before: Judgement, now: Judgement) -> Judgement:
@@ -129,8 +167,8 @@ def doubted(before: Judgement, now: Judgement) -> Judgement:
 
     def worse(verdict: Verdict) -> Verdict:
         was = before.of(verdict.id)
-        if was is None and verdict.may_stop and verdict.role is Role.CONTROLLER:
-            return replace(verdict, blocks=(CONTROLLERS_UNSEEN,))
-        return was if verdict.may_stop and was is not None and not was.may_stop else verdict
+        if was is None or (was.is_away and not verdict.is_away):
+            return unconfirmed(verdict)
+        return was if verdict.may_stop and not was.may_stop else verdict
 
     return replace(now, verdicts=tuple(map(worse, now.verdicts)))

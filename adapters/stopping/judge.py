@@ -2,12 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import replace
+from itertools import chain
 
 from ktui.adapters.cluster.broker_shares import NOTHING
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.stopping.majority import CONTROLLERS_UNSEEN, Controllers, controllers_of
-from ktui.adapters.stopping.model import Judgement, Reason, ReasonKind, Role, Unseen, Verdict
+from ktui.adapters.stopping.model import Judgement, Precondition, Reason, Role, Verdict
+from ktui.adapters.stopping.preconditions import Evidence, check_broker, check_cluster
 from ktui.adapters.stopping.survey import Survey, merged, worst_first
 
 
@@ -17,11 +20,13 @@ def judge(
     *,
     answering: Collection[int] | None = None,
     margin: int = 0,
+    evidence: Evidence | None = None,
 ) -> Judgement:
-    """May these nodes be stopped together; None: may each node of the cluster be stopped by itself.
+    """Judge whether these nodes may be stopped together, or with None whether each node may be stopped alone.
 
-    `answering`: the brokers that answer now; None: all that are up. `margin`: how many more copies than the minimum
-    have to stay in sync, where a topic has enough.
+    `answering` are the brokers that respond now. `margin` is the number of in-sync replicas to keep above min ISR,
+    where a topic has enough. Without `answering` and `evidence` the result is a preview from the snapshot: its blocks
+    are real, but its yes must be confirmed by a `StopCheck` before anyone sees it.
     """
     controllers = controllers_of(snapshot)
     known = node_ids(snapshot)
@@ -29,38 +34,61 @@ def judge(
     away = _away(snapshot, controllers)
     running = (asked & known) - away
     stop_of = {node: running if nodes is not None else frozenset((node,)) for node in running}
-    up = frozenset(broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP)
-    heard = up if answering is None else up.intersection(answering)
-    survey = Survey(stop_of, heard, margin)
-    survey.look_at(snapshot.topics)
-    reasons = survey.reasons()
-    nobody_decides = [] if controllers.general is None else [(controllers.general, False)]
     verdicts = [Verdict(node, _role(snapshot, controllers, node), is_away=True) for node in asked & away]
     # While the controllers elect a leader, nobody tells who they are.
     not_known = (controllers.general or CONTROLLERS_UNSEEN,)
     verdicts += [Verdict(node, Role.CONTROLLER, not_known) for node in asked - known]
-    for node, stop in stop_of.items():
-        found = [*reasons.get(node, ()), *nobody_decides]
-        if snapshot.broker(node) is not None:
-            found.extend((reason, False) for reason in _unseen(snapshot, up - heard - stop))
-        is_voter = node in controllers.voters and controllers.leader is not None
-        if is_voter and (lost := controllers.without(stop)) is not None:
-            found.append(lost)
-        verdicts.append(
-            Verdict(
-                node,
-                _role(snapshot, controllers, node),
-                worst_first(reason for reason, is_unavoidable in found if not is_unavoidable),
-                worst_first(reason for reason, is_unavoidable in found if is_unavoidable),
-                snapshot.shares.get(node, NOTHING).leaders,
-                survey.one_from_refusing[node],
-                survey.one_from_offline[node],
-                is_active=node == _active(snapshot, controllers),
-                controllers_left=controllers.left_without(stop) if is_voter else None,
-            )
-        )
+    verdicts += _judge_running(snapshot, controllers, stop_of, answering, margin, evidence)
     verdicts.sort(key=lambda verdict: (verdict.role is Role.CONTROLLER, verdict.id))
     return Judgement(tuple(verdicts), nodes is not None)
+
+
+def _judge_running(
+    snapshot: ClusterSnapshot,
+    controllers: Controllers,
+    stop_of: Mapping[int, frozenset[int]],
+    answering: Collection[int] | None,
+    margin: int,
+    evidence: Evidence | None,
+) -> Iterator[Verdict]:
+    """Check every precondition for each node. `stop_of` maps a node to all nodes that stop with it."""
+    up = frozenset(broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP)
+    heard = up if answering is None else up.intersection(answering)
+    survey = Survey(stop_of, heard, margin)
+    survey.look_at(snapshot.topics)
+    harms, has_lists = survey.reasons(), survey.has_replica_lists
+    of_cluster = check_cluster(snapshot, controllers, heard, evidence)
+    for node, stop in stop_of.items():
+        checks, found = dict(of_cluster), list(harms.get(node, ()))
+        checked: set[Precondition] = set()
+        if snapshot.broker(node) is not None:
+            checks |= check_broker(snapshot, node, up - heard - stop, evidence, has_replica_lists=has_lists)
+            checked.add(Precondition.PARTITIONS)
+        is_voter = node in controllers.voters and controllers.leader is not None
+        if is_voter:
+            checked.add(Precondition.QUORUM)
+            if controllers.general is None and (lost := controllers.without(stop)) is not None:
+                found.append(lost)
+        avoidable = (reason for reason, is_unavoidable in found if not is_unavoidable)
+        yield Verdict(
+            node,
+            _role(snapshot, controllers, node),
+            worst_first(chain(avoidable, *checks.values())),
+            worst_first(reason for reason, is_unavoidable in found if is_unavoidable),
+            snapshot.shares.get(node, NOTHING).leaders,
+            survey.one_from_refusing[node],
+            survey.one_from_offline[node],
+            is_active=node == _active(snapshot, controllers),
+            controllers_left=controllers.left_without(stop) if is_voter else None,
+            checked=frozenset((*checks, *checked)),
+        )
+
+
+def with_blocks(judgement: Judgement, blocks: Iterable[Reason]) -> Judgement:
+    """Return the judgement with these blocks added to every verdict."""
+    added = tuple(blocks)
+    verdicts = (replace(each, blocks=merged((*each.blocks, *added))) for each in judgement.verdicts)
+    return replace(judgement, verdicts=tuple(verdicts))
 
 
 def node_ids(snapshot: ClusterSnapshot) -> frozenset[int]:
@@ -73,12 +101,15 @@ def as_one(together: Judgement) -> Verdict:
     first = together.verdicts[0]
     blocks = merged(reason for verdict in together.verdicts for reason in verdict.blocks)
     warnings = merged(reason for verdict in together.verdicts for reason in verdict.warnings)
-    return Verdict(first.id, first.role, blocks, warnings)
+    checked = frozenset(each for verdict in together.verdicts for each in verdict.checked)
+    return Verdict(first.id, first.role, blocks, warnings, checked=checked)
 
 
 def _away(snapshot: ClusterSnapshot, controllers: Controllers) -> frozenset[int]:
-    silent = (controllers.silent & controllers.voters) - {broker.id for broker in snapshot.brokers}
-    return silent.union(broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING)
+    """Return the nodes that are down in every role: a combined node votes while its broker recovers its logs."""
+    dedicated = (controllers.silent & controllers.voters) - {broker.id for broker in snapshot.brokers}
+    missing = (broker.id for broker in snapshot.brokers if broker.state is BrokerState.MISSING)
+    return dedicated.union(filter(controllers.is_down, missing))
 
 
 def _active(snapshot: ClusterSnapshot, controllers: Controllers) -> int | None:
@@ -91,11 +122,3 @@ def _role(snapshot: ClusterSnapshot, controllers: Controllers, node: int) -> Rol
     if node not in controllers.voters:
         return Role.BROKER
     return Role.CONTROLLER if snapshot.broker(node) is None else Role.BOTH
-
-
-def _unseen(snapshot: ClusterSnapshot, unheard: Collection[int]) -> Iterator[Reason]:
-    """What may be wrong with partitions without our knowing."""
-    if unheard:
-        yield Reason(ReasonKind.UNKNOWN, waits_for=tuple(sorted(unheard)), unseen=Unseen.BROKERS)
-    if snapshot.sees_no_topic or snapshot.hides_topics or not snapshot.is_loaded:
-        yield Reason(ReasonKind.UNKNOWN, unseen=Unseen.TOPICS)

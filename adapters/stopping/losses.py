@@ -86,6 +86,10 @@ class Outcome:
     """Each broker that is asked about and has a copy."""
 
 
+NO_REPLICA_LIST: Final = Outcome(frozenset())
+"""The outcome for a partition whose replicas the server does not return."""
+
+
 class Losses(dict[tuple[int, int], Outcome]):
     """The outcomes under one minimum, by the numbers of a partition's replicas and ISR: a cluster has few of them."""
 
@@ -109,6 +113,9 @@ class Losses(dict[tuple[int, int], Outcome]):
 
     def __missing__(self, kind: tuple[int, int]) -> Outcome:
         replicas, isr = map(frozenset, map(replicas_of, kind))
+        if not replicas:
+            self[kind] = NO_REPLICA_LIST
+            return NO_REPLICA_LIST
         of = frozenset(self._found(replicas, isr))
         found = self[kind] = self._known.setdefault(of, Outcome(of))
         if any(after.harm is not None for _, after in of):

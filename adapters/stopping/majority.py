@@ -27,6 +27,14 @@ class Controllers:
     leader: int | None = None
     general: Reason | None = None
     """What speaks against any stop: nobody decides, or nobody tells who does."""
+    are_all_known: bool = True
+    """Whether a node that is not in `voters` is surely no voter."""
+
+    def is_down(self, node: int) -> bool:
+        """Return whether the node surely runs no controller that the quorum counts on."""
+        if node in self.voters:
+            return node in self.silent or (self.general is None and node not in self.able)
+        return self.are_all_known
 
     def left_without(self, stopped: frozenset[int]) -> tuple[int, int]:
         """As `Verdict.controllers_left`."""
@@ -34,13 +42,14 @@ class Controllers:
 
     def without(self, stopped: frozenset[int]) -> tuple[Reason, bool] | None:
         """What is wrong when these are stopped together, and whether it is so at every restart."""
+        is_alone = len(stopped) == 1
         stopped &= self.voters
         needed = majority(len(self.voters))
         if not stopped or len(self.able - stopped) >= needed:
             return None
         others = self.voters - stopped
         behind = others - self.able
-        is_unavoidable = not behind and len(self.voters) - 1 < needed
+        is_unavoidable = is_alone and not behind and len(self.voters) - 1 < needed
         helps = behind if len(others) >= min(needed, len(self.voters) - 1) else ()
         return Reason(ReasonKind.NO_MAJORITY, waits_for=tuple(sorted(helps))), is_unavoidable
 
@@ -50,15 +59,20 @@ def controllers_of(snapshot: ClusterSnapshot) -> Controllers:
     gone = frozenset(each.id for each in surely_gone(snapshot.controllers) if each.id is not None)
     if snapshot.has_no_controller:
         nobody_decides = Reason(ReasonKind.NO_MAJORITY, waits_for=tuple(sorted(gone)), is_so_now=True)
-        return Controllers(asked, silent=gone, general=nobody_decides)
+        are_all_known = snapshot.mode is Mode.ZOOKEEPER or 0 < len(asked) == len(snapshot.controllers)
+        return Controllers(asked, silent=gone, general=nobody_decides, are_all_known=are_all_known)
     quorum = snapshot.quorum
     if quorum is None:
-        is_hidden = snapshot.mode is Mode.KRAFT
-        return Controllers(general=CONTROLLERS_UNSEEN if is_hidden else None)
+        is_hidden = snapshot.mode in (Mode.KRAFT, Mode.MIGRATING)
+        return Controllers(general=CONTROLLERS_UNSEEN if is_hidden else None, are_all_known=not is_hidden)
     able = frozenset(
         voter.id for voter in quorum.voters if voter.id == quorum.leader_id or _is_able(snapshot, voter)
     )
-    return Controllers(frozenset(voter.id for voter in quorum.voters), able, gone - able, quorum.leader_id)
+    voters = frozenset(voter.id for voter in quorum.voters)
+    # A leader that has lost its followers keeps responding for a while (before Kafka 3.7, indefinitely).
+    lost = Reason(ReasonKind.NO_MAJORITY, waits_for=tuple(sorted(voters - able)), is_so_now=True)
+    general = lost if len(able) < majority(len(voters)) else None
+    return Controllers(voters, able, gone - able, quorum.leader_id, general)
 
 
 def _is_able(snapshot: ClusterSnapshot, voter: QuorumReplica) -> bool:

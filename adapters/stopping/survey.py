@@ -10,7 +10,7 @@ from typing import Final, TypeAlias
 
 from ktui.adapters.cluster.partitions import Column, joined_columns
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
-from ktui.adapters.stopping.losses import Harm, Losses, Outcome
+from ktui.adapters.stopping.losses import NO_REPLICA_LIST, Harm, Losses, Outcome
 from ktui.adapters.stopping.model import Reason, ReasonKind, Unseen
 
 _MOVING: Final = Harm(ReasonKind.MOVING)
@@ -49,6 +49,11 @@ class Survey:
             for broker, after in outcome.of:
                 self.one_from_refusing[broker] += times * after.is_one_from_refusing
                 self.one_from_offline[broker] += times * after.is_one_from_offline
+
+    @property
+    def has_replica_lists(self) -> bool:
+        """Whether every partition had one."""
+        return NO_REPLICA_LIST not in self._times
 
     def reasons(self) -> dict[int, list[tuple[Reason, bool]]]:
         """By broker; with each, whether it is so at every restart."""

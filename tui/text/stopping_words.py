@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Final
 
-from ktui.adapters.stopping.model import Reason, ReasonKind, Unseen
+from ktui.adapters.stopping.model import Precondition, Reason, ReasonKind, Unseen, Verdict
 from ktui.tui.text.formats import age, counted
 from ktui.tui.text.sanitise import safe
 
@@ -18,6 +18,17 @@ def harm(reason: Reason, *, is_warning: bool = False) -> str:
     if is_warning:
         return _WARNINGS[reason.kind](reason)
     return _BLOCKS[reason.kind](reason)
+
+
+def with_detail(reason: Reason) -> str:
+    """Describe a block, followed by the error behind it."""
+    return harm(reason) + ("" if reason.detail is None else f": {safe(reason.detail)}")
+
+
+def unverified_list(verdict: Verdict) -> str | None:
+    """List the unverified preconditions, if any: `not verified: topic visibility, partition availability`."""
+    names = [_PRECONDITIONS[each] for each in verdict.unverified]
+    return f"not verified: {', '.join(names)}" if names else None
 
 
 def partitions(reason: Reason) -> str:
@@ -89,14 +100,36 @@ def _unknown(reason: Reason) -> str:
         return f"{nodes(reason.waits_for)} {verb} not answer"
     if reason.unseen is Unseen.CONTROLLERS:
         return "the state of the controllers is not known"
-    return "there are topics that you may not see"
+    return _UNVERIFIED[reason.unseen or Unseen.METADATA]
 
 
+_UNVERIFIED: Final = {
+    Unseen.TOPICS: "there may be topics that you cannot describe",
+    Unseen.ZOOKEEPER: "ZooKeeper may be down",
+    Unseen.REPLICAS: "replicas and ISRs are unknown",
+    Unseen.REASSIGNMENTS: "a reassignment to this broker may be in progress",
+    Unseen.METADATA: "not all of the cluster could be read",
+    Unseen.CONFIRMATION: "waiting for a second check",
+}
+_PRECONDITIONS: Final = {
+    Precondition.METADATA: "complete metadata",
+    Precondition.CONTROLLER: "active controller",
+    Precondition.ZOOKEEPER: "ZooKeeper availability",
+    Precondition.QUORUM: "quorum majority",
+    Precondition.BROKERS: "broker responses",
+    Precondition.TOPICS: "topic visibility",
+    Precondition.REPLICA_LISTS: "replica lists",
+    Precondition.REASSIGNMENTS: "reassignments",
+    Precondition.PARTITIONS: "partition availability",
+}
 _BLOCKS: Final[Mapping[ReasonKind, Callable[[Reason], str]]] = {
     ReasonKind.OFFLINE: _would("be offline"),
     ReasonKind.REFUSES_WRITES: _would("refuse writes and show readers nothing new"),
     ReasonKind.MAY_BE_THE_CURE: _cure,
     ReasonKind.NO_MAJORITY: _no_majority,
+    ReasonKind.NO_ZOOKEEPER: lambda reason: (
+        "ZooKeeper is unreachable, so no partition would get a new leader"
+    ),
     ReasonKind.MOVING: _moving,
     ReasonKind.UNKNOWN: _unknown,
     ReasonKind.NO_MARGIN: _would("have fewer spare copies than --margin asks for"),

@@ -187,6 +187,22 @@ async def test_whether_there_are_more_topics_may_not_be_known(
     assert login.faults == {HIDDEN: "needs Describe on Cluster to tell whether there are more topics"}
 
 
+@pytest.mark.parametrize("is_large", [False, True])
+async def test_a_timeout_does_not_mean_that_no_topic_is_hidden(
+    monkeypatch: pytest.MonkeyPatch, is_large: bool
+) -> None:
+    brokers = Brokers({"orders", "payroll"}, {"orders"}, NoAnswer("timed out"))
+    login = Login(brokers, monkeypatch)
+    if is_large:
+        monkeypatch.setattr(hidden_topics, "SMALL_BYTES", 0)
+        login.question.hidden.counts_at_any_size = True
+    await login.look()
+    assert login.faults == {HIDDEN: "broker 1 did not list its replicas: timed out"}
+    brokers.there, brokers.disks = {"orders"}, None
+    await login.look()
+    assert login.faults == {}
+
+
 async def test_disks_that_somebody_else_asks_are_not_asked_again(monkeypatch: pytest.MonkeyPatch) -> None:
     brokers = Brokers({"a", "orders"}, {"orders"})
     login = Login(brokers, monkeypatch)

@@ -28,6 +28,8 @@ class LivingBrokers:
     voters: Mapping[int, int] = field(default_factory=lambda: {101: 0, 102: 0, 103: 0})
     """Controllers, each with the milliseconds since it had all of the log. The first one leads."""
     quorum_error: AdapterError | None = None
+    errors: dict[tuple[int, int], AdapterError] = field(default_factory=dict)
+    """By broker and API key."""
     asked: list[tuple[int | None, int]] = field(default_factory=list)
     """Brokers with the keys of requests."""
 
@@ -49,6 +51,8 @@ class LivingBrokers:
         if node not in self.topics:
             raise NoAnswer(f"broker {node} is silent")
         assert node is not None
+        if (node, key) in self.errors:
+            raise self.errors[node, key]
         return answer(12, self.topics[node]) if key == Api.METADATA else self._log_dirs(node)
 
     def _quorum(self) -> bytes:

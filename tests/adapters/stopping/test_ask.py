@@ -140,8 +140,9 @@ async def test_controllers_that_were_not_known_take_two_looks_as_well() -> None:
 async def test_who_will_never_be_told_of_the_controllers_could_not_look() -> None:
     refusal = NotPermitted(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
     brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
-    with pytest.raises(NotPermitted):
-        await check(brokers, known=replace(snapshot(), quorum=None)).look()
+    found = await check(brokers, 1, known=replace(snapshot(), quorum=None)).look()
+    (block,) = found.blocks
+    assert (found.answer, block.is_permanent, block.detail) == ("unknown", True, str(refusal))
 
 
 async def looks_taken(asking: StopCheck, brokers: LivingBrokers) -> int:

@@ -10,11 +10,13 @@ from types import SimpleNamespace
 
 import pytest
 
-from ktui.adapters.cluster.model import ClusterSnapshot, Quorum
+from ktui.adapters.cluster.model import HIDDEN, NO_ZOOKEEPER, ClusterSnapshot, Fault, Quorum
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.connections.target import Target
 from ktui.adapters.problems.book import ProblemsView
 from ktui.adapters.problems.model import About, Kind, Problem, Severity
+from ktui.adapters.stopping.ask import TOO_OLD_S
 from ktui.adapters.stopping.judge import judge
 from ktui.adapters.stopping.model import Judgement, Reason, ReasonKind, Role, Verdict
 from ktui.adapters.stopping.round import SETTLED_S
@@ -24,7 +26,7 @@ from ktui.tui.views.may_stop import looks
 from ktui.tui.views.may_stop.details import partitions_hit
 from ktui.tui.views.may_stop.rows import in_short
 from ktui.widgets.text.cells import plain
-from tests.tui.builders import NOW, broker, kraft, partition, small, topic, without_broker_2
+from tests.tui.builders import NOW, broker, kraft, partition, small, topic, without_broker_2, zookeeper
 from tests.tui.harness import SMALL, Console, console
 
 
@@ -70,7 +72,7 @@ async def opened(
 ) -> AsyncIterator[Console]:
     """From the list of brokers."""
     pictures = SimpleNamespace(snapshot=lambda: ui.feed.picture.snapshot)
-    cluster = SimpleNamespace(pool=None, target=SimpleNamespace(timeout_s=1.0), pictures=pictures)
+    cluster = SimpleNamespace(pool=None, zookeeper=None, target=Target(timeout_s=1.0), pictures=pictures)
     async with console(snapshot, cluster=cluster, size=size) as ui:
         await ui.press("2", *keys, "B")
         yield ui
@@ -142,6 +144,31 @@ async def test_a_yes_waits_until_every_broker_was_asked(brokers: Brokers) -> Non
         brokers.error = None
         await look(ui, later_s=11)
         await ui.until(lambda: "Next: broker 1." in ui.text)
+
+
+async def test_no_broker_is_next_while_zookeeper_is_down(brokers: Brokers) -> None:
+    down = Fault(*NO_ZOOKEEPER, "connection refused", NOW - 600, blocks=True)
+    async with opened(zookeeper([topic("orders")], faults=(down,))) as ui:
+        await ui.until(lambda: "Stop nobody" in ui.text and "─ Broker 1: no" in ui.text)
+        assert "ZooKeeper is unreachable" in ui.line_with("✕ 1 ")
+        assert "Next:" not in ui.text
+
+
+async def test_unverified_preconditions_are_listed(brokers: Brokers) -> None:
+    hidden = Fault(*HIDDEN, "needs Describe on Topic of 1 more topic", NOW)
+    async with opened(replace(small(), faults=(hidden,))) as ui:
+        await ui.until(lambda: "─ Broker 1: unknown" in ui.text)
+        assert "not verified: topic visibility, partition availability" in ui.text
+        assert "Next: broker" not in ui.text
+
+
+async def test_a_yes_expires_when_the_next_check_does_not_finish(brokers: Brokers) -> None:
+    async with opened(small()) as ui:
+        await ui.until(lambda: "Next: broker 1." in ui.text)
+        brokers.is_held = True
+        await ui.pass_time(TOO_OLD_S + 1)
+        await ui.until(lambda: "─ Broker 1: asking" in ui.text and "Next:" not in ui.text)
+        brokers.is_held = False
 
 
 async def test_a_round_from_one_broker_to_the_next(brokers: Brokers) -> None:

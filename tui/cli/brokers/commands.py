@@ -55,8 +55,9 @@ def may_stop(
 ) -> None:
     """May these brokers or controllers be stopped now, together? Without an ID: each of them by itself.
 
-    Exits 0 for yes, 1 for no, and 2 if it could not look. A no says what would break and what to wait for. What every
-    restart does, however long one waits, is a warning: a topic with one copy is offline meanwhile.
+    Exits 0 for yes, 1 for no, and 2 if the answer is unknown. A yes needs evidence for every precondition, and any
+    that could not be verified is listed. A no says what would break and what to wait for. What every restart does,
+    however long you wait, is a warning: a topic with one replica is offline meanwhile.
     """
     from ktui.tui.cli.brokers.may_stop import may_stop
 

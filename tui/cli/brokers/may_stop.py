@@ -7,7 +7,7 @@ import time
 from collections.abc import Collection, Sequence
 from typing import Final
 
-from ktui.adapters.cluster.model import HIDDEN, MIN_ISR, NONE_TOLD, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
 from ktui.adapters.common.errors import (
     AdapterError,
     BadSettings,
@@ -21,14 +21,17 @@ from ktui.adapters.connections.target import Target
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.one_round import OpenCluster, open_cluster, with_topics
 from ktui.adapters.stopping.ask import StopCheck
-from ktui.adapters.stopping.judge import node_ids
-from ktui.adapters.stopping.model import Judgement
+from ktui.adapters.stopping.judge import node_ids, with_blocks
+from ktui.adapters.stopping.model import Answer, Judgement, Unseen
+from ktui.adapters.stopping.preconditions import unverified
+from ktui.adapters.stopping.probes import Probes
 from ktui.tui.cli.brokers.may_stop_text import document, lines, waiting
 from ktui.tui.cli.exits import Exit, complain, note
 from ktui.tui.cli.printing import print_json, print_lines, tell_faults
 from ktui.tui.text.sanitise import safe
+from ktui.tui.text.stopping_words import with_detail
 
-_HIDING: Final = (NONE_TOLD, HIDDEN)
+_EXIT_CODES: Final = {Answer.YES: Exit.DONE, Answer.NO: Exit.REFUSED, Answer.UNKNOWN: Exit.NO_CONNECTION}
 RETRY_S: Final = 2.0
 
 
@@ -56,9 +59,7 @@ async def may_stop(
     wait = _Wait(wait_s)
     while True:
         try:
-            async with open_cluster(
-                target, with_settings=True, counts_hidden=True, at_any_size=True
-            ) as cluster:
+            async with open_cluster(target, with_settings=True) as cluster:
                 found = await _judged(cluster, ids, rack, margin, wait)
             break
         except (Refused, NotSupported) as error:
@@ -68,13 +69,13 @@ async def may_stop(
             if not (_may_pass(error) and wait.goes_on(str(error))):
                 raise
             await asyncio.sleep(RETRY_S)
-    if found is None:
-        return Exit.NO_CONNECTION
+    for detail in dict.fromkeys(with_detail(reason) for reason in found.blocks if reason.detail):
+        complain(detail)
     if as_json:
         print_json(document(found))
     else:
         print_lines(lines(found))
-    return Exit.DONE if found.may_stop else Exit.REFUSED
+    return _EXIT_CODES[found.answer]
 
 
 def _may_pass(error: AdapterError) -> bool:
@@ -86,26 +87,32 @@ def _may_pass(error: AdapterError) -> bool:
 
 async def _judged(
     cluster: OpenCluster, ids: Sequence[int], rack: str | None, margin: int, wait: _Wait
-) -> Judgement | None:
-    """The first yes, or what is said when the time is over. None: it has told what it could not read."""
+) -> Judgement:
+    """Return the first yes, or the last verdicts when time runs out or waiting cannot help."""
     snapshot = with_topics(await cluster.snapshot())
-    if hidden := [fault for fault in snapshot.faults if (fault.what, fault.where) in _HIDING]:
-        tell_faults(hidden)  # No wait would end in a yes.
-        return None
     tell_faults(fault for fault in snapshot.faults if fault.what == MIN_ISR)
-    nodes = _wanted(snapshot, ids, rack)
-    check = StopCheck(cluster.pool, cluster.newest, nodes, margin=margin, timeout_s=cluster.target.timeout_s)
+    nodes, timeout_s = _wanted(snapshot, ids, rack), cluster.target.timeout_s
+    probes = Probes(cluster.pool, cluster.zookeeper, timeout_s=timeout_s)
+    check = StopCheck(
+        cluster.pool,
+        cluster.newest,
+        nodes,
+        margin=margin,
+        timeout_s=timeout_s,
+        probes=probes,
+        polls_controllers=bool(cluster.target.bootstrap_controllers),
+    )
     while True:
         found = await check.look()
         if not found.may_stop:
             _check_exist(cluster.newest(), ids)
-            if not wait.goes_on(waiting(found)):
+            if any(reason.is_permanent for reason in found.blocks) or not wait.goes_on(waiting(found)):
                 return found
         elif not (snapshot := await cluster.snapshot()).is_partial:
             return found
         elif not wait.goes_on("not all of the cluster could be read"):
-            tell_faults(snapshot.faults)  # An incomplete picture cannot justify a yes.
-            return None
+            tell_faults(snapshot.faults)
+            return with_blocks(found, unverified(Unseen.METADATA))
 
 
 def _check_exist(snapshot: ClusterSnapshot, ids: Sequence[int]) -> None:

@@ -10,7 +10,7 @@ from typing import Any, Final
 from ktui.adapters.stopping.judge import as_one
 from ktui.adapters.stopping.model import Judgement, Reason, Role, Verdict
 from ktui.tui.text.sanitise import safe
-from ktui.tui.text.stopping_words import harm, nodes
+from ktui.tui.text.stopping_words import harm, nodes, unverified_list
 
 NAMES_SHOWN: Final = 20
 _NOUNS: Final = {Role.BROKER: "broker", Role.CONTROLLER: "controller", Role.BOTH: "broker and controller"}
@@ -20,7 +20,7 @@ def lines(judgement: Judgement) -> Iterator[str]:
     """A line for each node, or one for all together; below it what speaks against a stop, and what happens at each."""
     if judgement.are_together and len(judgement.verdicts) > 1:
         who = nodes([verdict.id for verdict in judgement.verdicts], _noun_of_all(judgement))
-        yield f"{who} together: {_word(judgement.may_stop)}"
+        yield f"{who} together: {judgement.answer}"
         yield from _reason_lines(as_one(judgement))
         return
     for verdict in judgement.verdicts:
@@ -38,6 +38,8 @@ def _reason_lines(verdict: Verdict) -> Iterator[str]:
         yield from _reason(reason, is_warning=False)
     for reason in verdict.warnings:
         yield from _reason(reason, is_warning=True)
+    if unverified := unverified_list(verdict):
+        yield f"  {unverified}"
 
 
 def waiting(judgement: Judgement) -> str:
@@ -50,11 +52,15 @@ def document(judgement: Judgement) -> dict[str, Any]:
     """What scripts rely on."""
     return {
         "may_stop": judgement.may_stop,
+        "answer": str(judgement.answer),
         "nodes": [
             {
                 "id": verdict.id,
                 "role": str(verdict.role),
                 "may_stop": verdict.may_stop,
+                "answer": str(verdict.answer),
+                "preconditions": {str(name): str(status) for name, status in verdict.preconditions.items()},
+                "unverified": [str(name) for name in verdict.unverified],
                 "blocks": _reasons(verdict.blocks),
                 "warnings": _reasons(verdict.warnings),
                 "leaders": verdict.leaders,
@@ -75,6 +81,7 @@ def _reasons(reasons: Sequence[Reason]) -> list[dict[str, Any]]:
             "waits_for": list(reason.waits_for),
             "ready_in_s": None if reason.ready_in_s is None else round(reason.ready_in_s, 1),
             "not_known": None if reason.unseen is None else str(reason.unseen),
+            "detail": reason.detail,
         }
         for reason in reasons
     ]
@@ -84,10 +91,6 @@ def _name(verdict: Verdict) -> str:
     return f"{_NOUNS[verdict.role]} {verdict.id}"
 
 
-def _word(may_stop: bool) -> str:
-    return "yes" if may_stop else "no"
-
-
 def _answer(verdict: Verdict) -> str:
     if verdict.is_away:
         return "yes, it is away already"
@@ -95,7 +98,7 @@ def _answer(verdict: Verdict) -> str:
         return "yes, but last: it is the active controller"
     if verdict.may_stop and verdict.is_active:
         return "yes, but last of the controllers: it is the active one"
-    return _word(verdict.may_stop)
+    return str(verdict.answer)
 
 
 def _reason(reason: Reason, *, is_warning: bool) -> Iterator[str]:

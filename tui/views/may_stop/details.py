@@ -11,7 +11,7 @@ from ktui.adapters.stopping.model import ReasonKind, Role, Verdict
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.cells.partition_lines import partition_lines
 from ktui.tui.text.formats import counted
-from ktui.tui.text.stopping_words import harm, nodes
+from ktui.tui.text.stopping_words import harm, nodes, unverified_list, with_detail
 from ktui.tui.views.detailed_table import heading
 from ktui.tui.views.may_stop.looks import Looked
 from ktui.tui.views.may_stop.rows import ANSWER_TONE, hit
@@ -21,6 +21,7 @@ from ktui.widgets.text.fitting import wrap_line
 _INDENT: Final = Run("   ")
 _HANGING: Final = Run("     ")
 _WOULD: Final = {ReasonKind.OFFLINE: "would be offline", ReasonKind.REFUSES_WRITES: "would refuse writes"}
+_NOUNS: Final = {Role.BROKER: "Broker", Role.CONTROLLER: "Controller", Role.BOTH: "Broker and controller"}
 LEAST_LISTED: Final = 4
 """Lines: a blank, headings, and two partitions."""
 MOST_LISTED: Final = 200
@@ -28,7 +29,7 @@ MOST_LISTED: Final = 200
 
 
 def of_one(verdict: Verdict, word: str, looked: Looked, move_key: str, width: int) -> Iterator[Line]:
-    what = "Controller" if verdict.role is Role.CONTROLLER else "Broker"
+    what = _NOUNS[verdict.role]
     yield heading((Run(f"{what} {verdict.id}: ", Tone.TITLE), Run(word, ANSWER_TONE[word])), width)
     if verdict.is_away:
         yield from said("●", Tone.GOOD, "it is away already: start it whenever you like", width)
@@ -75,7 +76,10 @@ def of_several(together: Verdict, word: str, looked: Looked, width: int) -> Iter
 
 def _reasons(verdict: Verdict, width: int) -> Iterator[Line]:
     for reason in verdict.blocks:
-        yield from said("✕", Tone.BAD, harm(reason), width)
+        sign, tone = ("?", Tone.WARN) if reason.is_inconclusive else ("✕", Tone.BAD)
+        yield from said(sign, tone, with_detail(reason), width)
+    if unverified := unverified_list(verdict):
+        yield from said("?", Tone.WARN, unverified, width)
     for reason in verdict.warnings:
         yield from said("▲", Tone.WARN, harm(reason, is_warning=True), width)
 

@@ -13,10 +13,10 @@ from ktui.adapters.cluster.model import ClusterSnapshot, Fault, Quorum
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.requests.describe_quorum import describe_quorum
-from ktui.adapters.stopping.ask import LOOK_AGAIN_S, StopCheck
+from ktui.adapters.stopping.ask import LOOK_AGAIN_S, TOO_OLD_S, StopCheck, unconfirmed
 from ktui.adapters.stopping.judge import as_one, judge
-from ktui.adapters.stopping.majority import CONTROLLERS_UNSEEN
-from ktui.adapters.stopping.model import Judgement, Role, Verdict
+from ktui.adapters.stopping.model import Judgement, Verdict
+from ktui.adapters.stopping.probes import Probes
 from ktui.adapters.stopping.watched import leaders_away
 from ktui.frozen import frozen
 from ktui.tui.console.state import ConsoleState
@@ -63,6 +63,7 @@ class Looks:
         self._judged_of: tuple[ClusterSnapshot, frozenset[int]] | None = None
         """Large clusters are judged anew only when they are other ones."""
         self._checks: dict[frozenset[int] | None, StopCheck] = {}
+        self._probes: Probes | None = None
         self._picture: FreshReader[Looked] = FreshReader(
             state, owner, changed, self._judge, period_s=PICTURE_S
         )
@@ -72,7 +73,7 @@ class Looks:
 
     def begin(self) -> None:
         """What was found before is too old to count."""
-        self._checks, self._began_at = {}, self._state.now()
+        self._checks, self._probes, self._began_at = {}, None, self._state.now()
         self._asked.value = None
         self._picture.make_stale()
         self._asked.make_stale()
@@ -102,7 +103,8 @@ class Looks:
     @property
     def value(self) -> Looked | None:
         looked, asked = self._picture.value, self._asked.value
-        if looked is None or asked is None or self._asked.error is not None:
+        is_stale = (self._asked.age_s() or 0.0) > TOO_OLD_S
+        if looked is None or asked is None or self._asked.error is not None or is_stale:
             return looked
         quick = looked.verdicts
         each = tuple(surest(verdict, asked.each.of(verdict.id)) for verdict in quick.each.verdicts)
@@ -128,7 +130,15 @@ class Looks:
 
     def _check(self, cluster: Cluster, nodes: frozenset[int] | None) -> StopCheck:
         snapshot, timeout_s = cluster.pictures.snapshot, cluster.target.timeout_s
-        return StopCheck(cluster.pool, snapshot, nodes, timeout_s=timeout_s)
+        self._probes = self._probes or Probes(cluster.pool, cluster.zookeeper, timeout_s=timeout_s)
+        return StopCheck(
+            cluster.pool,
+            snapshot,
+            nodes,
+            timeout_s=timeout_s,
+            probes=self._probes,
+            polls_controllers=bool(cluster.target.bootstrap_controllers),
+        )
 
 
 def _several(marks: frozenset[int]) -> frozenset[int]:
@@ -154,8 +164,6 @@ def _judged(snapshot: ClusterSnapshot, marks: frozenset[int]) -> Looked:
 
 def surest(quick: Verdict, asked: Verdict | None) -> Verdict:
     """What all brokers said, unless the picture knows something worse by now, or who came or went since."""
-    if asked is None and quick.role is Role.CONTROLLER and quick.may_stop and not quick.is_away:
-        return replace(quick, blocks=(CONTROLLERS_UNSEEN,))
     if asked is None or quick.is_away is not asked.is_away:
-        return quick
+        return unconfirmed(quick)
     return quick if asked.may_stop and not quick.may_stop else asked

@@ -6,7 +6,7 @@ from collections.abc import Collection, Hashable
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.stopping.model import ReasonKind, Role, Unseen, Verdict
+from ktui.adapters.stopping.model import Answer, ReasonKind, Role, Unseen, Verdict
 from ktui.adapters.stopping.round import Advice, Round, Stage, Turn
 from ktui.adapters.stopping.survey import joined
 from ktui.tui.text.formats import age, number
@@ -32,6 +32,7 @@ ANSWER_TONE: Final = {
     "yes": Tone.GOOD,
     "yes, but": Tone.WARN,
     "no": Tone.BAD,
+    "unknown": Tone.WARN,
     "wait": Tone.WARN,
     "away": Tone.WARN,
     "asking": Tone.MUTED,
@@ -44,18 +45,26 @@ _SHORT: Final = {
     ReasonKind.NO_MAJORITY: "too few controllers would be left",
 }
 _NO_COUNTS: Final = (Run(""),) * 4
-_SIGN: Final = {"yes": "●", "yes, but": "▲", "no": "✕", "wait": "○", "away": "○", "asking": "○"}
+_SIGN: Final = {
+    "yes": "●",
+    "yes, but": "▲",
+    "no": "✕",
+    "unknown": "?",
+    "wait": "○",
+    "away": "○",
+    "asking": "○",
+}
 
 
 def answer(verdict: Verdict, *, is_sure: bool, is_held: bool = False) -> str:
     """In a word or two; a yes takes two looks at every broker. `is_held`: the round says to stop nobody."""
     if verdict.is_away:
         return "away"
-    if verdict.blocks:
-        return "no"
+    if any(reason.unseen is not Unseen.CONFIRMATION for reason in verdict.blocks):
+        return "unknown" if verdict.answer is Answer.UNKNOWN else "no"
     if is_held:
         return "wait"
-    if not is_sure:
+    if verdict.blocks or not is_sure:
         return "asking"
     return "yes, but" if verdict.warnings else "yes"
 
@@ -90,6 +99,8 @@ def _row(verdict: Verdict, looked: Looked, word: str, stage: Run, *, is_marked: 
 
 
 def _counts(verdict: Verdict) -> tuple[Run, ...]:
+    if any(reason.unseen in (Unseen.TOPICS, Unseen.REPLICAS) for reason in verdict.blocks):
+        return (*(Run("?", Tone.WARN),) * 3, _count(verdict.leaders, Tone.NORMAL))
     is_known = all(reason.unseen is not Unseen.MINIMUM for reason in (*verdict.blocks, *verdict.warnings))
     return (
         _count(hit(verdict, ReasonKind.OFFLINE), Tone.BAD),

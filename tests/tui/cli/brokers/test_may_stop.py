@@ -48,7 +48,7 @@ class Cluster:
     def newest(self) -> ClusterSnapshot:
         if self.looks:
             self.brokers.topics = dict.fromkeys((1, 2, 3), self.looks.pop(0))
-        return self.known
+        return replace(self.known, is_partial=False)  # only `snapshot` has a deadline
 
 
 @pytest.fixture
@@ -62,7 +62,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
         if made.failures:
             raise made.failures.pop(0)
         yield SimpleNamespace(
-            target=target, pool=made.brokers.pool, snapshot=made.snapshot, newest=made.newest
+            target=target, zookeeper=None, pool=made.brokers.pool, snapshot=made.snapshot, newest=made.newest
         )
 
     monkeypatch.setattr(command, "open_cluster", open_cluster)
@@ -118,11 +118,23 @@ async def test_the_document(cluster: Cluster, capsys: pytest.CaptureFixture[str]
     assert await may_stop(1, as_json=True) == 1
     assert json.loads(capsys.readouterr().out) == {
         "may_stop": False,
+        "answer": "no",
         "nodes": [
             {
                 "id": 1,
                 "role": "broker",
                 "may_stop": False,
+                "answer": "no",
+                "preconditions": {
+                    "metadata": "verified",
+                    "controller": "verified",
+                    "brokers": "verified",
+                    "topics": "verified",
+                    "replica-lists": "verified",
+                    "reassignments": "verified",
+                    "partitions": "violated",
+                },
+                "unverified": [],
                 "blocks": [
                     {
                         "kind": "refuses-writes",
@@ -131,6 +143,7 @@ async def test_the_document(cluster: Cluster, capsys: pytest.CaptureFixture[str]
                         "waits_for": [3],
                         "ready_in_s": None,
                         "not_known": None,
+                        "detail": None,
                     }
                 ],
                 "warnings": [],
@@ -175,8 +188,13 @@ async def test_who_could_not_look_says_neither_yes_nor_no(
 ) -> None:
     late = Fault("settings", "topics", "time ran out after 10 s", NOW)
     cluster.known = replace(cluster.known, is_partial=True, faults=(late,))
-    assert await may_stop() == 2
-    assert capsys.readouterr() == ("", "ktui: not read: settings (topics): time ran out after 10 s\n")
+    assert await may_stop(1) == 2
+    assert capsys.readouterr() == (
+        "broker 1: unknown\n"
+        "  not all of the cluster could be read\n"
+        "  not verified: complete metadata, partition availability\n",
+        "ktui: not read: settings (topics): time ran out after 10 s\n",
+    )
 
     async def refused() -> ClusterSnapshot:
         raise NotPermitted(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
@@ -190,9 +208,20 @@ async def test_who_may_not_see_all_topics_gets_no_answer(
     cluster: Cluster, place: tuple[str, str], capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.known = replace(cluster.known, faults=(Fault(*place, "needs Describe on Topic", NOW),))
-    assert await may_stop() == 2
-    out, error = capsys.readouterr()
-    assert (out, "needs Describe on Topic" in error) == ("", True)
+    assert await may_stop(1) == 2
+    assert capsys.readouterr() == (
+        "broker 1: unknown\n"
+        "  there may be topics that you cannot describe\n"
+        "  not verified: topic visibility, partition availability\n",
+        "ktui: there may be topics that you cannot describe: needs Describe on Topic\n",
+    )
+    assert await may_stop(1, as_json=True) == 2
+    (node,) = json.loads(capsys.readouterr().out)["nodes"]
+    assert (node["may_stop"], node["answer"], node["unverified"]) == (
+        False,
+        "unknown",
+        ["topics", "partitions"],
+    )
 
 
 async def test_a_wait_outlasts_the_restart_of_the_only_address(
@@ -219,7 +248,11 @@ async def test_a_controller_gets_a_no_amid_an_election(
     cluster.known = replace(cluster.known, quorum=None, controller=None)
     cluster.brokers.quorum_error = NoAnswer("it has no leader")
     assert await may_stop(102) == 1
-    assert capsys.readouterr().out == "controller 102: no\n  the state of the controllers is not known\n"
+    assert capsys.readouterr().out.splitlines() == [
+        "controller 102: no",
+        "  the state of the controllers is not known",
+        "  not verified: active controller",
+    ]
 
 
 async def test_no_wait_brings_a_right_that_is_missing(

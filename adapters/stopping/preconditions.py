@@ -1,0 +1,125 @@
+"""The preconditions for stopping a node, and the evidence that verifies each one. Pure.
+
+A check returns `VERIFIED` only when it has positive evidence. Otherwise it returns the reasons that block the stop.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Mapping
+from typing import Final, TypeAlias
+
+from ktui.adapters.cluster.broker_shares import NOTHING
+from ktui.adapters.cluster.model import HIDDEN, NO_ZOOKEEPER, NONE_TOLD, ClusterSnapshot, Mode
+from ktui.adapters.polling.mode_and_log_dirs import MovesPoller
+from ktui.adapters.stopping.majority import CONTROLLERS_UNSEEN, Controllers
+from ktui.adapters.stopping.model import Precondition, Reason, ReasonKind, Unseen
+from ktui.frozen import frozen
+
+Blocks: TypeAlias = tuple[Reason, ...]
+VERIFIED: Final[Blocks] = ()
+
+
+@frozen
+class Evidence:
+    """The results of the checks that need requests of their own (`probes.py`)."""
+
+    topics: Blocks
+    zookeeper: Blocks
+    is_migrating: bool = False
+    """Whether brokers that all run in ZooKeeper mode are configured to follow a KRaft controller."""
+
+
+def unverified(what: Unseen, detail: str | None = None, *, is_permanent: bool = False) -> Blocks:
+    """Return the block for a precondition that lacks evidence."""
+    return (Reason(ReasonKind.UNKNOWN, unseen=what, detail=detail, is_permanent=is_permanent),)
+
+
+def zookeeper_is_down(detail: str | None = None) -> Blocks:
+    """Return the block for a ZooKeeper that does not respond."""
+    return (Reason(ReasonKind.NO_ZOOKEEPER, is_so_now=True, detail=detail),)
+
+
+def uses_zookeeper(snapshot: ClusterSnapshot) -> bool:
+    """Return whether any broker still depends on ZooKeeper."""
+    return snapshot.mode in (Mode.ZOOKEEPER, Mode.MIGRATING)
+
+
+def check_cluster(
+    snapshot: ClusterSnapshot, controllers: Controllers, answering: Collection[int], evidence: Evidence | None
+) -> Mapping[Precondition, Blocks]:
+    """Check what every stop needs: complete metadata, and a control plane that can move leaders."""
+    found = {
+        Precondition.METADATA: _metadata(snapshot),
+        Precondition.CONTROLLER: _controller(snapshot, controllers, answering),
+    }
+    if uses_zookeeper(snapshot):
+        found[Precondition.ZOOKEEPER] = _zookeeper(snapshot, evidence)
+    return found
+
+
+def check_broker(
+    snapshot: ClusterSnapshot,
+    broker: int,
+    silent: Collection[int],
+    evidence: Evidence | None,
+    *,
+    has_replica_lists: bool,
+) -> Mapping[Precondition, Blocks]:
+    """Check that the partition data is good enough to judge the stop of a broker.
+
+    `silent` are the other live brokers that did not respond.
+    """
+    no_response = Reason(ReasonKind.UNKNOWN, waits_for=tuple(sorted(silent)), unseen=Unseen.BROKERS)
+    no_lists = unverified(
+        Unseen.REPLICAS, "Metadata lists no replicas for some partitions", is_permanent=True
+    )
+    return {
+        Precondition.BROKERS: (no_response,) if silent else VERIFIED,
+        Precondition.TOPICS: _topics(snapshot, evidence),
+        Precondition.REPLICA_LISTS: VERIFIED if has_replica_lists else no_lists,
+        Precondition.REASSIGNMENTS: _reassignments(snapshot, broker),
+    }
+
+
+def _metadata(snapshot: ClusterSnapshot) -> Blocks:
+    is_complete = snapshot.brokers_loaded and snapshot.is_loaded and not snapshot.is_partial
+    return VERIFIED if is_complete else unverified(Unseen.METADATA)
+
+
+def _controller(snapshot: ClusterSnapshot, controllers: Controllers, answering: Collection[int]) -> Blocks:
+    if controllers.general is not None:
+        return (controllers.general,)
+    if controllers.leader is not None:
+        return VERIFIED
+    if snapshot.mode is not Mode.ZOOKEEPER:
+        detail = "the brokers report neither KRaft nor ZooKeeper mode"
+        return unverified(Unseen.CONTROLLERS, detail, is_permanent=True)
+    # Brokers keep naming the last controller after it has died, so it has to respond itself.
+    responds = snapshot.controller is not None and snapshot.controller.id in answering
+    return VERIFIED if responds else (CONTROLLERS_UNSEEN,)
+
+
+def _zookeeper(snapshot: ClusterSnapshot, evidence: Evidence | None) -> Blocks:
+    for fault in snapshot.faults:
+        if (fault.what, fault.where) == NO_ZOOKEEPER:
+            return zookeeper_is_down(fault.reason)
+    return VERIFIED if evidence is None else evidence.zookeeper
+
+
+def _topics(snapshot: ClusterSnapshot, evidence: Evidence | None) -> Blocks:
+    if evidence is not None and evidence.topics:
+        return evidence.topics
+    for fault in snapshot.faults:
+        if (fault.what, fault.where) in (HIDDEN, NONE_TOLD):
+            return unverified(Unseen.TOPICS, fault.reason)
+    return VERIFIED
+
+
+def _reassignments(snapshot: ClusterSnapshot, broker: int) -> Blocks:
+    """Require the list of reassignments only if the broker has an out-of-sync replica: no other is being added."""
+    share = snapshot.shares.get(broker, NOTHING)
+    if share.in_sync < share.replicas:
+        for fault in snapshot.faults:
+            if fault.what == MovesPoller.what:
+                return unverified(Unseen.REASSIGNMENTS, fault.reason)
+    return VERIFIED

@@ -1,0 +1,160 @@
+"""Requests that collect the evidence a snapshot cannot give: no topic is hidden, and ZooKeeper is up now."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Collection, Sequence
+from itertools import islice
+from math import inf
+from typing import TYPE_CHECKING, Final
+
+from ktui.adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
+from ktui.adapters.common.errors import AdapterError, NotPermitted, NotSupported
+from ktui.adapters.connections.link import Lane, Link
+from ktui.adapters.connections.pool import BrokerPool
+from ktui.adapters.polling.hidden_topics import hidden_count, sort_missing, unlisted_names
+from ktui.adapters.polling.releases import mode_of
+from ktui.adapters.requests.api_versions import api_versions
+from ktui.adapters.requests.log_dirs import describe_log_dirs
+from ktui.adapters.requests.topic_settings import fetch_topic_settings
+from ktui.adapters.stopping.model import Unseen
+from ktui.adapters.stopping.preconditions import (
+    VERIFIED,
+    Blocks,
+    Evidence,
+    unverified,
+    uses_zookeeper,
+    zookeeper_is_down,
+)
+
+if TYPE_CHECKING:
+    from ktui.adapters.zookeeper.source import ZooKeeperSource
+
+LISTING_MAX_AGE_S: Final = 60.0
+"""How long a replica listing counts. In a large cluster each one is megabytes."""
+LISTED_AT_ONCE: Final = 4
+PROBED_TOPICS: Final = 20
+"""Topics per DescribeConfigs. The principal may lack the permission on some."""
+_PERMANENT: Final = (NotPermitted, NotSupported)
+_USE_ZOOKEEPER: Final = "pass -z to check ZooKeeper directly"
+
+
+class Probes:
+    """Collects evidence for one cluster. Concurrent checks share an instance, so that their requests take turns."""
+
+    def __init__(
+        self, pool: BrokerPool, zookeeper: ZooKeeperSource | None = None, *, timeout_s: float
+    ) -> None:
+        self._pool: Final = pool
+        self._zookeeper: Final = zookeeper
+        self._timeout_s: Final = timeout_s
+        self._turn: Final = asyncio.Lock()
+        self._listed: frozenset[int] = frozenset()
+        self._listed_at = -inf
+        """By the wall clock, which keeps running while the machine sleeps."""
+        self._listing_result = unverified(Unseen.TOPICS)
+
+    async def collect(
+        self, snapshot: ClusterSnapshot, answering: frozenset[int], visible: Collection[str]
+    ) -> Evidence:
+        """Query the `answering` brokers, whose Metadata responses named the `visible` topics."""
+        async with self._turn:
+            topics = await self._check_topics(answering, visible)
+            if not uses_zookeeper(snapshot):
+                return Evidence(topics, unverified(Unseen.ZOOKEEPER))
+            if self._zookeeper is not None:
+                return Evidence(topics, await self._check_session(self._zookeeper))
+            try:
+                link, is_migrating = await self._zookeeper_mode_broker(snapshot, answering)
+            except AdapterError as error:
+                return Evidence(topics, unverified(Unseen.ZOOKEEPER, f"{error}; {_USE_ZOOKEEPER}"))
+            return Evidence(
+                topics, await _check_topic_configs(link, _probed_topics(snapshot, visible)), is_migrating
+            )
+
+    async def _check_topics(self, brokers: frozenset[int], visible: Collection[str]) -> Blocks:
+        """Compare the topics in the brokers' log directories with those that Metadata returned."""
+        if brokers <= self._listed and 0 <= time.time() - self._listed_at <= LISTING_MAX_AGE_S:
+            return self._listing_result
+        gate = asyncio.Semaphore(LISTED_AT_ONCE)
+
+        async def topics_on(broker: int) -> Collection[str] | AdapterError:
+            async with gate:
+                try:
+                    return (await describe_log_dirs(self._link(broker, Lane.WHOLE))).replica_bytes.keys()
+                except AdapterError as error:
+                    return error
+
+        listings: list[Collection[str]] = []
+        ids = sorted(brokers)
+        for broker, listing in zip(ids, await asyncio.gather(*map(topics_on, ids)), strict=True):
+            if isinstance(listing, AdapterError):
+                detail = f"broker {broker} did not list its replicas: {listing}"
+                return unverified(Unseen.TOPICS, detail, is_permanent=isinstance(listing, _PERMANENT))
+            listings.append(listing)
+        try:
+            names = await unlisted_names(listings, visible)
+            hidden = (await sort_missing(lambda: self._link(ids[0], Lane.WHOLE), names)).hidden
+        except AdapterError as error:
+            return unverified(Unseen.TOPICS, str(error), is_permanent=isinstance(error, _PERMANENT))
+        self._listed, self._listed_at, self._listing_result = brokers, time.time(), VERIFIED
+        if hidden:
+            detail = hidden_count(len(hidden), is_any=bool(visible))
+            self._listing_result = unverified(Unseen.TOPICS, detail, is_permanent=True)
+        return self._listing_result
+
+    async def _check_session(self, zookeeper: ZooKeeperSource) -> Blocks:
+        try:
+            async with asyncio.timeout(self._timeout_s):
+                await zookeeper.registrations()
+        except (AdapterError, TimeoutError) as error:
+            return zookeeper_is_down(zookeeper.last_error() or str(error) or "no response in time")
+        doubt = zookeeper.last_error()
+        return VERIFIED if doubt is None else unverified(Unseen.ZOOKEEPER, doubt)
+
+    async def _zookeeper_mode_broker(
+        self, snapshot: ClusterSnapshot, answering: frozenset[int]
+    ) -> tuple[Link, bool]:
+        """Return a link to a broker that still uses ZooKeeper, and whether that broker is migrating.
+
+        The controller is preferred, because its session is the one that elects leaders.
+        """
+        controller = None if snapshot.controller is None else snapshot.controller.id
+        for broker in sorted(answering, key=lambda broker: (broker != controller, broker)):
+            versions = await api_versions(self._link(broker, Lane.READ))
+            if mode_of(versions) is Mode.ZOOKEEPER:
+                return self._link(broker, Lane.BULK), versions.is_migrating
+        raise NotSupported("no responding broker runs in ZooKeeper mode")
+
+    def _link(self, broker: int, lane: Lane) -> Link:
+        return self._pool.link(broker, lane, timeout_s=self._timeout_s, is_urgent=True)
+
+
+async def _check_topic_configs(link: Link, names: Sequence[str]) -> Blocks:
+    """Describe topic configs, which a ZooKeeper-mode broker reads from ZooKeeper on every request.
+
+    Only returned configs count: a broker refuses an unknown or forbidden topic without reading ZooKeeper.
+    """
+    if not names:
+        detail = f"there is no topic whose configs could be read; {_USE_ZOOKEEPER}"
+        return unverified(Unseen.ZOOKEEPER, detail, is_permanent=True)
+    failure: AdapterError | None
+    try:
+        configs, refusals = await fetch_topic_settings(link, names, (MIN_ISR,))
+    except AdapterError as error:
+        failure = error
+    else:
+        if configs:
+            return VERIFIED
+        failure = next(iter(refusals.values()), None)
+    detail = f"topic configs could not be read ({failure or 'empty response'}); {_USE_ZOOKEEPER}"
+    return unverified(Unseen.ZOOKEEPER, detail, is_permanent=isinstance(failure, _PERMANENT))
+
+
+def _probed_topics(snapshot: ClusterSnapshot, visible: Collection[str]) -> Sequence[str]:
+    """Pick a topic whose configs were readable before, or else the first few."""
+    for topic in snapshot.topics:
+        if topic.settings.min_isr is not None and topic.name in visible:
+            return (topic.name,)
+    return tuple(islice(visible, PROBED_TOPICS))

@@ -1,0 +1,114 @@
+"""A yes needs every precondition verified. These cases use hand-made snapshots."""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import replace
+
+import pytest
+
+from ktui.adapters.cluster.model import (
+    NO_ZOOKEEPER,
+    BrokerState,
+    ClusterSnapshot,
+    Controller,
+    Fault,
+    Mode,
+    Quorum,
+    QuorumReplica,
+)
+from ktui.adapters.stopping.judge import judge
+from tests.adapters.stopping.test_judge import orders, said, verdict, voters
+from tests.tui.builders import NOW, broker, kraft, partition, topic, zookeeper
+
+HEALTHY = [orders((1, 2, 3), (1, 2, 3), 2)]
+
+
+def combined(*, missing: Collection[int], dead: Collection[int] = ()) -> ClusterSnapshot:
+    """Build three combined nodes. The `missing` brokers are down, and so are the `dead` controllers."""
+    ids = (1, 2, 3)
+    replicas = tuple(QuorumReplica(node, 500, 0, 600.0 if node in dead else 0.1) for node in ids)
+    return kraft(
+        [orders(ids, [node for node in ids if node not in missing], 1)],
+        brokers=tuple(
+            broker(node, BrokerState.MISSING if node in missing else BrokerState.UP) for node in ids
+        ),
+        quorum=Quorum(1, 7, 500, replicas, ()),
+        controller=Controller(1, 7, "quorum"),
+    )
+
+
+def test_each_role_has_its_own_preconditions() -> None:
+    of_a_broker = {
+        "metadata",
+        "controller",
+        "brokers",
+        "topics",
+        "replica-lists",
+        "reassignments",
+        "partitions",
+    }
+    for found, expected in (
+        (verdict(kraft(HEALTHY)), of_a_broker),
+        (verdict(kraft(HEALTHY), 102), {"metadata", "controller", "quorum"}),
+        (verdict(combined(missing=())), of_a_broker | {"quorum"}),
+        (verdict(zookeeper(HEALTHY)), of_a_broker | {"zookeeper"}),
+    ):
+        assert found.preconditions == dict.fromkeys(expected, "verified")
+
+
+@pytest.mark.parametrize("snapshot", [zookeeper(HEALTHY), kraft(HEALTHY, mode=Mode.MIGRATING)])
+def test_no_stop_while_zookeeper_is_down(snapshot: ClusterSnapshot) -> None:
+    down = Fault(*NO_ZOOKEEPER, "connection refused", NOW, blocks=True)
+    found = verdict(replace(snapshot, faults=(down,)))
+    assert said(found) == ("block no-zookeeper",)
+    assert found.answer == "no"
+
+
+@pytest.mark.parametrize("mode", list(Mode))
+def test_no_stop_without_a_known_controller(mode: Mode) -> None:
+    found = verdict(kraft(HEALTHY, mode=mode, quorum=None, controller=None))
+    assert not found.may_stop
+    assert found.unverified == ("controller",)
+
+
+def test_no_stop_while_brokers_name_a_dead_controller() -> None:
+    brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3))
+    assert not verdict(zookeeper([orders((1, 3), (1, 3), 1)], brokers=brokers)).may_stop
+
+
+def test_no_stop_while_the_quorum_leader_has_lost_its_followers() -> None:
+    assert said(verdict(kraft(HEALTHY, quorum=voters(0, 9, 9)))) == ("block no-majority 102 103",)
+
+
+def test_a_combined_node_that_recovers_its_logs_still_votes() -> None:
+    found = verdict(combined(missing={2, 3}, dead={3}), 2)
+    assert (found.is_away, said(found)) == (False, ("block no-majority 3",))
+    assert not judge(combined(missing={2}), (2, 3)).may_stop
+
+
+def test_a_combined_node_is_away_when_both_roles_are_down() -> None:
+    assert verdict(combined(missing={3}, dead={3}), 3).is_away
+
+
+def test_a_missing_broker_may_be_a_voter_while_the_quorum_is_unknown() -> None:
+    assert not verdict(replace(combined(missing={2}), quorum=None, controller=None), 2).may_stop
+
+
+def test_the_only_controller_is_not_stopped_together_with_a_broker() -> None:
+    found = verdict(kraft(HEALTHY, quorum=voters(0)), 101, nodes=(1, 101))
+    assert said(found) == ("block no-majority",)
+
+
+def test_no_stop_without_replica_lists() -> None:
+    found = verdict(kraft([topic("orders", [partition(index, (), leader=1) for index in range(3)])]))
+    assert (found.may_stop, found.leaders) == (False, 3)
+    assert (found.answer, found.unverified) == ("unknown", ("replica-lists", "partitions"))
+
+
+def test_reassignments_must_be_known_only_for_a_broker_with_an_out_of_sync_replica() -> None:
+    unread = Fault("reassignments", "cluster", "timed out", NOW)
+    snapshot = kraft([orders((2, 3, 1), (2, 3), 1)], faults=(unread,))
+    assert not verdict(snapshot).may_stop
+    assert verdict(snapshot).unverified == ("reassignments",)
+    assert verdict(snapshot, 2).may_stop
