@@ -7,7 +7,7 @@ from __future__ import annotations
 
 import struct
 from collections.abc import Callable, Mapping, Sequence
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 from types import SimpleNamespace
 from typing import Any, Final, NamedTuple
 
@@ -170,3 +170,15 @@ DURATION: Final = WireKind(
     lambda wire, _: timedelta(milliseconds=wire.int32()),
     lambda value, *_: struct.pack(">i", value // _MILLISECOND),
 )
+
+
+def _read_timestamp(wire: WireReader, version: int) -> datetime | None:
+    at_ms = INT64.read(wire, version)
+    try:
+        return None if at_ms < 0 else datetime.fromtimestamp(0, UTC) + at_ms * _MILLISECOND
+    except OverflowError:
+        raise ValueError(f"the timestamp {at_ms} is out of range") from None
+
+
+TIMESTAMP: Final = WireKind(_read_timestamp, _only_read)
+"""Kafka's -1 reads as None."""

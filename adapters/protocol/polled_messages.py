@@ -12,6 +12,7 @@ from ktui.adapters.protocol.plain_messages import (
     INT32,
     INT64,
     TEXT,
+    TIMESTAMP,
     UINT16,
     UUID,
     WireField,
@@ -235,6 +236,29 @@ _DESCRIBE_CLUSTER: Final = WireMessage(
     ),
 )
 
+# kio rejects the start time of -1, which every producer has before its first transaction.
+_DESCRIBE_TRANSACTIONS: Final = WireMessage(
+    versions=range(1),
+    flexible_from=0,
+    request=(WireField("transactional_ids", _TEXTS),),
+    answer=(
+        _THROTTLED,
+        WireField(
+            "transaction_states",
+            entries(
+                _ERROR,
+                WireField("transactional_id", TEXT),
+                WireField("transaction_state", TEXT),
+                WireField("transaction_timeout", DURATION),
+                WireField("transaction_start_time", TIMESTAMP),
+                WireField("producer_id", INT64),
+                WireField("producer_epoch", INT16),
+                WireField("topics", entries(WireField("topic", TEXT), WireField("partitions", _IDS))),
+            ),
+        ),
+    ),
+)
+
 BY_KEY: Final = {
     2: _LIST_OFFSETS,
     16: _LIST_GROUPS,
@@ -243,5 +267,6 @@ BY_KEY: Final = {
     46: _LIST_REASSIGNMENTS,
     55: _DESCRIBE_QUORUM,
     60: _DESCRIBE_CLUSTER,
+    65: _DESCRIBE_TRANSACTIONS,
 }
 """By api key."""

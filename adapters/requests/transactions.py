@@ -78,7 +78,7 @@ async def describe_transactions(link: Link, ids: Sequence[str]) -> tuple[Transac
             one.producer_epoch,
             one.transaction_state,
             one.transaction_timeout.total_seconds(),
-            started if (started := one.transaction_start_time.timestamp()) > 0 else None,
+            None if (started := one.transaction_start_time) is None else started.timestamp() or None,
             frozenset((str(topic.topic), index) for topic in one.topics for index in topic.partitions),
         )
         for one in answer.transaction_states

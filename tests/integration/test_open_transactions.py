@@ -62,15 +62,15 @@ def topic(broker: Secured) -> Iterator[str]:
         yield name
 
 
-async def hang(broker: Secured, topic: str, *, is_known: bool) -> None:
-    """Write to partition 0 without AddPartitionsToTxn. A known producer then starts a transaction on partition 1."""
+async def hang(broker: Secured, topic: str, *, is_known: bool, is_busy: bool = False) -> None:
+    """Write to partition 0 without AddPartitionsToTxn. A busy producer then starts a transaction on partition 1."""
     async with open_cluster(broker.target(PLAINTEXT, None)) as cluster:
         await cluster.snapshot()
         link = cluster.pool.link(1, Lane.ADMIN, timeout_s=PATIENCE_S)
         producer = await new_producer(link, topic, TIMEOUT) if is_known else ProducerId(UNISSUED_ID, 0)
         batch = batch_bytes([NewRecord(b"v")], producer, 0, round(time.time() * 1000), is_transactional=True)
         await produce(link, topic, (topic, 0), batch, TIMEOUT)
-        if is_known:
+        if is_busy:
             await add_partitions(link, topic, producer, [(topic, 1)])
             await produce(link, topic, (topic, 1), batch, TIMEOUT)
 
@@ -106,11 +106,17 @@ def test_a_live_transaction_is_never_to_be_aborted(broker: Secured, topic: str) 
 
 
 def test_a_hanging_transaction_whose_producer_is_busy_elsewhere(broker: Secured, topic: str) -> None:
-    asyncio.run(hang(broker, topic, is_known=True))
+    asyncio.run(hang(broker, topic, is_known=True, is_busy=True))
     found = cause(broker, topic)
     assert "It is hanging" in found["evidence"]
     assert found["evidence"].endswith(f"abort --topic {topic} --partition 0 --start-offset 0")
     assert statuses(broker, topic) == ["hanging", "live"]
+
+
+def test_a_hanging_transaction_that_its_coordinator_never_saw_begin(broker: Secured, topic: str) -> None:
+    """In the state Empty, the coordinator reports a start time of -1."""
+    asyncio.run(hang(broker, topic, is_known=True))
+    assert statuses(broker, topic) == ["hanging"]
 
 
 def test_an_unknown_producer_is_hanging_only_if_no_id_can_be_hidden(broker: Secured, topic: str) -> None:

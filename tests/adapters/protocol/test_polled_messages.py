@@ -7,7 +7,7 @@ import random
 import uuid
 from collections.abc import Mapping
 from dataclasses import fields, is_dataclass
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 from typing import Any, get_args, get_origin
 
 import pytest
@@ -41,6 +41,8 @@ def _value(field: Any, kind: Any, rng: random.Random) -> Any:
             return uuid.UUID(int=rng.getrandbits(128) | 1)
         case "timedelta_i32":
             return timedelta(milliseconds=rng.randrange(1 << 31))
+        case "datetime_i64":
+            return datetime.fromtimestamp(rng.randrange(1 << 31), UTC)
         case "error_code":
             from kio.schema.errors import ErrorCode
 

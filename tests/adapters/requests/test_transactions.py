@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import struct
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -65,6 +66,15 @@ async def test_transactions_of_producers() -> None:
             "billing", 7, 2, "Ongoing", 60.0, AT.timestamp(), frozenset({("orders", 0), ("orders", 2)})
         ),
     )
+
+
+async def test_a_producer_that_has_not_begun_a_transaction_has_no_start_time() -> None:
+    empty = {"transactional_id": "billing", "transaction_state": "Empty", "transaction_start_time": AT}
+    link = scripted(65, 0, {"transaction_states": [empty]})
+    start_time = struct.pack(">q", round(AT.timestamp() * 1000))
+    link.answers[0] = link.answers[0].replace(start_time, struct.pack(">q", -1))
+    (found,) = await describe_transactions(link, ["billing"])
+    assert (found.state, found.started_at) == ("Empty", None)
 
 
 async def test_errors_of_a_coordinator_are_raised() -> None:
