@@ -10,7 +10,7 @@ from ktui.tui.text.times import Times
 from ktui.tui.views.groups import group_rows
 from ktui.tui.views.groups.details import GroupLook, group_lines
 from ktui.widgets.tables.rows import Row
-from ktui.widgets.text.cells import plain
+from ktui.widgets.text.cells import Run, plain
 from tests.tui.made_up_groups import ARCHIVER, BILLING, detail, part
 
 LOOK = GroupLook(Times(is_utc=True, zone=UTC))
@@ -56,9 +56,9 @@ def test_rows_of_partitions_are_made_when_they_come_into_sight(monkeypatch: pyte
     made: list[GroupPart] = []
     make = group_rows._partition_row
 
-    def counted(one: GroupPart, *, is_empty: bool) -> Row:
+    def counted(one: GroupPart, status: Run) -> Row:
         made.append(one)
-        return make(one, is_empty=is_empty)
+        return make(one, status)
 
     monkeypatch.setattr(group_rows, "_partition_row", counted)
     parts = [replace(part(index, 5, 9), topic=topic) for topic in ("orders", "other") for index in range(900)]
@@ -66,3 +66,14 @@ def test_rows_of_partitions_are_made_when_they_come_into_sight(monkeypatch: pyte
     assert (rows.count, rows.index_of(("orders", 7)), rows.index_of(("other", 7))) == (900, 7, None)
     assert rows.row(7).key == ("orders", 7)
     assert made == [parts[7]]
+
+
+@pytest.mark.parametrize(
+    ("state", "status"),
+    [({}, "keeps up"), ({"is_empty": True}, "no members"), ({"is_stale": True}, "unknown")],
+)
+def test_a_partition_keeps_up_only_in_a_reachable_group_with_members(
+    state: dict[str, bool], status: str
+) -> None:
+    rows = group_rows.PartitionRows([part(0, 9, 9, status=LagStatus.OK)], lambda topic: True, **state)
+    assert status in map(plain, rows.row(0).cells)

@@ -95,9 +95,14 @@ class PartitionRows:
     """Made as they come into sight: a group may have thousands. The key of a row is topic and index."""
 
     def __init__(
-        self, parts: Sequence[GroupPart], matches: Callable[[str], bool], *, is_empty: bool = False
+        self,
+        parts: Sequence[GroupPart],
+        matches: Callable[[str], bool],
+        *,
+        is_empty: bool = False,
+        is_stale: bool = False,
     ) -> None:
-        self._is_empty = is_empty
+        self._is_empty, self._is_stale = is_empty, is_stale
         topics = set(filter(matches, {part.topic for part in parts}))
         self._parts = [part for part in parts if part.topic in topics]
 
@@ -106,7 +111,9 @@ class PartitionRows:
         return len(self._parts)
 
     def row(self, index: int) -> Row:
-        return _partition_row(self._parts[index], is_empty=self._is_empty)
+        part = self._parts[index]
+        status = Run("unknown", Tone.WARN) if self._is_stale else status_cell(part, is_empty=self._is_empty)
+        return _partition_row(part, status)
 
     def index_of(self, key: Hashable) -> int | None:
         return self._places.get(key)
@@ -129,7 +136,7 @@ def those_behind_first(parts: Iterable[GroupPart]) -> list[GroupPart]:
     return sorted(parts, key=lambda part: not (is_late(part) or part.status in _BEHIND))
 
 
-def _partition_row(part: GroupPart, *, is_empty: bool) -> Row:
+def _partition_row(part: GroupPart, status: Run) -> Row:
     member = part.member
     cells = (
         Run(safe(part.topic)),
@@ -139,7 +146,7 @@ def _partition_row(part: GroupPart, *, is_empty: bool) -> Row:
         part_lag_cell(part),
         behind_cell(part),
         trend_cell(part.trend, part.lag),
-        _never(part) if part.committed is None else status_cell(part, is_empty=is_empty),
+        _never(part) if part.committed is None else status,
         Run(NONE if member is None else safe(member.client_id), Tone.MUTED),
         Run(NONE if member is None else safe(member.host), Tone.MUTED),
     )

@@ -100,7 +100,9 @@ class GroupView(TabbedView):
             members = detail.seen.members if detail.seen is not None else ()
             return TupleModel(group_rows.member_rows(members, matches))
         parts = group_rows.those_behind_first(detail.parts or ())
-        return group_rows.PartitionRows(parts, matches, is_empty=not has_members(detail))
+        group = self.state.groups.by_name.get(detail.name)
+        is_stale = group is not None and self.state.groups.is_stale(group)
+        return group_rows.PartitionRows(parts, matches, is_empty=not has_members(detail), is_stale=is_stale)
 
     def _empty_text(self, group: GroupListed | None, detail: GroupDetail | None) -> str:
         if group is None:
