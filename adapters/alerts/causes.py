@@ -23,6 +23,7 @@ Annotate = Callable[[Problem], Mapping[str, str]]
 HOLDS_S: Final[Mapping[Kind, float]] = {
     Kind.UNCLEAN_ELECTION: 0,
     Kind.CLUSTER_UNREACHABLE: 30,
+    Kind.CLUSTER_MISMATCH: 30,
     Kind.NO_CONTROLLER: 30,
     Kind.ZOOKEEPER_UNREACHABLE: 30,
     Kind.PARTITIONS_OFFLINE: 30,

@@ -27,6 +27,7 @@ from ktui.adapters.common.errors import (
     NoAnswer,
     NotPermitted,
     Refused,
+    WrongCluster,
 )
 from ktui.adapters.common.steps import in_steps
 from ktui.adapters.connections.blocking.guard import BlockingGuard
@@ -292,7 +293,7 @@ class BrokerAdmin:
             is_last = time.monotonic() + _RETRY_S > deadline
             try:
                 return await send(await self._controller_link(reading, timeout_s))
-            except ConnectionBroke:
+            except (ConnectionBroke, WrongCluster):
                 raise
             except Refused as refused:
                 if is_last or refused.code != NOT_CONTROLLER:

@@ -9,7 +9,13 @@ from enum import StrEnum
 from ktui.adapters.changes.change import Confirmation, Subject, SubjectKind
 from ktui.adapters.changes.lock import Lock
 from ktui.adapters.cluster.topic_names import is_internal_name
-from ktui.adapters.common.errors import AdapterError, GuardRefused, NotPermitted
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ClusterMismatch,
+    GuardRefused,
+    NotPermitted,
+    WrongCluster,
+)
 from ktui.adapters.common.topic_patterns import matches, matches_as_regex
 from ktui.adapters.connections.target import Target
 from ktui.frozen import frozen
@@ -147,6 +153,15 @@ def check_cluster(planned_for: str | None, cluster_id: str | None) -> None:
             f"This was planned for cluster {planned_for or 'without an id'}, but cluster "
             f"{cluster_id or 'without an id'} answers now; nothing was changed.",
         )
+
+
+def wrong_cluster_refusal(error: WrongCluster, undone: str) -> GuardRefused:
+    """Return the refusal of a change for a cluster mismatch. `undone` is a phrase like `orders was not deleted`."""
+    if isinstance(error, ClusterMismatch) and error.is_expected and error.broker is None:
+        reason = f". The cluster's id is {error.found} at {error.address}, not {error.wanted} as expected"
+    else:
+        reason = f": {error}"
+    return GuardRefused(GuardName.CLUSTER, f"{undone}{reason}. Nothing was sent.")
 
 
 def check_typed(subject: Subject, done: str, confirmation: Confirmation, typed: str | None) -> None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Callable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import field, replace
 from pathlib import Path
 from typing import Any, Final
@@ -13,7 +13,15 @@ from ktui.adapters.changes.admin_client import AdminClient, Defaults, Identity
 from ktui.adapters.changes.audit import Audit, Intent, default_audit_path, default_state_folder
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.endings import ended, with_sentence
-from ktui.adapters.changes.guard import Guard, GuardedChange, GuardName, Refusal, check_cluster, check_typed
+from ktui.adapters.changes.guard import (
+    Guard,
+    GuardedChange,
+    GuardName,
+    Refusal,
+    check_cluster,
+    check_typed,
+    wrong_cluster_refusal,
+)
 from ktui.adapters.changes.lock import Lock
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext, ReportProgress
 from ktui.adapters.changes.permissions import missing_rights
@@ -30,6 +38,7 @@ from ktui.adapters.common.errors import (
     NotPermitted,
     Refused,
     UnknownOutcome,
+    WrongCluster,
 )
 from ktui.adapters.connections.target import Target
 from ktui.adapters.requests.change_result import ChangeResult
@@ -60,11 +69,14 @@ class Operator:
         patience: Patience | None = None,
         snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot,
         on_done: Callable[[Change], None] = lambda change: None,
+        verify_cluster: Callable[[], Awaitable[None]] | None = None,
     ) -> None:
         """`principal`: as whom we log in, for the audit. `lock`: shared with whoever may unlock.
 
         `on_done` is told of each change that the cluster took.
+        `verify_cluster` raises WrongCluster if one of the cluster's addresses leads to another cluster.
         """
+        self._verify_cluster = verify_cluster
         self._on_done = on_done
         self.snapshot = snapshot
         self.admin = admin
@@ -88,7 +100,11 @@ class Operator:
         """
         operation = operation_of(change)
         operation.check(change)
-        identity = await self.admin.identity()
+        try:
+            identity = await self._identity(change)
+        except GuardRefused as refused:
+            await asyncio.to_thread(self._audit.refused, self._unplanned_intent(change), str(refused))
+            raise
         context = PlanContext(
             self.admin, self._target, identity, self.snapshot(), self._principal, self.state_folder
         )
@@ -102,10 +118,19 @@ class Operator:
 
     async def refusals(self, change: Change) -> tuple[Refusal, ...]:
         """What guards and missing rights hold against a change for which no plan can be made yet."""
-        operation, identity = operation_of(change), await self.admin.identity()
+        operation, identity = operation_of(change), await self._identity(change)
         change = await operation.foreseen(self.admin, change)
         lacking = await missing_rights(self.admin, operation.needs(change), operation.undone(change))
         return (*self._guard.standing(_asked(change, identity.cluster_id, is_internal=False)), *lacking)
+
+    async def _identity(self, change: Change) -> Identity:
+        """Read the cluster's identity. Raises GuardRefused if one of its addresses leads to another cluster."""
+        try:
+            if self._verify_cluster is not None:
+                await self._verify_cluster()
+            return await self.admin.identity()
+        except WrongCluster as error:
+            raise wrong_cluster_refusal(error, operation_of(change).undone(change)) from error
 
     def _completed(self, draft: Draft, identity: Identity, lacking: Sequence[Refusal]) -> Plan:
         change, operation = draft.change, operation_of(draft.change)
@@ -186,7 +211,7 @@ class Operator:
     async def _pass_gate(self, plan: Plan, typed: str | None) -> None:
         """Ask the cluster who it is at the last moment, and the guard."""
         operation = BY_NAME[plan.operation]
-        identity = await self.admin.identity()
+        identity = await self._identity(plan.change)
         is_internal = plan.impact is not None and plan.impact.is_internal
         standing = self._guard.standing(_asked(plan.change, identity.cluster_id, is_internal=is_internal))
         lacking = [refusal for refusal in plan.refusals if refusal.guard is GuardName.PERMISSION]
@@ -196,7 +221,10 @@ class Operator:
         check_typed(
             operation.subject(plan.change), operation.done, operation.confirmation(plan.change), typed
         )
-        await operation.recheck(self.admin, plan.change)
+        try:
+            await operation.recheck(self.admin, plan.change)
+        except WrongCluster as error:
+            raise wrong_cluster_refusal(error, operation.undone(plan.change)) from error
 
     def _save_definitions(self, plan: Plan) -> tuple[Path, ...]:
         """All or none."""
@@ -241,6 +269,13 @@ class Operator:
         finally:
             audit_note = self._audit.result(intent, result, detail)
         return outcome, audit_note
+
+    def _unplanned_intent(self, change: Change) -> Intent:
+        """Describe for the audit log a change that was refused before it could be planned."""
+        operation, cluster_id = operation_of(change), self.snapshot().cluster_id
+        return Intent(
+            operation.name, operation.subject(change), {}, cluster_id, self._target.name, self._principal
+        )
 
     def _intent(self, plan: Plan) -> Intent:
         parameters = BY_NAME[plan.operation].parameters(plan, plan.change)

@@ -134,6 +134,10 @@ NO_BROKER: Final = ("brokers", "cluster")
 """What and where of the fault that no broker answers."""
 UNREACHABLE_LISTENERS: Final = ("advertised listeners", "cluster")
 """Identifies the fault that the bootstrap address responds, but no broker is reachable at its advertised address."""
+OTHER_CLUSTER: Final = ("brokers", "of another cluster")
+"""What and where of the fault that only brokers of another cluster respond."""
+CLUSTER_MISMATCH: Final = "cluster mismatch"
+"""The `what` of the fault that an address leads to another cluster. Its `where` is that address."""
 NO_ZOOKEEPER: Final = ("connection", "zookeeper")
 """What and where of the fault that ZooKeeper does not answer."""
 ZOOKEEPER_IS_SILENT: Final = "ZooKeeper does not answer; "
@@ -264,6 +268,11 @@ class ClusterSnapshot:
         """Return the fault that only the bootstrap address responds, if there is one."""
         found = (fault for fault in self.faults if (fault.what, fault.where) == UNREACHABLE_LISTENERS)
         return None if self.is_unanswered else next(found, None)
+
+    @property
+    def reaches_other_cluster(self) -> bool:
+        """Whether only brokers of another cluster respond."""
+        return any((fault.what, fault.where) == OTHER_CLUSTER for fault in self.faults)
 
     @property
     def knows_topics(self) -> bool:

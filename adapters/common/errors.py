@@ -150,6 +150,27 @@ class WrongCluster(AdapterError):
     is_retriable = False
 
 
+class ClusterMismatch(ConnectFailed, WrongCluster):
+    """A new connection led to another cluster, and was closed before anything else was sent."""
+
+    def __init__(
+        self, address: str, found: str, wanted: str, *, is_expected: bool = False, broker: int | None = None
+    ) -> None:
+        """`is_expected`: the user named the id. `broker`: the broker that advertises the address."""
+        self.found, self.wanted, self.is_expected, self.broker = found, wanted, is_expected, broker
+        clusters = f"belongs to cluster {found}, not {wanted}"
+        clusters += " as --expect-cluster-id says" if is_expected else ""
+        advertised = "" if broker is None else f" (advertised by broker {broker})"
+        super().__init__(address, ConnectStep.PROTOCOL, clusters + advertised)
+        self.args = (f"{address}{advertised} {clusters}",)
+
+    def advertised_by(self, broker: int) -> ClusterMismatch:
+        """Return the same error, naming the broker that advertises the address."""
+        return ClusterMismatch(
+            self.address, self.found, self.wanted, is_expected=self.is_expected, broker=broker
+        )
+
+
 class GuardRefused(AdapterError):
     """A guard of ours refused a change before anything was sent; `guard` is its short name."""
 

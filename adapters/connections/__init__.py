@@ -8,5 +8,7 @@ lane of its own, with its own time-out and connection.
 Some requests block a ZooKeeper-mode broker's request handler until ZooKeeper is back. `lane.py` passes all of
 them through the guard in `blocking/`.
 
+`identity.py` verifies the cluster id of each new connection before the pool hands it out.
+
 Versions are negotiated for each connection. `kio_requests.py` sends any request that kio knows.
 """

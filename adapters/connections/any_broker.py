@@ -10,7 +10,7 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NoAnswer, NobodyReached
+from ktui.adapters.common.errors import ClusterMismatch, ConnectFailed, ConnectStep, NoAnswer, NobodyReached
 from ktui.adapters.connections.endpoint import Endpoint
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.connections.race import first_success
@@ -97,6 +97,9 @@ async def _connect(endpoint: Endpoint, lane: Lane, deadline: float, *, is_urgent
 def _all_failed(candidates: Sequence[Endpoint], errors: Sequence[Exception]) -> Exception:
     if len(errors) == 1:
         return errors[0]
+    for error in errors:
+        if isinstance(error, ClusterMismatch):
+            return error
     failures = [
         error
         if isinstance(error, ConnectFailed)

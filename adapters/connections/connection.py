@@ -231,6 +231,15 @@ class Connection:
         self.versions: Mapping[int, VersionRange] = transport.ranges
         self.renew_at: float | None = transport.renew_at
         """Loop time after which the login is about to expire (KIP-368); None: it does not."""
+        self.accepts_changes = True
+        """False for a controller whose cluster id could not be verified."""
+
+    def require_changes(self) -> None:
+        """Close the connection and raise ConnectFailed if no change may be sent over it."""
+        if not self.accepts_changes:
+            self.abort()
+            reason = "this is a controller whose cluster id cannot be verified, so no change is sent to it"
+            raise ConnectFailed(str(self.address), ConnectStep.PROTOCOL, reason)
 
     @property
     def is_open(self) -> bool:

@@ -241,6 +241,8 @@ class LaneConnection:
             raise
         log.debug("connected to %s", self._address)
         self._back_off.reset()
+        if self._lane is Lane.ADMIN:
+            connection.require_changes()
         self._traffic.connections += 1
         self._connection = connection
         self._last_used = loop.time()

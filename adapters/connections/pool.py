@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import replace
 from types import MappingProxyType
 from typing import Final, TypeVar
@@ -12,7 +13,9 @@ from ktui.adapters.authentication.certificate_times import Lifetime
 from ktui.adapters.authentication.security import PLAINTEXT, Security
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
+    AdapterError,
     AdvertisedNameFailed,
+    ClusterMismatch,
     ConnectFailed,
     ConnectStep,
     NoAnswer,
@@ -22,6 +25,7 @@ from ktui.adapters.connections.any_broker import PreferredEndpoints
 from ktui.adapters.connections.blocking.guard import BlockingGuard, WithheldFromBroker
 from ktui.adapters.connections.connection import Connection, ConnectionOpener
 from ktui.adapters.connections.endpoint import Endpoint
+from ktui.adapters.connections.identity import ClusterIdentity
 from ktui.adapters.connections.lane import Call, LaneTraffic
 from ktui.adapters.connections.link import Lane, VersionRange
 
@@ -36,6 +40,7 @@ _ALTERNATIVE_CONNECT_S: Final = 2.0
 class BrokerPool:
     """Links to any node; no I/O before a link is used, and then from one event loop only.
 
+    With an `identity`, every connection is verified to lead to that cluster before it is used.
     Raises BadSettings when the keys or certificates of `security` cannot be used.
     """
 
@@ -47,7 +52,10 @@ class BrokerPool:
         client_id: str = "ktui",
         idle_s: float = 60.0,
         connector: ConnectionOpener | None = None,
+        identity: ClusterIdentity | None = None,
     ) -> None:
+        self.identity = identity
+        self._tried: set[Address] = set()
         self._bootstrap = tuple(dict.fromkeys(bootstrap))
         self._connector = connector or ConnectionOpener(security, client_id=client_id)
         self._idle_s = idle_s
@@ -79,16 +87,65 @@ class BrokerPool:
         if address is None:
             raise ConnectFailed(f"broker {broker}", ConnectStep.NAME, "its address is not known")
         try:
-            return await self._open(address, timeout_s)
+            connection = await self._open(address, timeout_s)
         except ConnectFailed as failure:
             raise self.explain(failure, broker) from None
+        connection.require_changes()
+        return connection
 
     def sibling(self) -> BrokerPool:
         """The same cluster, known as far as it is here, over connections of its own; whoever asks for it closes it."""
-        other = BrokerPool(self._bootstrap, idle_s=self._idle_s, connector=self._connector)
+        other = BrokerPool(
+            self._bootstrap, idle_s=self._idle_s, connector=self._connector, identity=self.identity
+        )
         other.learn(self._known)
         other.guard.read_registrations = self.guard.read_registrations
         return other
+
+    async def verify_addresses(self, *, with_brokers: Iterable[int] = (), timeout_s: float) -> None:
+        """Connect to each of these brokers and each other bootstrap address, unless that was tried before.
+
+        The result is in `mismatches`. The connections are separate, so that a silent address blocks no lane.
+        """
+
+        async def connect(address: Address) -> None:
+            with suppress(AdapterError):
+                (await self._open(address, timeout_s)).abort()
+
+        addresses = {*self._bootstrap} - {*self._known.values()}
+        addresses.update(filter(None, map(self.address_of, with_brokers)))
+        await asyncio.gather(*map(connect, addresses - self._tried))
+
+    def mismatches(self, brokers: Iterable[int]) -> Mapping[Address, ClusterMismatch]:
+        """Return the bootstrap addresses, and the addresses of these brokers, that led to another cluster."""
+        if self.identity is None or not (found := self.identity.mismatches):
+            return {}
+        mismatches = {address: found[address] for address in self._bootstrap if address in found}
+        for broker in brokers:
+            if (address := self.address_of(broker)) is not None and address in found:
+                mismatches.setdefault(address, found[address].advertised_by(broker))
+        return mismatches
+
+    async def recheck(self, address: Address, *, timeout_s: float) -> None:
+        """Open a new connection to an address with a mismatch, and clear the mismatch unless it is confirmed."""
+        identity = self.identity
+        try:
+            (await self._open(address, timeout_s)).abort()
+        except ClusterMismatch:
+            return
+        except AdapterError:
+            pass  # Whatever listened there is gone. If it comes back, the next connection detects it.
+        if identity is not None:
+            identity.mismatches.pop(address, None)
+
+    def switch_cluster(self, identity: ClusterIdentity) -> None:
+        """Close all connections, forget the brokers, and accept only this cluster from now on."""
+        self.identity = identity
+        for address in list(self._endpoints):
+            self._drop(address)
+        self._known = MappingProxyType({})
+        self._last_addresses.clear()
+        self._tried.clear()
 
     def opener_for(self, security: Security) -> ConnectionOpener:
         """To other listeners of the same cluster, where the same account is locked with this one."""
@@ -185,6 +242,8 @@ class BrokerPool:
     def explain(self, failure: ConnectFailed, node: int | Address) -> ConnectFailed:
         """The same failure, or AdvertisedNameFailed when only what the cluster advertises is at fault."""
         address = self.address_of(node)
+        if isinstance(failure, ClusterMismatch) and isinstance(node, int) and address not in self._bootstrap:
+            return failure.advertised_by(node)
         if (
             isinstance(node, Address)
             or address is None
@@ -209,8 +268,7 @@ class BrokerPool:
     async def _open(self, address: Address, timeout_s: float) -> Connection:
         if self._is_closed:
             raise NoAnswer(f"{address}: the connections were closed")
-        is_broker = address in self._bootstrap or address in self._last_addresses.values()
-        dial = asyncio.create_task(self._connector.open(address, timeout_s=timeout_s, is_broker=is_broker))
+        dial = asyncio.create_task(self._dial(address, timeout_s))
         self._dials.add(dial)
         dial.add_done_callback(self._dials.discard)
         try:
@@ -222,6 +280,26 @@ class BrokerPool:
             if self._is_closed and (caller is None or not caller.cancelling()):
                 raise NoAnswer(f"{address}: the connections were closed") from None
             raise
+
+    async def _dial(self, address: Address, timeout_s: float) -> Connection:
+        deadline = _deadline(timeout_s)
+        is_broker = address in self._bootstrap or address in self._last_addresses.values()
+        connection: Connection | None = None
+        try:
+            connection = await self._connector.open(address, timeout_s=timeout_s, is_broker=is_broker)
+            verified = None
+            while verified is not (identity := self.identity):  # `switch_cluster` may be called meanwhile
+                assert identity is not None
+                await identity.verify(connection, deadline)
+                verified = identity
+        except BaseException as error:
+            if connection is not None:
+                connection.abort()
+            if isinstance(error, ConnectFailed):
+                self._tried.add(address)
+            raise
+        self._tried.add(address)
+        return connection
 
 
 class NodeLink:

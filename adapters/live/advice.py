@@ -12,6 +12,7 @@ from ktui.adapters.common.errors import (
     ConnectStep,
     NoAnswer,
     Refused,
+    WrongCluster,
     ZooKeeperFailed,
 )
 
@@ -47,6 +48,7 @@ _ADVERTISED: Final = (
 )
 _BY_WORDS: Final = (
     *_OF_ROUTES,
+    ("belongs to cluster", "check what listens at this address, any port forward, and advertised.listeners"),
     ("its address is not known", "check the id, and that this broker runs"),
     ("not valid before", "set the clock of this machine, or ask for a certificate that is valid by now"),
     ("the client certificate", "renew it, or have its authority trusted by the brokers (ssl.keystore.*)"),
@@ -120,7 +122,7 @@ def with_advice(error: AdapterError) -> str:
         return f"{error}; try: {advice(error.step, error.reason, is_advertised=is_advertised)}"
     if isinstance(error, Refused) and error.name == "MISMATCHED_ENDPOINT_TYPE":
         return f"{error}; try: a broker's address with -b, a controller's with --bootstrap-controller"
-    helps = _by_words(str(error)) if isinstance(error, NoAnswer) else None
+    helps = _by_words(str(error)) if isinstance(error, NoAnswer | WrongCluster) else None
     return f"{str(error).rstrip('.')}; try: {helps}" if helps else str(error)
 
 

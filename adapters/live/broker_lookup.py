@@ -3,12 +3,15 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable
+from functools import partial
 from typing import TYPE_CHECKING
 
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import BadSettings, ConnectFailed, ConnectStep
+from ktui.adapters.connections.identity import ClusterIdentity
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.connections.target import Target
+from ktui.adapters.requests.cluster_id import verified_pool
 
 if TYPE_CHECKING:
     from ktui.adapters.connections.blocking.guard import Registrations
@@ -26,9 +29,9 @@ class BrokerLookup:
     @property
     def find(self) -> Callable[[], Awaitable[tuple[Address, ...]]] | None:
         """Where the first addresses come from when none were given."""
-        return (
-            None if self.zookeeper is None or self.target.bootstrap_servers else self.zookeeper.find_brokers
-        )
+        if self.zookeeper is None or self.target.bootstrap_servers:
+            return None
+        return partial(self.zookeeper.find_brokers, self.pool.identity)
 
     async def find_once(self) -> None:
         """Make sure that the brokers' addresses are known. Raises AdapterError."""
@@ -42,7 +45,7 @@ class BrokerLookup:
 
 def reach(target: Target, pool: BrokerPool | None = None) -> BrokerLookup:
     """No network is touched; BadSettings for files and values that cannot be used."""
-    pool = pool or BrokerPool(target.bootstrap_servers, target.security_for_brokers())
+    pool = pool or verified_pool(target)
     if target.zookeeper is None and not target.bootstrap_servers:
         raise BadSettings("no brokers given: controllers do not tell where the brokers are; add -b HOST:PORT")
     entry = None if target.zookeeper is None else ZooKeeperEntry(target, str(pool.security.protocol))
@@ -85,8 +88,11 @@ class ZooKeeperEntry:
         finally:
             await session.close()
 
-    async def find_brokers(self) -> tuple[Address, ...]:
-        """The addresses of the brokers that are registered with a listener that we can use."""
+    async def find_brokers(self, identity: ClusterIdentity | None = None) -> tuple[Address, ...]:
+        """Return the addresses of the brokers that are registered with a listener that we can use.
+
+        These are advertised addresses, so `identity` is pinned to the cluster id that ZooKeeper holds.
+        """
         from ktui.adapters.zookeeper.cluster_lookup import look_up
 
         found = await look_up(
@@ -98,4 +104,6 @@ class ZooKeeperEntry:
                 ConnectStep.CONNECT,
                 f"no broker with a {self._protocol} listener is registered",
             )
+        if identity is not None and found.cluster_id is not None:
+            identity.pin(found.cluster_id)
         return found.brokers

@@ -25,6 +25,7 @@ from ktui.adapters.polling.eligible_leaders import EligibleLeadersPoller
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.adapters.polling.internal_topics import InternalTopicsPoller
 from ktui.adapters.polling.log_coverage import LogStanding
+from ktui.adapters.polling.mismatches import MismatchPoller
 from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller, ModePoller, MovesPoller
 from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.polling.settings import SettingsPoller
@@ -82,13 +83,14 @@ class PollSource:
         self.kind = ModePoller(self.state, self.settings.on_releases)
         self.brokers = BrokersPoller(self.state, self._on_brokers)
         self.advertised = AdvertisedPoller(self.state, self.kind, self.last_error)
+        self.mismatches = MismatchPoller(self.state)
         self.moving = MovesPoller(self.state, snapshot)
         self._snapshot, self._on_rates = snapshot, on_rates
         self.log_dirs = LogDirsPoller(self.state, self.rates.take_sizes if with_rates else None)
         self.visible = VisibleTopicsPoller(self.state, self.topics)
         self._questions: list[Poller] = [
             self.brokers, self.kind, self.controller, self.each_controller, self.topics, self.visible, self.settings,
-            self.moving, self.advertised,
+            self.moving, self.advertised, self.mismatches,
         ]  # fmt: skip
         if with_settings:
             self._questions.append(EligibleLeadersPoller(self.state, snapshot))
@@ -155,7 +157,7 @@ class PollSource:
 
     async def first_round(self) -> None:
         """Wait until every question has been answered or refused once, and every topic's settings asked for."""
-        first = [self.brokers, self.kind, self.topics, self.controller]
+        first = [self.brokers, self.kind, self.topics, self.controller, self.mismatches]
         await asyncio.gather(*(question.first_round.wait() for question in first))
         await asyncio.gather(
             self.settings.all_asked.wait(), self.moving.first_round.wait(), self.controller.is_decided.wait()
@@ -171,6 +173,7 @@ class PollSource:
                 await question.first_round.wait()
         if self.log_dirs in self._questions and not self.topics.is_covered:
             await self.topics.hidden.look_again(self.topics.names, self.topics.bytes)
+        self.mismatches.report()
 
     def awaited(self) -> Mapping[tuple[str, str], str]:
         """What the first round has not brought yet: what and where, as in a fault, and how much is left."""

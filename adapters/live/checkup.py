@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import AsyncIterator, Mapping, Sequence
+from dataclasses import replace
 from time import perf_counter
 from typing import Final
 
@@ -12,18 +13,28 @@ from ktui.adapters.authentication.certificate_times import Lifetime
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep, LoginHeldBack, NotPermitted
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ClusterMismatch,
+    ConnectFailed,
+    ConnectStep,
+    LoginHeldBack,
+    NotPermitted,
+)
 from ktui.adapters.connections.connection import ConnectionOpener
+from ktui.adapters.connections.identity import ClusterIdentity
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.connections.target import Target
 from ktui.adapters.polling.releases import mode_of, release_of
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.requests.api_versions import api_versions
+from ktui.adapters.requests.cluster_id import read_cluster_id
 from ktui.adapters.requests.describe_cluster import ClusterDescription, describe_cluster
 from ktui.frozen import frozen
 
 BOOTSTRAP: Final = "bootstrap"
+CONTROLLER: Final = "controller"
 _IN_ORDER: Final = (
     ConnectStep.NAME,
     ConnectStep.CONNECT,
@@ -39,7 +50,7 @@ class Reached:
     """How far one address was reached."""
 
     what: str
-    """`BOOTSTRAP`, or "broker 3"."""
+    """`BOOTSTRAP`, `CONTROLLER`, or "broker 3"."""
     address: Address
     steps: tuple[ConnectStep, ...]
     """The steps that succeeded, in order."""
@@ -51,15 +62,18 @@ class Reached:
     mode: Mode = Mode.UNKNOWN
     certificate: Lifetime | None = None
     """When the certificate at this address is valid."""
+    cluster_id: str | None = None
+    mismatch: ClusterMismatch | None = None
+    """Set if all steps succeeded, but the address leads to another cluster."""
 
     @property
     def is_well(self) -> bool:
-        return self.failed is None
+        return self.failed is None and self.mismatch is None
 
     @property
     def is_advertised(self) -> bool:
         """Whether the address is what the cluster says, and nobody typed it."""
-        return self.what != BOOTSTRAP
+        return self.what not in (BOOTSTRAP, CONTROLLER)
 
 
 @frozen
@@ -91,18 +105,23 @@ class OwnCertificate:
 Finding = Reached | Rights | OwnCertificate
 
 
-async def check_up(target: Target) -> AsyncIterator[Finding]:
+async def check_up(target: Target, cluster_id: str | None = None) -> AsyncIterator[Finding]:
     """Each bootstrap address, then what the cluster says, then each broker that it advertises. BadSettings.
 
-    Before all that the client's own certificate, if it has one.
+    Before all that the client's own certificate, if it has one. All addresses must lead to the expected cluster,
+    else to `cluster_id` (from ZooKeeper), else to the cluster of the first bootstrap address that reports one.
     """
     security = target.security_for_brokers()
     opener = ConnectionOpener(security)
-    pool = BrokerPool(target.bootstrap_servers, security, connector=opener)
+    identity = ClusterIdentity(read_cluster_id, target.expect_cluster_id)
+    pool = BrokerPool(target.bootstrap_servers, security, connector=opener, identity=identity)
     try:
         if pool.own_certificate is not None:
             yield OwnCertificate(pool.own_certificate)
         reached = await _all(BOOTSTRAP, target.bootstrap_servers, opener, target.timeout_s)
+        for reported in filter(None, (cluster_id, *(each.cluster_id for each in reached))):
+            identity.pin(reported)
+        reached = [_compared(each, identity) for each in reached]
         for each in reached:
             yield each
         if not any(each.is_well for each in reached):
@@ -122,9 +141,25 @@ async def check_up(target: Target) -> AsyncIterator[Finding]:
                 for what, address in named.items()
             )
         ):
+            yield _compared(each, identity)
+        for each in await _foreign_controllers(target, pool, identity):
             yield each
     finally:
         await pool.close()
+
+
+def _compared(reached: Reached, identity: ClusterIdentity) -> Reached:
+    mismatch = identity.mismatch(reached.address, reached.cluster_id)
+    return reached if mismatch is None else replace(reached, mismatch=mismatch)
+
+
+async def _foreign_controllers(target: Target, pool: BrokerPool, identity: ClusterIdentity) -> list[Reached]:
+    """Return the controllers that the user named and that belong to another cluster."""
+    if not target.bootstrap_controllers:
+        return []
+    opener = pool.opener_for(target.security_for_controllers() or pool.security)
+    reached = await _all(CONTROLLER, target.bootstrap_controllers, opener, target.timeout_s)
+    return [each for each in (_compared(each, identity) for each in reached) if each.mismatch is not None]
 
 
 async def reach(
@@ -139,7 +174,9 @@ async def reach(
     pool = BrokerPool((address,), security, connector=opener)
     began = perf_counter()
     try:
-        versions = await api_versions(pool.link(address, Lane.READ, timeout_s=timeout_s))
+        link = pool.link(address, Lane.READ, timeout_s=timeout_s)
+        versions = await api_versions(link)
+        cluster_id = await read_cluster_id(link)
     except ConnectFailed as failure:
         before = _IN_ORDER.index(failure.step) if failure.step in _IN_ORDER else len(_IN_ORDER)
         done = tuple(step for step in _IN_ORDER[:before] if _applies(step, security))
@@ -167,6 +204,7 @@ async def reach(
         release=release_of(versions.ranges),
         mode=mode_of(versions),
         certificate=pool.certificates().get(address),
+        cluster_id=cluster_id,
     )
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property, partial
 from typing import TYPE_CHECKING
@@ -11,7 +12,7 @@ from typing import TYPE_CHECKING
 from ktui.adapters.changes.lock import Lock
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import Source
-from ktui.adapters.common.errors import ConnectStep, ZooKeeperFailed
+from ktui.adapters.common.errors import ConnectStep, WrongCluster, ZooKeeperFailed
 from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.connections.target import Target
@@ -21,6 +22,7 @@ from ktui.adapters.live.broker_source import PollSource
 from ktui.adapters.live.picture import PictureMaker
 from ktui.adapters.live.supervision import supervise, supervise_watch
 from ktui.adapters.polling.head_start import HeadStart
+from ktui.adapters.polling.poller import QUICK_S
 from ktui.adapters.routes import login_turns
 
 if TYPE_CHECKING:
@@ -77,7 +79,15 @@ class Cluster:
             lock=self.lock,
             snapshot=self.pictures.snapshot,
             on_done=self._note_change,
+            verify_cluster=self._verify_addresses,
         )
+
+    async def _verify_addresses(self) -> None:
+        """Raise WrongCluster if any address leads to another cluster: a change could be planned or applied in part."""
+        await self.pool.verify_addresses(with_brokers=self.poll.state.up, timeout_s=QUICK_S)
+        require_one_cluster(self.poll, self.zookeeper)
+        for mismatch in self.pool.mismatches(self.poll.state.up).values():
+            raise mismatch
 
     def _note_change(self, change: Change) -> None:
         from ktui.adapters.changes.operations.unregister_broker import UnregisterBroker
@@ -122,7 +132,7 @@ class Cluster:
         """Run all sources until cancelled, and restart those that fail."""
         async with asyncio.TaskGroup() as tasks:
             for source in self.sources:
-                tasks.create_task(supervise(source, self.pictures), name=f"source {source.name}")
+                tasks.create_task(_run_source(self, source), name=f"source {source.name}")
             if with_groups:
                 tasks.create_task(supervise_watch("groups", self.groups.run, self.pictures), name="groups")
             if with_connectors and self.connectors is not None:
@@ -151,6 +161,8 @@ class Cluster:
     def last_error(self) -> str | None:
         """Why nothing is heard now, in one sentence; None while any source works."""
         error = self.poll.last_error()
+        if isinstance(error, WrongCluster):
+            return with_advice(error)
         if self.zookeeper is None:
             return None if error is None else with_advice(error)
         lost = self.zookeeper.last_error()
@@ -173,6 +185,20 @@ class Cluster:
         for pool in {self.pool, self.controllers}:
             pool.wish()
 
+    async def switch_to_replacement(self) -> bool:
+        """Continue with the cluster that has taken over the bootstrap address. Return False if there is none.
+
+        Changes are locked, because the profile and the user's intentions were about the previous cluster.
+        """
+        if (
+            not isinstance(self.poll.last_error(), WrongCluster)
+            or not self.poll.brokers.switch_to_replacement()
+        ):
+            return False
+        self.lock.lock()
+        self.poll.refresh()
+        return True
+
     def period_s(self) -> float:
         return self.poll.period_s()
 
@@ -181,6 +207,26 @@ class Cluster:
         await self.pool.close()
         if self.controllers is not self.pool:
             await self.controllers.close()
+
+
+async def _run_source(cluster: Cluster, source: Source) -> None:
+    """Give the brokers a moment to report their cluster id first, so that the other sources can be checked."""
+    target = cluster.target
+    if source is not cluster.poll and target.bootstrap_servers and not target.expect_cluster_id:
+        with suppress(TimeoutError):
+            async with asyncio.timeout(QUICK_S):
+                await cluster.poll.brokers.first_round.wait()
+    await supervise(source, cluster.pictures)
+
+
+def require_one_cluster(poll: PollSource, zookeeper: ZooKeeperSource | None) -> None:
+    """Raise WrongCluster if the brokers, a controller that the user named or ZooKeeper belong to another cluster."""
+    if isinstance(error := poll.last_error(), WrongCluster):
+        raise error
+    for address, sentence in poll.controller.foreign.items():
+        raise WrongCluster(f"{address}: {sentence}")
+    if zookeeper is not None and (wrong := zookeeper.wrong_cluster()):
+        raise WrongCluster(wrong)
 
 
 def make_cluster(
@@ -192,16 +238,21 @@ def make_cluster(
     with_settings: bool = True,
     counts_hidden: bool = False,
     ahead: HeadStart | None = None,
+    follows_replacement: bool = False,
 ) -> Cluster:
-    """No network is touched; BadSettings for files and values that cannot be used. The rest is as for `PollSource`."""
+    """No network is touched; BadSettings for files and values that cannot be used. The rest is as for `PollSource`.
+
+    `follows_replacement`: continue with another cluster that takes over the bootstrap address. Only for unattended
+    callers that change nothing.
+    """
     pictures = pictures or PictureMaker()
     pictures.problems.limits = target.limits
     brokers = reach(target, ahead.pool if ahead else None)
     pool, entry = brokers.pool, brokers.zookeeper
     of_controllers = target.security_for_controllers()
-    controllers = (
-        pool if of_controllers is None else BrokerPool((), connector=pool.opener_for(of_controllers))
-    )
+    controllers = pool
+    if of_controllers is not None:
+        controllers = BrokerPool((), connector=pool.opener_for(of_controllers), identity=pool.identity)
     poll = PollSource(
         target,
         pool,
@@ -215,6 +266,7 @@ def make_cluster(
         counts_hidden=counts_hidden,
         ahead=ahead,
     )
+    poll.state.follows_replacement = follows_replacement
     zookeeper = None if entry is None else entry.source(lambda: poll.state.expected_cluster_id)
     if zookeeper is not None:
         pool.guard.read_registrations = zookeeper.registrations

@@ -10,11 +10,12 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.cluster.model import INTERNAL_TOPIC, BrokerState, ClusterSnapshot, Fault, Mode
+from ktui.adapters.cluster.problems.brokers import mismatched
 from ktui.adapters.cluster.served import ServedTopics
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer, WrongCluster
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.connections.target import Target
-from ktui.adapters.live.connect import Cluster, make_cluster
+from ktui.adapters.live.connect import Cluster, make_cluster, require_one_cluster
 from ktui.adapters.live.picture import PictureMaker
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.adapters.timeline.timeline import Timeline
@@ -33,8 +34,16 @@ TOPICS: Final = "topics"
 class OpenCluster:
     """A cluster whose sources run as long as it is open."""
 
-    def __init__(self, cluster: Cluster, changed: asyncio.Event, *, with_connectors: bool = False) -> None:
+    def __init__(
+        self,
+        cluster: Cluster,
+        changed: asyncio.Event,
+        *,
+        with_connectors: bool = False,
+        for_change: bool = False,
+    ) -> None:
         """`changed` is set whenever there is a new picture."""
+        self._for_change = for_change
         self._cluster = cluster
         self._pictures = cluster.pictures
         self._changed = changed
@@ -78,8 +87,8 @@ class OpenCluster:
             is_late = True
         finally:
             first_round.cancel()
-        self._refuse_wrong_cluster()
         self._pictures.flush()
+        self._refuse_wrong_cluster()
         snapshot = self._pictures.snapshot()
         lacks_settings = self._cluster.poll.settings.has_failed and snapshot.topics.health.unjudged > 0
         return self._partial(snapshot) if is_late or lacks_settings else snapshot
@@ -201,12 +210,10 @@ class OpenCluster:
         )
 
     def _refuse_wrong_cluster(self) -> None:
-        if isinstance(error := self._cluster.poll.last_error(), WrongCluster):
-            raise error
-        for address, sentence in self._cluster.poll.controller.foreign.items():
-            raise WrongCluster(f"{address}: {sentence}")
-        if (zookeeper := self._cluster.zookeeper) and (wrong := zookeeper.wrong_cluster()):
-            raise WrongCluster(wrong)
+        require_one_cluster(self._cluster.poll, self._cluster.zookeeper)
+        if not self._for_change:
+            for problem in mismatched(self._pictures.snapshot()):
+                raise WrongCluster(problem.reason)
 
     def _raise_if_hopeless(self) -> None:
         self._refuse_wrong_cluster()
@@ -240,11 +247,14 @@ async def open_cluster(
     counts_hidden: bool = False,
     at_any_size: bool = False,
     ahead: HeadStart | None = None,
+    for_change: bool = False,
+    follows_replacement: bool = False,
 ) -> AsyncIterator[OpenCluster]:
     """Connect, and close again whatever happens. Without settings only those of topics with problems are known.
 
     `counts_hidden`: also how many topics may not be described, where that can be told; in a large cluster only
     with `at_any_size`, as every broker then lists all of its replicas.
+    `for_change`: leave an address that leads to another cluster to the operator, which audits its refusal.
     """
     changed = asyncio.Event()
     pictures = PictureMaker(lambda picture: changed.set())
@@ -256,12 +266,13 @@ async def open_cluster(
         with_settings=with_settings,
         counts_hidden=counts_hidden,
         ahead=ahead,
+        follows_replacement=follows_replacement,
     )
     made.poll.topics.hidden.counts_at_any_size = at_any_size
     made.poll.internal_topics.is_on_demand = True
     # A broker thinks about the next question while we take in what was answered before.
     pictures.is_held = lambda: made.poll.settings.has_more_to_ask
-    cluster = OpenCluster(made, changed, with_connectors=with_connectors)
+    cluster = OpenCluster(made, changed, with_connectors=with_connectors, for_change=for_change)
     try:
         yield cluster
     finally:

@@ -15,7 +15,7 @@ from ktui.adapters.cluster.model import (
     ClusterSnapshot,
     is_same_but_quorum,
 )
-from ktui.adapters.cluster.problems.brokers import away, unreachable
+from ktui.adapters.cluster.problems.brokers import away, mismatched, unreachable
 from ktui.adapters.cluster.problems.controllers import controllers
 from ktui.adapters.cluster.problems.internal_topics import internal_topics
 from ktui.adapters.cluster.problems.moves import moves
@@ -37,6 +37,7 @@ OF_THE_MOMENT: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]]
 """Checks that depend on the time, or on the controllers' position in their ever growing log."""
 OF_THE_CLUSTER: Final[tuple[Callable[[ClusterSnapshot], Iterator[Problem]], ...]] = (
     unreachable,
+    mismatched,
     away,
     storage,
     internal_topics,

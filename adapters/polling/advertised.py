@@ -13,7 +13,7 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.cluster.model import UNREACHABLE_LISTENERS
-from ktui.adapters.common.errors import AdapterError, ConnectFailed
+from ktui.adapters.common.errors import AdapterError, ClusterMismatch, ConnectFailed
 from ktui.adapters.connections.race import first_success
 from ktui.adapters.polling.mode_and_log_dirs import LATE_S, ModePoller
 from ktui.adapters.polling.poller import Poller, PollState
@@ -56,7 +56,9 @@ class AdvertisedPoller(Poller):
                 attempts, AdapterError, stagger_s=SPREAD_S / len(brokers), discard=lambda _: None
             )
         except ExceptionGroup as group:
-            if self._is_in_doubt():
+            # `MismatchPoller` reports addresses that lead to another cluster.
+            are_foreign = all(isinstance(error, ClusterMismatch) for error in group.exceptions)
+            if self._is_in_doubt() and not are_foreign:
                 raise AdapterError(self._reason(brokers, group.exceptions[0])) from None
         else:
             if self.state.troubled(self.what):

@@ -10,9 +10,9 @@ from typing import Final
 
 from ktui import old_names_of
 from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified
-from ktui.adapters.cluster.model import Broker, BrokerState, Mode
+from ktui.adapters.cluster.model import OTHER_CLUSTER, Broker, BrokerState, Mode
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer, WrongCluster
+from ktui.adapters.common.errors import AdapterError, ClusterMismatch, ConnectFailed, NoAnswer, WrongCluster
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.connections.race import first_success
 from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
@@ -24,7 +24,7 @@ from ktui.adapters.requests.describe_cluster import (
 )
 
 PERIOD_S: Final = 1.0
-FOREIGN: Final = "of another cluster"
+FOREIGN: Final = OTHER_CLUSTER[1]
 """Where the fault is when those that answer are not of the expected cluster."""
 ASKED_AT_ONCE: Final = 8
 """Brokers that are asked together when the one that was asked did not answer."""
@@ -54,10 +54,17 @@ class BrokersPoller(Poller):
         self.last_error = error
         is_foreign = isinstance(error, WrongCluster)
         blocks = is_foreign or isinstance(error, ConnectFailed | NoAnswer)
-        self.state.failed(self.what, FOREIGN if is_foreign else self.where, str(error), blocks=blocks)
+        where = FOREIGN if is_foreign else self.where
+        self.state.failed(self.what, where, str(error), blocks=blocks)
+        self.state.forget(self.what, (where,))
 
     async def ask(self) -> None:
-        answer = await self._described()
+        try:
+            answer = await self._described()
+        except ClusterMismatch:
+            if not (self.state.follows_replacement and self.switch_to_replacement()):
+                raise
+            answer = await self._described()
         self._check(answer.cluster_id)
         self.state.cluster_id = answer.cluster_id
         self.last_error = None
@@ -69,6 +76,29 @@ class BrokersPoller(Poller):
         self._answering = dict(zip(fenced, await asyncio.gather(*map(self._answers, fenced)), strict=True))
         if before != self._answering:
             self._tell(answer)
+
+    def _replacement(self) -> str | None:
+        """Return the id of the cluster that has taken over a bootstrap address, unless the user expects an id.
+
+        An address that never led to this cluster is misconfigured, and its cluster is no replacement.
+        """
+        identity = self.state.pool.identity
+        if identity is None or identity.is_expected:
+            return None
+        mismatches = self.state.pool.mismatches(()).items()
+        return next(
+            (mismatch.found for address, mismatch in mismatches if address in identity.verified), None
+        )
+
+    def switch_to_replacement(self) -> bool:
+        """Connect to the replacement cluster from now on. Return False if there is none."""
+        identity, cluster_id = self.state.pool.identity, self._replacement()
+        if identity is None or cluster_id is None:
+            return False
+        successor = identity.replaced_by(cluster_id)
+        for pool in {self.state.pool, self.state.controllers}:
+            pool.switch_cluster(successor)
+        return True
 
     async def _described(self) -> ClusterDescription:
         """By the broker that answered last; after one was silent by whoever answers first, as it may hang alone."""

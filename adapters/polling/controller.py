@@ -16,7 +16,14 @@ from ktui import old_names_of
 from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, QuorumObserved
 from ktui.adapters.cluster.model import Controller, Mode
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, NotPermitted, NotSupported, Refused
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ClusterMismatch,
+    ConnectFailed,
+    NotPermitted,
+    NotSupported,
+    Refused,
+)
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.polling.configured import configured_controllers
 from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
@@ -42,6 +49,7 @@ WITNESSES: Final = 3
 
 _FINAL: Final = (NotPermitted, NotSupported)
 """Refusals that asking again does not change."""
+_ADDRESS_FAULT: Final = "controller address"
 NO_LEADER: Final = "no quorum leader"
 NOBODY: Final = "no broker or controller answers"
 ControllerNode = int | Address
@@ -140,6 +148,8 @@ class ControllerPoller(Poller):
         link = self.state.controllers.link(address, Lane.READ, timeout_s=DIRECT_S, is_urgent=True)
         try:
             return await cluster_of_controller(link)
+        except ClusterMismatch as mismatch:
+            return mismatch.found
         except AdapterError:
             return None
 
@@ -219,11 +229,23 @@ class ControllerPoller(Poller):
 
     async def _describe(self, node: ControllerNode) -> QuorumAnswer:
         if isinstance(node, Address):
-            link = self.state.controllers.link(node, Lane.READ, timeout_s=DIRECT_S, is_urgent=True)
-        else:
-            timeout_s = QUICK_S if node == self._favourite else FORWARDED_S
-            link = self.state.pool.link(node, Lane.FORWARD, timeout_s=timeout_s)
-        return await describe_quorum(link)
+            return await self._describe_directly(node)
+        timeout_s = QUICK_S if node == self._favourite else FORWARDED_S
+        return await describe_quorum(self.state.pool.link(node, Lane.FORWARD, timeout_s=timeout_s))
+
+    async def _describe_directly(self, address: Address) -> QuorumAnswer:
+        """Report a controller address that leads to another cluster. Brokers forward the request instead."""
+        link = self.state.controllers.link(address, Lane.READ, timeout_s=DIRECT_S, is_urgent=True)
+        try:
+            answer = await describe_quorum(link)
+        except ClusterMismatch as mismatch:
+            self.state.failed(_ADDRESS_FAULT, str(address), mismatch.reason)
+            raise
+        except AdapterError:
+            self.state.works(_ADDRESS_FAULT, str(address))
+            raise
+        self.state.works(_ADDRESS_FAULT, str(address))
+        return answer
 
     def _take(self, answer: QuorumAnswer, node: ControllerNode) -> None:
         last = self._last if self._last_of == self.state.cluster_id else None

@@ -15,7 +15,14 @@ from ktui.adapters.cluster.events import ControllersAsked
 from ktui.adapters.cluster.model import AskedController, Quorum
 from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep, NoAnswer, WayFailed
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ClusterMismatch,
+    ConnectFailed,
+    ConnectStep,
+    NoAnswer,
+    WayFailed,
+)
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.polling.configured import configured_controllers
 from ktui.adapters.polling.poller import Poller, PollState
@@ -151,7 +158,9 @@ class EachControllerPoller(Poller):
 
 def is_there(error: AdapterError) -> bool | None:
     """Whether somebody answers, and be it with a refusal; None: what fails is the way there."""
-    if isinstance(error, WayFailed) or (isinstance(error, ConnectFailed) and error.step is ConnectStep.NAME):
+    if isinstance(error, WayFailed | ClusterMismatch):
+        return None
+    if isinstance(error, ConnectFailed) and error.step is ConnectStep.NAME:
         return None
     if isinstance(error, ConnectFailed):
         return error.step is not ConnectStep.CONNECT and not error.is_silent

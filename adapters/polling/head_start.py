@@ -12,6 +12,7 @@ from typing import Final
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.connections.target import Target
+from ktui.adapters.requests.cluster_id import verified_pool
 from ktui.adapters.requests.metadata.request import RawMetadata, fetch_metadata
 
 PATIENCE_S: Final = 0.1
@@ -32,7 +33,7 @@ async def head_start(target: Target) -> HeadStart | None:
     """Ask; None where another source tells of the topics. BadSettings for files that cannot be used."""
     if target.live_log or not target.bootstrap_servers:
         return None
-    pool = BrokerPool(target.bootstrap_servers, target.security_for_brokers())
+    pool = verified_pool(target)
     link = pool.bootstrap_link(Lane.WHOLE, timeout_s=max(FIRST_WHOLE_S, target.timeout_s))
     is_connected = asyncio.Event()
     topics = asyncio.create_task(_ask(link, is_connected))

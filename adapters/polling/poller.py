@@ -69,6 +69,8 @@ class PollState:
     """Whether this login may see log directories, as far as we have tried."""
     log: LogStanding = field(default_factory=LogStanding)
     """How far the metadata log is, which is the better source of what it holds."""
+    follows_replacement: bool = False
+    """Whether to switch to another cluster that has taken over the bootstrap address."""
     allowance: Allowance | None = None
     """None: what is asked is limited by its pace only."""
     _told: dict[tuple[str, str], tuple[str, bool]] = field(default_factory=dict)

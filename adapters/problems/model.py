@@ -23,6 +23,7 @@ class Kind(StrEnum):
     """The order is the one in which problems of equal weight are told."""
 
     CLUSTER_UNREACHABLE = "cluster-unreachable"
+    CLUSTER_MISMATCH = "cluster-mismatch"
     NO_CONTROLLER = "no-controller"
     ZOOKEEPER_UNREACHABLE = "zookeeper-unreachable"
     BROKER_MISSING = "broker-missing"

@@ -139,7 +139,7 @@ async def record_into(
 @asynccontextmanager
 async def recording_session(target: Target, file: Store, name: str) -> AsyncIterator[Session]:
     """Connect, and write and close again whatever happens."""
-    cluster = make_cluster(target)
+    cluster = make_cluster(target, follows_replacement=True)
     session = Session(cluster, file, name)
     sources = asyncio.create_task(cluster.run(with_groups=True, with_connectors=True))
     try:

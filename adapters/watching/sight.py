@@ -138,7 +138,8 @@ class Sight:
         return min(wait_s, RUN_AGAIN_S if starts_program else READ_AGAIN_S)
 
     def _made(self) -> Cluster:
-        return make_cluster(self._open_target(), PictureMaker(is_beside=True), with_rates=self._with_rates)
+        target, pictures = self._open_target(), PictureMaker(is_beside=True)
+        return make_cluster(target, pictures, with_rates=self._with_rates, follows_replacement=True)
 
     async def _watch(self, cluster: Cluster) -> None:
         """Until a first login is refused: its connections would count from one again."""

@@ -160,7 +160,7 @@ class ZooKeeperSource:
         expected, found = self._expected_cluster_id(), self._topics and self._topics.cluster_id
         if None in (expected, found) or found == expected:
             return None
-        return f"this ZooKeeper is of cluster {found}, not {expected}: check its address and chroot"
+        return f"this ZooKeeper is of cluster {found}, not {expected}: check its address ({self._ensemble}) and chroot"
 
     async def registrations(self) -> Registrations:
         """Read from ZooKeeper now, to prove that it responds. Raises AdapterError if it does not."""
@@ -173,8 +173,10 @@ class ZooKeeperSource:
 
     async def pending_deletions(self) -> Collection[str] | None:
         """Topics that are marked for deletion now; None while that cannot be read."""
+        if self._session is None or self.wrong_cluster() is not None:
+            return None
         try:
-            return None if self._session is None else await self._session.children(DELETE_TOPICS) or []
+            return await self._session.children(DELETE_TOPICS) or []
         except AdapterError:
             return None
 
@@ -197,7 +199,7 @@ class ZooKeeperSource:
         parts: list[Coroutine[Any, Any, object]] = [self._keep(f, session, link) for f in self._followers]
         tasks = [
             asyncio.create_task(part)
-            for part in (*parts, self._watch_over(session), ended.wait(), self._is_doubted.wait())
+            for part in (*parts, self._watch_over(session, link), ended.wait(), self._is_doubted.wait())
         ]
         try:
             done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
@@ -215,7 +217,7 @@ class ZooKeeperSource:
         """Follow as long as there is a connection, and begin again with the next: its watches are gone."""
         while True:
             await link.connected.wait()
-            task = asyncio.create_task(follower.follow(session))
+            task = asyncio.create_task(self._follow(follower, session))
             link.following.add(task)
             try:
                 await asyncio.wait([task])
@@ -232,8 +234,24 @@ class ZooKeeperSource:
             elif error is not None:
                 raise error
 
-    async def _watch_over(self, session: ZkSession) -> NoReturn:
+    async def _follow(self, follower: Follower, session: ZkSession) -> None:
+        """Read nothing but the cluster id for as long as it is not the expected one."""
+        if self._topics is not None and self._expected_cluster_id() is not None:
+            await self._topics.read_cluster_id(session)
+        while self.wrong_cluster() is not None:  # noqa: ASYNC110 - the expected id changes without an event
+            await asyncio.sleep(LOOK_S)
+        await follower.follow(session)
+
+    async def _watch_over(self, session: ZkSession, link: _Link) -> NoReturn:
+        was_wrong = False
         while True:
+            is_wrong = self.wrong_cluster() is not None
+            if (
+                is_wrong and not was_wrong
+            ):  # The brokers may report their id after the followers have started.
+                for task in link.following:
+                    task.cancel()
+            was_wrong = is_wrong
             self._judge(session)
             await asyncio.sleep(LOOK_S)
 

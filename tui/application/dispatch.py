@@ -253,6 +253,8 @@ class Dispatch:
         )
 
     def _refresh(self) -> None:
+        if self._host.state.player is None and self._host.state.newest.reaches_other_cluster:
+            self._host.state.feed.submit(lambda cluster: cluster.switch_to_replacement())
         self._host.state.feed.wish()
         self._host.state.refresh()
         self._host.remark("Asking the cluster now.")

@@ -180,6 +180,8 @@ async def _refused(target: Target) -> FormOutcome | None:
     """None as soon as one address is reached and the cluster tells of itself."""
     failed: Reached | None = None
     async for finding in check_up(target):
+        if isinstance(finding, Reached) and finding.mismatch is not None:
+            return FormOutcome(False, safe(with_advice(finding.mismatch)))
         if isinstance(finding, Reached):
             failed = failed if finding.is_well else failed or finding
         if isinstance(finding, Rights):

@@ -79,7 +79,7 @@ def _seen() -> tuple[Seen, ...]:
 _PROBLEMS: Final = (
     ProblemKind.CLUSTER_UNREACHABLE, ProblemKind.BROKER_MISSING, ProblemKind.BROKER_FENCED,
     ProblemKind.LOG_DIRECTORY_FAILED, ProblemKind.DISK_FULL, ProblemKind.CERTIFICATE_ENDS,
-    ProblemKind.INTERNAL_TOPIC_MISSING,
+    ProblemKind.INTERNAL_TOPIC_MISSING, ProblemKind.CLUSTER_MISMATCH,
 )  # fmt: skip
 _OF_QUORUM: Final = (
     ProblemKind.NO_CONTROLLER, ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemKind.CONTROLLER_MISSING,

@@ -10,6 +10,7 @@ from ktui.tui.actions.page_stack import Place, ScreenName
 
 _BY_KIND: Final[Mapping[Kind, ScreenName]] = {
     Kind.CLUSTER_UNREACHABLE: ScreenName.BROKERS,
+    Kind.CLUSTER_MISMATCH: ScreenName.BROKERS,
     Kind.NO_CONTROLLER: ScreenName.QUORUM,
     Kind.ZOOKEEPER_UNREACHABLE: ScreenName.QUORUM,
     Kind.CONTROLLER_MISSING: ScreenName.QUORUM,

@@ -92,6 +92,7 @@ _TITLES: Final[Mapping[Kind, Callable[[Problem], str]]] = {
         if problem.about.advertised is None
         else f"cannot reach advertised {safe(problem.about.advertised)}"
     ),
+    Kind.CLUSTER_MISMATCH: lambda problem: f"wrong cluster at {safe(problem.about.place or 'an address')}",
     Kind.NO_CONTROLLER: lambda problem: "there is no controller",
     Kind.ZOOKEEPER_UNREACHABLE: lambda problem: "ZooKeeper does not answer",
     Kind.BROKER_MISSING: _broker("is missing"),

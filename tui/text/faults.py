@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from ktui.adapters.cluster.model import ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import CLUSTER_MISMATCH, ClusterSnapshot, Fault
 from ktui.tui.text.formats import NO_RIGHT, UNKNOWN, age
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.verdict import is_missing_right
@@ -17,8 +17,8 @@ MOST_SHOWN: Final = 12
 
 
 def fault_lines(faults: Iterable[Fault], now: float, limit: int = SHOWN) -> tuple[Line, ...]:
-    """The blocking ones first; at most `limit` lines, the last saying how many more there are."""
-    ordered = sorted(faults, key=lambda fault: not fault.blocks)
+    """Blocking faults and cluster mismatches first; at most `limit` lines, the last saying how many more there are."""
+    ordered = sorted(faults, key=lambda fault: (not fault.blocks, fault.what != CLUSTER_MISMATCH))
     shown = ordered if len(ordered) <= limit else ordered[: limit - 1]
     lines = [_line(fault, now) for fault in shown]
     left = len(ordered) - len(shown)

@@ -238,7 +238,7 @@ class View(Vertical):
     def show_faults(self) -> None:
         lines = fault_lines(self.faults(), self.state.now(), self.FAULTS_SHOWN)
         snapshot = self.state.snapshot
-        is_cut_off = snapshot.is_unanswered or not snapshot.brokers_loaded
+        is_cut_off = snapshot.is_unanswered or snapshot.reaches_other_cluster or not snapshot.brokers_loaded
         error = self.state.feed.last_error() if is_cut_off else None
         self.fault_panel.set_class(error is not None and not snapshot.brokers_loaded, "-unconnected")
         if error:
@@ -250,6 +250,8 @@ class View(Vertical):
 
     def _outlook(self) -> str:
         """What is waited for."""
+        if self.state.snapshot.reaches_other_cluster and self.state.snapshot.brokers_loaded:
+            return f"Showing the last known state. {self.state.key('refresh')} switches clusters, if no id is expected."
         wait_s = self.state.feed.login_wait_s()
         if not wait_s:
             return "It goes on trying."

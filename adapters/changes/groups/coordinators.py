@@ -4,14 +4,14 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Collection, Mapping
+from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
 from typing import Final, TypeVar
 
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, asked_first, best_effort
 from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.common.errors import ConnectFailed, NotPermitted, Refused
+from ktui.adapters.common.errors import ConnectFailed, NotPermitted, Refused, WrongCluster
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.groups.model import GroupListed, GroupSeen, GroupType, PartKey
 from ktui.adapters.groups.past.partition_of import OFFSETS
@@ -70,12 +70,18 @@ async def find_group(admin: AdminClient, name: str) -> GroupListed:
 async def _look_for(admin: AdminClient, name: str) -> tuple[GroupListed | None, list[int]]:
     """The group as one of the brokers lists it, asked all at once, and the brokers that did not answer."""
     brokers = list((await admin.identity()).brokers)
-    told = await asyncio.gather(
-        *(
-            best_effort(admin.at_broker(broker, partial(list_groups, broker=broker), Lane.GROUPS))
-            for broker in brokers
-        )
-    )
+    mismatches: list[WrongCluster] = []
+
+    async def groups_of(broker: int) -> Sequence[GroupListed]:
+        try:
+            return await admin.at_broker(broker, partial(list_groups, broker=broker), Lane.GROUPS)
+        except WrongCluster as mismatch:
+            mismatches.append(mismatch)
+            raise
+
+    told = await asyncio.gather(*(best_effort(groups_of(broker)) for broker in brokers))
+    if mismatches:  # This is the true reason, and "there is no such group" would hide it.
+        raise mismatches[0]
     for groups in told:
         for group in () if groups is UNKNOWN else groups:
             if group.name == name:
@@ -154,8 +160,8 @@ async def at_coordinator(
         is_last = time.monotonic() + _PAUSE_S > deadline
         try:
             told = await admin.at_broker(await asked_first(_coordinator(admin, name)), send)
-        except ConnectFailed:
-            if is_last:
+        except ConnectFailed as failure:
+            if is_last or not failure.is_retriable:
                 raise
         except Refused as refused:
             if is_last or refused.code not in _ELSEWHERE:

@@ -9,7 +9,15 @@ from typing import Final
 
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.health import PartitionClass
-from ktui.adapters.cluster.model import NO_BROKER, Broker, BrokerState, ClusterSnapshot, Fault, Mode
+from ktui.adapters.cluster.model import (
+    CLUSTER_MISMATCH,
+    NO_BROKER,
+    Broker,
+    BrokerState,
+    ClusterSnapshot,
+    Fault,
+    Mode,
+)
 from ktui.adapters.cluster.problems.lacking import Lack, Lacks, lacks_of, only_topic_with
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.addresses import Address
@@ -51,6 +59,14 @@ def _unreachable_listeners(snapshot: ClusterSnapshot, fault: Fault) -> Problem:
     return Problem(
         Kind.CLUSTER_UNREACHABLE, about, Severity.RED, next=Act.CHECK_LISTENERS, reason=fault.reason
     )
+
+
+def mismatched(snapshot: ClusterSnapshot) -> Iterator[Problem]:
+    """Yield a problem for each bootstrap or advertised address that leads to another cluster."""
+    for fault in snapshot.faults:
+        if fault.what == CLUSTER_MISMATCH:
+            about, reason = About(place=fault.where), f"{fault.where} {fault.reason}"
+            yield Problem(Kind.CLUSTER_MISMATCH, about, Severity.RED, fault.since, reason=reason)
 
 
 def away(snapshot: ClusterSnapshot) -> Iterator[Problem]:

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Mapping
 from typing import assert_never
 
-from ktui.adapters.common.errors import AdapterError, NotPermitted, NotSupported, Refused
+from ktui.adapters.common.errors import AdapterError, NotPermitted, NotSupported, Refused, WrongCluster
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.protocol.error_code_list import Code
 from ktui.adapters.records.reading.lookup import Lookup
@@ -114,7 +114,7 @@ def _put(
 ) -> None:
     values = [one.get(cursor.partition) for one in told]
     error = next((value for value in values if isinstance(value, AdapterError)), None)
-    if isinstance(error, NotPermitted):
+    if isinstance(error, NotPermitted | WrongCluster):
         run.fail(error)
         return
     if isinstance(error, Refused) and error.code == Code.UNSUPPORTED_FOR_MESSAGE_FORMAT:

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Sequence
 from typing import Final
 
-from ktui.adapters.common.errors import AdapterError, NotSupported
+from ktui.adapters.common.errors import AdapterError, NotSupported, WrongCluster
 from ktui.adapters.common.steps import StepPace
 from ktui.adapters.connections.intake import give_back
 from ktui.adapters.connections.link import Link
@@ -148,7 +148,7 @@ class BrokerReader:
         try:
             async with self._patience:
                 answer = await fetch(self._link, self._topic(), self._asks(cursors), self._terms())
-        except NotSupported as error:
+        except (NotSupported, WrongCluster) as error:
             run.fail(error)
             return None
         except AdapterError as error:

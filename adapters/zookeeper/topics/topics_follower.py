@@ -111,7 +111,7 @@ class TopicsFollower:
 
     async def follow(self, session: ZkSession) -> None:
         """Read everything, then what changes. Ends with NoAnswer when the connection breaks."""
-        await self._note_birth(session)
+        await self.read_cluster_id(session)
         self._is_told = await session.watch_tree(TOPICS)
         self.refresh()
         pipe = Pipe(session)
@@ -134,8 +134,8 @@ class TopicsFollower:
         finally:
             await pipe.close()
 
-    async def _note_birth(self, session: ZkSession) -> None:
-        """A cluster that was made anew at the same address begins its transactions at the start."""
+    async def read_cluster_id(self, session: ZkSession) -> None:
+        """Update `cluster_id`. A new cluster at the same address numbers its transactions from the start."""
         with contextlib.suppress(NotPermitted, UnreadableNode):
             node = await session.get(CLUSTER_ID)
             if node is not None and self._birth not in (None, (node.czxid, node.data)):

@@ -9,10 +9,14 @@ import pytest
 from ktui.adapters.common.errors import ConnectFailed
 from ktui.adapters.connections.target import Target
 from ktui.adapters.polling.head_start import head_start
+from ktui.adapters.requests.metadata.request import encode_metadata
 from tests.adapters.connections.stub import METADATA, Stub, running
+from tests.adapters.requests.metadata.answers import answer
 from tests.support.patience import PATIENCE_S
 from tests.test_import_hygiene import REPORT, loaded_by
 
+ID_REQUEST = encode_metadata(13, [])
+NO_TOPICS = b"\0" + answer(13, [])
 ASK = f"""
 import asyncio, sys
 from ktui.adapters.common.addresses import parse_addresses
@@ -30,7 +34,7 @@ asyncio.run(ask())
 
 async def test_the_question_is_on_its_way_when_it_returns() -> None:
     is_asked = asyncio.Event()
-    stub = Stub({METADATA: lambda _: is_asked.set()})
+    stub = Stub({METADATA: lambda asked: NO_TOPICS if asked.tail.endswith(ID_REQUEST) else is_asked.set()})
     async with running(stub):
         ahead = await head_start(Target(bootstrap_servers=(stub.address,)))
         assert ahead is not None
@@ -40,10 +44,10 @@ async def test_the_question_is_on_its_way_when_it_returns() -> None:
 
 
 async def test_who_reads_the_answer_is_loaded_later() -> None:
-    stub = Stub({METADATA: b"\0an answer"})
+    stub = Stub({METADATA: NO_TOPICS})
     async with running(stub):
         _, loaded = await asyncio.to_thread(loaded_by, ASK, str(stub.address))
-    assert stub.keys() == [METADATA]
+    assert stub.keys() == [METADATA, METADATA]  # the cluster id, then all topics
     assert "ktui.adapters.connections.pool" in loaded
     assert loaded.isdisjoint({"ktui.adapters.live.reducer", "ktui.adapters.timeline.timeline"})
 

@@ -2,6 +2,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from ktui.adapters.cluster.events import BrokersChanged, TopicsReplaced
 from tests.adapters.zookeeper.tree import Tree
 from tests.adapters.zookeeper.watched import Watched
 
@@ -11,6 +12,14 @@ async def test_another_cluster_is_a_fault_of_all_that_is_told(start: Callable[..
     await watched.until(lambda: "values" in watched.faults)
     assert watched.faults["values"].startswith("this ZooKeeper is of cluster st1C5ysiS-iZI1dMWpEtBg, not")
     assert watched.source.last_error() == watched.source.wrong_cluster()
+
+
+async def test_nothing_is_read_from_another_cluster(start: Callable[..., Watched]) -> None:
+    watched = start(expected_cluster_id="another")
+    await watched.until(lambda: "values" in watched.faults)
+    assert not watched.of(BrokersChanged)
+    assert not watched.of(TopicsReplaced)
+    assert await watched.source.pending_deletions() is None
 
 
 async def test_a_zookeeper_that_hides_its_cluster_id_is_believed(

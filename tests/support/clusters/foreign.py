@@ -76,6 +76,7 @@ class Foreign:
     """The configuration of every topic and broker."""
     topic_errors: dict[str, int] = field(default_factory=dict)
     """Error codes for topics that a Metadata request names."""
+    cluster_id: str = CLUSTER_ID
 
     def __enter__(self) -> Self:
         self._stranger = Stranger(self._serve)
@@ -170,7 +171,7 @@ def _metadata(server: Foreign, request: Any) -> dict[str, Any]:
     ]
     return {
         "brokers": server._all_brokers(),
-        "cluster_id": CLUSTER_ID,
+        "cluster_id": server.cluster_id,
         "controller_id": 2,
         "topics": [topic, *failed] if asked is None or TOPIC in asked else failed,
         "cluster_authorized_operations": -(2**31),
@@ -179,7 +180,7 @@ def _metadata(server: Foreign, request: Any) -> dict[str, Any]:
 
 def _describe_cluster(server: Foreign, request: Any) -> dict[str, Any]:
     return {
-        "cluster_id": CLUSTER_ID,
+        "cluster_id": server.cluster_id,
         "controller_id": 2,
         "brokers": server._all_brokers(),
         "cluster_authorized_operations": -(2**31),

@@ -35,7 +35,7 @@ async def change_cluster(
 
     `tells` gets the sentence that it is done.
     """
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, for_change=True) as cluster:
         await (cluster.snapshot() if operation_of(change).reads_snapshot else cluster.reached())
         if is_tried:
             return await validate(cluster.operator, change)

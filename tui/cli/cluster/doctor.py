@@ -11,7 +11,7 @@ from typing import Final
 
 import click
 
-from ktui.adapters.common.errors import AdapterError, BadSettings, ZooKeeperFailed
+from ktui.adapters.common.errors import AdapterError, BadSettings, WrongCluster, ZooKeeperFailed
 from ktui.adapters.common.text_files import read_text
 from ktui.adapters.connections.target import Target
 from ktui.adapters.live.advice import zookeeper_advice
@@ -73,9 +73,10 @@ async def _doctor(target: Target, bundle: Path | None, *, retry_zookeeper: bool)
 
 
 async def _clusters(target: Target, tell: Tell, *, retry_zookeeper: bool) -> Exit:
+    cluster_id = None
     if target.zookeeper is not None:
         try:
-            target = await _by_zookeeper(target, target.zookeeper, tell)
+            target, cluster_id = await _by_zookeeper(target, target.zookeeper, tell)
         except AdapterError as error:
             tell(f"  zookeeper  {error}")
             if isinstance(error, ZooKeeperFailed):
@@ -87,14 +88,14 @@ async def _clusters(target: Target, tell: Tell, *, retry_zookeeper: bool) -> Exi
         tell("  controller not tried: controllers do not tell where the brokers are; add -b HOST:PORT")
         return Exit.NO_CONNECTION
     return (
-        await _brokers(target, tell, retry_zookeeper=retry_zookeeper)
+        await _brokers(target, tell, cluster_id, retry_zookeeper=retry_zookeeper)
         if target.bootstrap_servers
         else Exit.DONE
     )
 
 
-async def _by_zookeeper(target: Target, where: str, tell: Tell) -> Target:
-    """What ZooKeeper says; its brokers, unless others were given."""
+async def _by_zookeeper(target: Target, where: str, tell: Tell) -> tuple[Target, str | None]:
+    """Return the target with ZooKeeper's brokers, unless others were given, and ZooKeeper's cluster id."""
     from ktui.adapters.zookeeper.cluster_lookup import look_up
     from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
     from ktui.adapters.zookeeper.connection.zk_config import zk_config_for
@@ -107,16 +108,21 @@ async def _by_zookeeper(target: Target, where: str, tell: Tell) -> Target:
         f"  zookeeper  {ensemble}: cluster {found.cluster_id or 'without an id'}, "
         f"{len(found.brokers)} brokers with a {protocol} listener"
     )
-    return replace(target, bootstrap_servers=target.bootstrap_servers or found.brokers)
+    expected = target.expect_cluster_id
+    if None not in (expected, found.cluster_id) and found.cluster_id != expected:
+        raise WrongCluster(f"{ensemble} belongs to cluster {found.cluster_id}, not {expected} as expected")
+    return replace(target, bootstrap_servers=target.bootstrap_servers or found.brokers), found.cluster_id
 
 
-async def _brokers(target: Target, tell: Tell, *, retry_zookeeper: bool) -> Exit:
+async def _brokers(
+    target: Target, tell: Tell, cluster_id: str | None = None, *, retry_zookeeper: bool
+) -> Exit:
     from ktui.adapters.live.checkup import Rights, check_up
     from ktui.tui.cli.cluster.doctor_text import finding_lines
     from ktui.tui.cli.cluster.doctor_topics import check_topics
 
     is_well = True
-    async for finding in check_up(target):
+    async for finding in check_up(target, cluster_id):
         is_well = is_well and finding.is_well
         for line in finding_lines(finding, is_coloured=takes_colour()):
             tell(line)

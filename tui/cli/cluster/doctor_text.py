@@ -126,6 +126,10 @@ def finding_lines(finding: Finding, *, is_coloured: bool) -> Iterator[str]:
 def _reached_lines(reached: Reached, is_coloured: bool) -> Iterator[str]:
     what = f"  {reached.what:<10} {safe(str(reached.address))}"
     steps = ", ".join(f"{step} ok" for step in reached.steps)
+    if (mismatch := reached.mismatch) is not None:
+        yield f"{what}: {steps}, but {toned(f'it {safe(mismatch.reason)}', Tone.BAD, is_coloured=is_coloured)}"
+        yield f"  {'':<10} try: {advice(mismatch.step, mismatch.reason, is_advertised=reached.is_advertised)}"
+        return
     if reached.is_well:
         kind = f", Kafka {reached.release}" if reached.release else ""
         mode = f", {MODE_WORD[reached.mode]}" if reached.mode is not Mode.UNKNOWN else ""

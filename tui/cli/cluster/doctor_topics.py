@@ -12,6 +12,7 @@ from ktui.adapters.common.topic_patterns import matches, matches_as_regex
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.connections.target import Target
+from ktui.adapters.requests.cluster_id import verified_pool
 from ktui.adapters.requests.describe_cluster import describe_cluster
 from ktui.adapters.requests.internal_topics import uncreatable_message, uncreatable_topics
 from ktui.adapters.requests.metadata.decoder import MetadataDecoder, in_steps
@@ -25,7 +26,7 @@ from ktui.widgets.text.cells import Tone
 
 async def check_topics(target: Target, tell: Callable[[str], None]) -> Exit:
     """Print the results for a cluster that is reachable. Return UNHEALTHY if consumer groups cannot work."""
-    pool = BrokerPool(target.bootstrap_servers, target.security_for_brokers())
+    pool = verified_pool(target)
     try:
         try:
             reasons = await _uncreatable(pool, target.timeout_s)

@@ -34,7 +34,9 @@ async def _events(target: Target, *, as_json: bool) -> int:
     from ktui.adapters.live.one_round import open_cluster
     from ktui.tui.cli.cluster.event_lines import FoldedLines, RawLines
 
-    async with open_cluster(target, with_settings=True, with_connectors=True) as cluster:
+    async with open_cluster(
+        target, with_settings=True, with_connectors=True, follows_replacement=True
+    ) as cluster:
         output = Output()
         lines = RawLines(cluster.timeline) if as_json else FoldedLines(cluster.timeline)
         tasks = [asyncio.create_task(lines.write(output)), asyncio.create_task(output.gone())]

@@ -30,7 +30,7 @@ def send_back(target: Target, given: dict[str, Any]) -> None:
 
 
 async def _send_back(target: Target, change: SendBack, *, executes: bool, as_json: bool) -> int:
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, for_change=True) as cluster:
         await cluster.snapshot()
         operator = cluster.operator
         if not executes and not as_json:

@@ -57,7 +57,7 @@ async def reset_groups(
     target: Target, changes: Sequence[ResetOffsets], *, exports: bool, executes: bool
 ) -> int:
     """One after the other; none when one of them would be refused."""
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, for_change=True) as cluster:
         await cluster.reached()
         operator = cluster.operator
         plans = [await operator.plan(change) for change in changes] if exports or executes else []
@@ -102,7 +102,7 @@ async def export_offsets(target: Target, groups: Sequence[str], topics: Sequence
     """Those that are committed now, also of groups with members."""
     only = [parse_only(text) for text in topics]
     named = {topic for topic, _ in only}
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, for_change=True) as cluster:
         await cluster.reached()
         found = {}
         code = Exit.DONE

@@ -44,7 +44,7 @@ def _named(given: dict[str, Any], for_all: str) -> tuple[str, ...]:
 async def elect(target: Target, named: Sequence[str]) -> int:
     """Those named, or all that are off when none is."""
     asked = parse_partitions(named)
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, for_change=True) as cluster:
         snapshot = with_topics(await cluster.snapshot())
         chosen = _with_all(asked, dict(rows_of(snapshot, tuple(asked)))) if asked else not_preferred(snapshot)
         if not chosen and snapshot.sees_no_topic:
@@ -70,7 +70,7 @@ async def reassign(
 ) -> int:
     """Shown, or done and waited for."""
     moves = wanted.told(note)
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, for_change=True) as cluster:
         snapshot = with_topics(await cluster.snapshot())
         if moves is None:
             moves = wanted.chosen(snapshot, await running_moves(cluster.operator.admin, target.timeout_s))
@@ -90,7 +90,7 @@ async def reassign(
 async def cancel(target: Target, named: Sequence[str]) -> int:
     """Those named, or all that are running when none is."""
     asked = parse_partitions(named)
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, for_change=True) as cluster:
         await cluster.reached()
         for name in asked:
             await topic_there(cluster.operator.admin, name)
@@ -104,7 +104,7 @@ async def cancel(target: Target, named: Sequence[str]) -> int:
 
 async def clear_throttle(target: Target) -> int:
     """Of all brokers and topics."""
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, for_change=True) as cluster:
         with_topics(await cluster.snapshot())
         return await carry_out(cluster.operator, ClearThrottle())
 

@@ -36,7 +36,7 @@ async def produce_lines(
     """Write them, by schemas if there are any, and say where they landed."""
     if by is not None or target.schema_files:
         lines = replace(lines, encoders=await in_thread(partial(_encoders, target, topic, by)))
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, for_change=True) as cluster:
         await cluster.reached()
         tally = Tally()
         records = InputRecords(lines, tally=tally)

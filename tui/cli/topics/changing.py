@@ -28,7 +28,7 @@ async def delete_topics(target: Target, names: Sequence[str], confirmed: Sequenc
     """Plan all, have all names confirmed, then delete one after the other; stops at the first that is refused."""
     asked = list(dict.fromkeys(names))
     _check_confirmed(asked, confirmed)
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, for_change=True) as cluster:
         await cluster.reached()
         operator = cluster.operator
         plans = [await operator.plan(DeleteTopic(name)) for name in asked]

@@ -1,0 +1,43 @@
+"""Reports the bootstrap and advertised addresses that lead to another cluster."""
+
+from __future__ import annotations
+
+import asyncio
+from typing import Final
+
+from ktui.adapters.cluster.model import CLUSTER_MISMATCH
+from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
+
+PERIOD_S: Final = 1.0
+RECHECK_PERIOD_S: Final = 5.0
+
+
+class MismatchPoller(Poller):
+    """Connects once to each bootstrap address, and after that only to addresses that led to another cluster."""
+
+    what = CLUSTER_MISMATCH
+    is_vital = True
+
+    def __init__(self, state: PollState) -> None:
+        super().__init__(state)
+        self._has_mismatches = False
+
+    def period_s(self) -> float:
+        return RECHECK_PERIOD_S if self._has_mismatches else PERIOD_S
+
+    async def ask(self) -> None:
+        await self.state.is_oriented.wait()
+        pool, reported = self.state.pool, self.state.troubled(self.what)
+        due = [address for address in pool.mismatches(self.state.up) if str(address) in reported]
+        await asyncio.gather(*(pool.recheck(address, timeout_s=QUICK_S) for address in due))
+        if not self.first_round.is_set():
+            await pool.verify_addresses(timeout_s=QUICK_S)
+        self.report()
+
+    def report(self) -> None:
+        """Update the faults with the mismatches that any connection has found so far."""
+        mismatches = self.state.pool.mismatches(self.state.up)
+        self._has_mismatches = bool(mismatches)
+        self.state.forget(self.what, [str(address) for address in mismatches])
+        for address, mismatch in mismatches.items():
+            self.state.failed(self.what, str(address), mismatch.reason)

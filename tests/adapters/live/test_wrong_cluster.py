@@ -1,0 +1,153 @@
+"""Commands, the console's feed and `doctor` on addresses that lead to two clusters."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.changes.spec import CreateTopic
+from ktui.adapters.common.errors import GuardRefused, WrongCluster
+from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.live.checkup import Reached, check_up
+from ktui.adapters.live.connect import make_cluster
+from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.polling import mismatches
+from ktui.adapters.problems.model import Severity
+from tests.support.clusters.foreign import Foreign
+from tests.support.live import Live, target
+from tests.support.network.switchable_forward import SwitchableForward
+from tests.support.patience import PATIENCE_S
+
+ID_REQUESTS = {Api.API_VERSIONS, Api.METADATA}
+
+
+@pytest.fixture
+def ours() -> Iterator[Foreign]:
+    with Foreign(cluster_id="A") as server:
+        yield server
+
+
+@pytest.fixture
+def other() -> Iterator[Foreign]:
+    with Foreign(cluster_id="B") as server:
+        yield server
+
+
+@pytest.fixture
+def forward(ours: Foreign) -> Iterator[SwitchableForward]:
+    """The only route to our cluster: all its brokers advertise this address."""
+    with SwitchableForward(str(ours.address)) as made:
+        ours.elsewhere = dict.fromkeys((1, 2, 3), int(made.address.rpartition(":")[2]))
+        yield made
+
+
+async def test_a_command_fails_if_one_broker_advertises_another_cluster(
+    ours: Foreign, other: Foreign
+) -> None:
+    ours.elsewhere = {3: other.address.port}
+    async with open_cluster(target(str(ours.address))) as cluster:
+        with pytest.raises(WrongCluster, match=f"{other.address} belongs to cluster B, not A .*broker 3"):
+            await cluster.snapshot()
+    assert set(other.asked) == ID_REQUESTS
+
+
+async def test_a_command_fails_if_bootstrap_addresses_are_of_two_clusters(
+    ours: Foreign, other: Foreign
+) -> None:
+    async with open_cluster(target(f"{ours.address},{other.address}")) as cluster:
+        with pytest.raises(WrongCluster, match=r"belongs to cluster (B, not A|A, not B)"):
+            await cluster.snapshot()
+
+
+@pytest.mark.parametrize("is_advertised", [True, False])
+async def test_a_change_is_refused_and_audited(
+    ours: Foreign, other: Foreign, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_advertised: bool
+) -> None:
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
+    ours.elsewhere = {3: other.address.port} if is_advertised else {}
+    servers = str(ours.address) if is_advertised else f"{ours.address},{other.address}"
+    async with open_cluster(replace(target(servers), expect_cluster_id="A"), for_change=True) as cluster:
+        await cluster.reached()
+        with pytest.raises(
+            GuardRefused, match=f"new was not created.*{other.address}.*Nothing was sent"
+        ) as raised:
+            await cluster.operator.plan(CreateTopic("new", 1, 1))
+    line = json.loads((tmp_path / "ktui" / "audit.jsonl").read_text())
+    assert (line["phase"], line["cluster_id"], line["detail"]) == ("refused", "A", str(raised.value))
+
+
+@pytest.mark.parametrize("is_advertised", [True, False])
+async def test_doctor_names_the_address_and_both_ids(
+    ours: Foreign, other: Foreign, is_advertised: bool
+) -> None:
+    ours.elsewhere = {3: other.address.port} if is_advertised else {}
+    servers = str(ours.address) if is_advertised else f"{ours.address},{other.address}"
+    (failed,) = [finding async for finding in check_up(target(servers)) if not finding.is_well]
+    assert isinstance(failed, Reached)
+    assert str(failed.mismatch) == f"{other.address} belongs to cluster B, not A"
+
+
+def test_a_mismatch_is_a_critical_problem_until_the_address_is_corrected(
+    ours: Foreign, other: Foreign, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(mismatches, "RECHECK_PERIOD_S", 0.05)
+    with SwitchableForward(str(other.address)) as forward:
+        ours.elsewhere = {3: int(forward.address.rpartition(":")[2])}
+        with Live(target(str(ours.address))) as live:
+            seen = live.wait(lambda snapshot: any(f.what == "cluster mismatch" for f in snapshot.faults))
+            worst = ProblemWatch().look(seen, now=0).worst
+            assert worst is not None
+            assert (worst.key, worst.severity) == (f"cluster-mismatch:{forward.address}", Severity.RED)
+            forward.switch_to(str(ours.address))
+            live.wait(lambda snapshot: all(f.what != "cluster mismatch" for f in snapshot.faults))
+
+
+@pytest.mark.parametrize("expected", [None, "A"])
+def test_the_console_switches_clusters_only_on_request_and_locks_changes(
+    forward: SwitchableForward, other: Foreign, expected: str | None
+) -> None:
+    with Live(replace(target(forward.address), expect_cluster_id=expected)) as live:
+        live.wait(lambda snapshot: snapshot.is_loaded)
+        forward.switch_to(str(other.address))
+        assert live.wait(lambda snapshot: snapshot.reaches_other_cluster).cluster_id == "A"
+        assert f"{forward.address} belongs to cluster B, not A" in str(live.feed.last_error())
+        assert set(other.asked) == ID_REQUESTS
+        has_switched = live.feed.submit(lambda cluster: cluster.switch_to_replacement()).result(PATIENCE_S)
+        assert has_switched == live.feed.lock.is_locked == (expected is None)
+        if has_switched:
+            live.wait(lambda snapshot: snapshot.cluster_id == "B" and not snapshot.reaches_other_cluster)
+
+
+async def test_an_unattended_reader_follows_a_replaced_cluster(
+    forward: SwitchableForward, other: Foreign
+) -> None:
+    async with open_cluster(target(forward.address), follows_replacement=True) as cluster:
+        await cluster.snapshot()
+        tail = cluster.pool.sibling()
+        forward.switch_to(str(other.address))
+        async with asyncio.timeout(PATIENCE_S):
+            while cluster.newest().cluster_id != "B":  # noqa: ASYNC110 - snapshots are polled
+                await asyncio.sleep(0.01)
+        assert tail.identity is not None
+        assert tail.identity.cluster_id == "A"
+
+
+async def test_a_bootstrap_address_that_was_always_foreign_is_no_replacement(
+    forward: SwitchableForward, other: Foreign
+) -> None:
+    cluster = make_cluster(target(f"{forward.address},{other.address}"), follows_replacement=True)
+    assert cluster.pool.identity is not None
+    cluster.pool.identity.pin("A")
+    try:
+        await cluster.poll.brokers.ask()
+        forward.switch_to("127.0.0.1:1")
+        with pytest.raises(WrongCluster):
+            await cluster.poll.brokers.ask()
+    finally:
+        await cluster.close()

@@ -1,0 +1,42 @@
+"""A port forward whose destination can be changed, and which records the requests that it carries."""
+
+from __future__ import annotations
+
+import contextlib
+import socket
+import threading
+from collections import defaultdict
+
+from tests.support.network.strangers import Stranger, _pump
+
+
+class SwitchableForward(Stranger):
+    """Forwards plaintext Kafka connections."""
+
+    def __init__(self, destination: str, *, port: int = 0) -> None:
+        self._destination = destination
+        self.requests: defaultdict[str, list[list[int]]] = defaultdict(list)
+        """By destination, the API keys that were sent over each connection."""
+        super().__init__(self._forward, port)
+
+    def switch_to(self, destination: str) -> None:
+        """Break all connections, and forward new ones to this address."""
+        self._destination = destination
+        for connection in list(self._held):
+            with contextlib.suppress(OSError):
+                connection.shutdown(socket.SHUT_RDWR)
+
+    def _forward(self, client: socket.socket) -> None:
+        destination = self._destination
+        host, _, port = destination.rpartition(":")
+        keys: list[int] = []
+        self.requests[destination].append(keys)
+        with client, socket.create_connection((host, int(port))) as server, client.makefile("rb") as stream:
+            threading.Thread(target=_pump, args=(server, client), daemon=True).start()
+            try:
+                while len(size := stream.read(4)) == 4:
+                    request = stream.read(int.from_bytes(size, "big"))
+                    keys.append(int.from_bytes(request[:2], "big"))
+                    server.sendall(size + request)
+            finally:
+                server.shutdown(socket.SHUT_RDWR)
