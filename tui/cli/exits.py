@@ -143,3 +143,6 @@ async def _until_signal(work: Callable[[], Awaitable[int | None]]) -> int | None
         if received:
             raise Interrupted(received[0]) from None
         raise
+    finally:
+        # The loop closes its wakeup socket before it removes the handlers: a signal in between prints a traceback.
+        signal.set_wakeup_fd(-1)

@@ -1,5 +1,6 @@
 from __future__ import annotations
 
+import asyncio
 import signal
 import sys
 from collections.abc import Iterator
@@ -28,3 +29,27 @@ def test_a_command_under_nohup_outlives_its_terminal(monkeypatch: pytest.MonkeyP
         exits.run_command(work)
     assert seen[0] is signal.SIG_IGN
     assert seen[1] is not signal.SIG_DFL
+
+
+def test_a_second_signal_while_the_loop_closes_prints_no_traceback(monkeypatch: pytest.MonkeyPatch) -> None:
+    """`timeout` signals both the command and its process group."""
+    ignored: list[object] = []
+    monkeypatch.setattr(sys, "unraisablehook", ignored.append)
+    monkeypatch.setattr(exits, "leave", sys.exit)
+
+    async def work() -> None:
+        loop = asyncio.get_running_loop()
+        remove = loop.remove_signal_handler
+
+        def signal_and_remove(number: int) -> bool:
+            if number == signal.SIGTERM:
+                signal.raise_signal(number)
+            return remove(number)
+
+        monkeypatch.setattr(loop, "remove_signal_handler", signal_and_remove)
+        signal.raise_signal(signal.SIGTERM)
+        await asyncio.Event().wait()
+
+    with pytest.raises(SystemExit) as raised:
+        exits.run_command(work)
+    assert (raised.value.code, ignored) == (128 + signal.SIGTERM, [])
