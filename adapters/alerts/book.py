@@ -24,7 +24,7 @@ OWED_S: Final = 86_400.0
 FORGET_S: Final = 900.0
 """A cause that has no alert yet starts a new pending period after it has been absent for this long."""
 MOST_OF_A_KIND: Final = 50
-"""The limit of alerts per kind for groups and connectors. One summary alert covers the rest."""
+"""The limit of alerts per kind and severity for groups and connectors. One summary alert covers the rest."""
 _SUMMARY: Final = " summary"
 """Appended to a kind, it names the cause of that summary alert. No problem has such a key."""
 
@@ -98,8 +98,8 @@ class AlertBook:
         """Since when each cause that has a red alert is known to be no worse than amber."""
         self._restored: set[str] = set()
         """Causes that were sighted when the previous process stopped, and that this one has not judged yet."""
-        self._firing: Counter[str] = Counter()
-        """The number of causes that have an alert of their own, by kind."""
+        self._firing: Counter[tuple[str, Severity]] = Counter()
+        """The number of causes that have an alert of their own, by kind and severity."""
         self.is_changed = False
         """Since it was kept last. Deliveries do not count: they are in `receipts`."""
         self.receipts: list[Receipt] = []
@@ -123,9 +123,10 @@ class AlertBook:
         over_limit = self._over_limit()
         for kind, names in over_limit.items():
             if covered := [seen[name] for name in names if name in seen and not seen[name].is_explained]:
-                seen[kind + _SUMMARY] = _summary(kind, covered)
+                unknown = tuple((kind, self._causes[name].subject) for name in names if name not in seen)
+                seen[kind + _SUMMARY] = replace(_summary(kind, covered), related=unknown)
         self._firing = Counter(
-            cause.kind
+            (cause.kind, cause.entries[-1].alert.severity)
             for name, cause in self._causes.items()
             if cause.entries and name != cause.kind + _SUMMARY
         )
@@ -204,12 +205,12 @@ class AlertBook:
         return [self._fire(cause, sighting, now - steady_s)] if is_due else []
 
     def _fire_first(self, cause: _Cause, sighting: Sighting, now: float) -> list[Alert]:
-        is_over_limit = sighting.is_capped and self._firing[cause.kind] >= MOST_OF_A_KIND
+        is_over_limit = sighting.is_capped and self._firing[cause.kind, sighting.severity] >= MOST_OF_A_KIND
         self.is_changed |= is_over_limit != cause.is_over_limit
         cause.is_over_limit = is_over_limit
         if is_over_limit:
             return []
-        self._firing[cause.kind] += 1
+        self._firing[cause.kind, sighting.severity] += 1
         return [self._fire(cause, sighting, min(cause.since, now))]
 
     def _downgrade(
@@ -217,7 +218,8 @@ class AlertBook:
     ) -> list[Alert]:
         """Resolve the red alert after a minute of amber, so that the next red episode can fire again."""
         before = self._amber_from.pop(sighting.cause, now)
-        if sighting.severity is Severity.RED or not is_seen_well(sighting.kind, sighting.subject):
+        checked = ((sighting.kind, sighting.subject), *sighting.related)
+        if sighting.severity is Severity.RED or not all(is_seen_well(*one) for one in checked):
             return []
         if now - before < HEAL_S:
             self._amber_from[sighting.cause] = min(before, now)
@@ -345,9 +347,10 @@ def _summary(kind: str, covered: Sequence[Sighting]) -> Sighting:
     severity = Severity.RED if any(one.severity is Severity.RED for one in covered) else Severity.AMBER
     words = {
         "summary": f"{len(covered):,} more {kind} problem{'' if len(covered) == 1 else 's'}",
-        "description": f"Only {MOST_OF_A_KIND} alerts of a kind fire at once; ktui_problem lists all problems",
+        "description": f"Only {MOST_OF_A_KIND} alerts fire per kind and severity; ktui_problem lists all problems",
     }
-    return Sighting(kind + _SUMMARY, f"{kind}:*", kind, severity, 0.0, words)
+    # The pending period lets a problem that has turned red fire its own alert first.
+    return Sighting(kind + _SUMMARY, f"{kind}:*", kind, severity, WORSE_HOLD_S, words)
 
 
 def _values(one: Alert | _Cause) -> dict[str, Any]:

@@ -91,9 +91,11 @@ def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]
         for story in picture.timeline
         if story.is_open and story.head is not None and story.head.kind is Step.BROKER_SHUTTING_DOWN
     }
+    sink_groups = {one.key: one.group for one in picture.connectors.in_trouble if one.group is not None}
     for problem in picture.problems.problems:
         if problem.colours and problem.kind in HOLDS_S:
             about, is_away = problem.about, problem.kind in _OF_BROKERS
+            sink_group = sink_groups.get(about.connector or "")
             yield Sighting(
                 key_of(_SAME_CAUSE.get(problem.kind, problem.kind), about),
                 problem.key,
@@ -107,6 +109,7 @@ def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]
                 is_explained=not problem.counts,
                 is_planned=is_away and about.broker in leaving,
                 is_capped=about.group is not None or about.connector is not None,
+                related=() if sink_group is None else ((Kind.GROUP_STUCK, sink_group),),
             )
 
 

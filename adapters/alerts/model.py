@@ -34,6 +34,8 @@ class Sighting:
     """Whether its broker said that it would leave."""
     is_capped: bool = False
     """Whether it counts towards the limit of alerts per kind: thousands of groups or connectors can fail at once."""
+    related: tuple[tuple[str, str | None], ...] = ()
+    """The kind and subject of problems that would make this one red. A downgrade waits until they are ruled out."""
 
 
 @frozen

@@ -15,6 +15,8 @@ from ktui.adapters.alerts.model import Alert
 from ktui.adapters.alerts.receivers import Receiver
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.connectors.model import FAILED, RUNNING, SINK, Connector, ConnectorsView, Task
+from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.problems.model import About, Kind, Problem, Severity
 from ktui.adapters.watching.day import State, read_day
@@ -22,6 +24,7 @@ from ktui.adapters.watching.memory import Memory
 from tests.adapters.watching.scripted_watcher import Pager, ScriptedWatcher, failed_disks, with_problems
 from tests.support.patience import PATIENCE_S
 from tests.tui.builders import NOW, SETTINGS, broker, kraft, partition, small, topic
+from tests.tui.made_up_groups import detail, listed, part, view
 
 RELEASED_STATE = Path(__file__).with_name("released_state")
 """Written by the first release of `ktui watch`, 200 s after NOW."""
@@ -33,8 +36,9 @@ def without_broker_3(*isr: int, min_isr: int | None = 2) -> ClusterSnapshot:
     return kraft([orders], brokers=(broker(1), broker(2), broker(3, BrokerState.MISSING)))
 
 
-def stuck(numbers: Iterable[int]) -> ClusterPicture:
-    return with_problems(*(Problem(Kind.GROUP_STUCK, About(group=f"g{n}"), Severity.RED) for n in numbers))
+def stuck(red: Iterable[int] = (), amber: Iterable[int] = ()) -> ClusterPicture:
+    groups = [*((n, Severity.RED) for n in red), *((n, Severity.AMBER) for n in amber)]
+    return with_problems(*(Problem(Kind.GROUP_STUCK, About(group=f"g{n}"), level) for n, level in groups))
 
 
 def rows(alerts: Iterable[Alert]) -> list[str]:
@@ -89,6 +93,46 @@ def test_one_summary_alert_covers_the_groups_beyond_the_first_fifty() -> None:
         assert rows(watcher.show(stuck(range(1, 51)), 200)) == [
             "resolved red group-stuck:g0", "firing red group-stuck:g50", "resolved red group-stuck:*",
         ]  # fmt: skip
+
+
+def test_amber_alerts_do_not_use_up_the_limit_of_red_ones() -> None:
+    with ScriptedWatcher() as watcher:
+        assert rows(watcher.show(stuck(amber=range(52)), 400))[50:] == ["firing amber group-stuck:*"]
+        assert rows(watcher.show(stuck([60], range(52)), 400)) == ["firing red group-stuck:g60"]
+        assert rows(watcher.show(stuck([60, 51], range(51)), 400)) == ["firing red group-stuck:g51"]
+
+
+def test_a_firing_alert_turns_red_although_the_limit_is_reached() -> None:
+    with ScriptedWatcher() as watcher:
+        watcher.show(stuck(amber=[60]), 400)
+        watcher.show(stuck(range(51), [60]), 400)
+        assert rows(watcher.show(stuck([*range(51), 60]), 60)) == ["firing red group-stuck:g60"]
+
+
+def test_the_summary_alert_is_not_downgraded_while_a_covered_group_is_unknown() -> None:
+    ambers = stuck(range(50), range(100, 151))
+    with ScriptedWatcher() as watcher:
+        assert rows(watcher.show(stuck(range(51), range(100, 151)), 400))[-1] == "firing red group-stuck:*"
+        assert watcher.show(replace(ambers, groups=view(listed("g50"))), 200) == []
+        assert rows(watcher.show(ambers, 100)) == ["resolved red group-stuck:*", "firing amber group-stuck:*"]
+
+
+def test_a_connector_alert_is_not_downgraded_until_its_group_has_been_judged() -> None:
+    """A stuck group turns its connector's alert red, and takes minutes to find again after a restart."""
+
+    def sink(severity: Severity, status: LagStatus | None) -> ClusterPicture:
+        tasks = (Task(0, RUNNING, "w"), Task(1, FAILED, "w"))
+        connectors = ConnectorsView((Connector("s3", SINK, RUNNING, "w", tasks, group="g"),))
+        details = {"g": detail("g", part(0, 900, 900, status=status))} if status else {}
+        failed = with_problems(Problem(Kind.TASK_FAILED, About(connector="s3"), severity))
+        return replace(failed, connectors=connectors, groups=view(listed("g"), details=details))
+
+    with ScriptedWatcher() as watcher:
+        watcher.show(sink(Severity.RED, LagStatus.STALLED), 100)
+    with ScriptedWatcher(now=watcher.now) as watcher:
+        assert watcher.show(sink(Severity.AMBER, None), 200) == []
+        news = watcher.show(sink(Severity.AMBER, LagStatus.OK), 100)
+    assert rows(news) == ["resolved red task-failed:s3", "firing amber task-failed:s3"]
 
 
 async def test_deliveries_do_not_rewrite_the_book_and_survive_a_crash(
