@@ -346,6 +346,7 @@ def test_the_rules_of_the_manual_are_enough(guest: Guest) -> None:
     manual = (Path(__file__).parents[2] / "docs" / "permissions.md").read_text()
     for line in manual.splitlines():
         if line.startswith("    ktui acl create"):
-            words = line.replace("User:watch", PRINCIPAL).replace("'", "").split()[1:]
+            command = line.replace(" -b broker1:9092", "")
+            words = command.replace("User:watch", PRINCIPAL).replace("'", "").split()[1:]
             guest.secured.done(PLAINTEXT, None, *words)
     assert guest.status() == {}
