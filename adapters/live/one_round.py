@@ -123,7 +123,9 @@ class OpenCluster:
         """Wait for the check of the advertised addresses. Other commands can work without them and do not wait."""
         if self._cluster.poll.state.is_oriented.is_set():
             await self._cluster.poll.advertised.first_round.wait()
-        return self.newest().listener_fault
+        fault = self.newest().listener_fault
+        self._refuse_wrong_cluster()
+        return fault
 
     def _partial(self, snapshot: ClusterSnapshot) -> ClusterSnapshot:
         """Add a fault for each part that was not read in time."""

@@ -7,7 +7,7 @@ from math import inf
 from time import monotonic
 from typing import Final
 
-from ktui.adapters.cluster.model import INTERNAL_TOPIC, VERSIONS, ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import INTERNAL_TOPIC, VERSIONS, ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
@@ -45,8 +45,8 @@ class InternalTopicsPoller(Poller):
         if not snapshot.is_loaded or not up:
             return
         missing = [name for name in REPLICATION_SETTINGS if snapshot.topics.get(name) is None]
-        # A KRaft controller also places replicas on registered brokers that are down.
-        count = len(up) if self.state.mode is Mode.ZOOKEEPER else max(len(up), len(snapshot.brokers))
+        # Brokers that are down count: they are a problem of their own, and no reason to lower a setting.
+        count = max(len(up), len(snapshot.brokers))
         if (missing, up, count) == self._checked and monotonic() < self._due_at:
             return
         self._checked = missing, up, count

@@ -126,7 +126,7 @@ def _partitions(snapshot: ClusterSnapshot) -> Run:
         return _some_of(stopped, Severity.RED, count)
     if health.troubled:
         return _some_of(health.troubled, Severity.AMBER, count)
-    if not snapshot.knows_min_isr_counts:
+    if not (snapshot.knows_min_isr_counts and snapshot.knows_replicas):
         return Run(f"{UNKNOWN} of {count}", Tone.MUTED)
     return _NOT_KNOWN if health.not_loaded else Run(f"{count} ok", Tone.MUTED)
 

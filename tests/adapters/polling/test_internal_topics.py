@@ -7,14 +7,18 @@ from collections.abc import Iterator
 
 import pytest
 
+from ktui.adapters.cluster.model import Mode
 from ktui.adapters.connections.target import Target
+from ktui.adapters.polling.internal_topics import InternalTopicsPoller
 from ktui.adapters.protocol.error_code_list import Code
 from ktui.tui.cli.cluster.doctor import _doctor
 from ktui.tui.cli.cluster.status import _status
 from ktui.tui.cli.groups.reading import list_groups
 from ktui.tui.cli.groups.why import why_group
+from tests.adapters.polling.poll_states import state
 from tests.support.clusters.foreign import MISSING, Foreign, refusing
 from tests.support.patience import PATIENCE_S
+from tests.tui.builders import small, without_broker_2
 
 OFFSETS, TRANSACTIONS = "__consumer_offsets", "__transaction_state"
 CAUSE = "offsets.topic.replication.factor is 4, but the cluster has 3 brokers"
@@ -65,3 +69,18 @@ async def test_commands_name_the_setting(server: Foreign, capsys: pytest.Capture
     assert CAUSE in capsys.readouterr().err
     assert await _doctor(target, None, retry_zookeeper=False) == 1
     assert CAUSE in capsys.readouterr().out
+
+
+async def test_a_broker_that_is_down_still_counts(monkeypatch: pytest.MonkeyPatch) -> None:
+    counts: list[int] = []
+
+    async def uncreatable(link: object, broker: int, broker_count: int, topics: object) -> dict[str, str]:
+        counts.append(broker_count)
+        return {}
+
+    monkeypatch.setattr("ktui.adapters.polling.internal_topics.uncreatable_topics", uncreatable)
+    two_up, _ = state(Mode.ZOOKEEPER, (1, 3))
+    poller = InternalTopicsPoller(two_up, lambda: without_broker_2(small()))
+    await poller.check()
+    await poller.check()
+    assert counts == [3], "the result is kept while nothing changes"

@@ -62,7 +62,8 @@ def counts(snapshot: ClusterSnapshot) -> dict[str, int | None]:
     health = snapshot.topics.health
     knows_topics = snapshot.knows_topics
     knows_states = knows_topics and not health.not_loaded
-    knows_min_isr = knows_states and snapshot.knows_min_isr_counts
+    knows_isr = knows_states and snapshot.knows_replicas
+    knows_min_isr = knows_isr and snapshot.knows_min_isr_counts
     are_listed = all(fault.what != REASSIGNMENTS for fault in snapshot.faults)
     found = {
         "topics": (len(snapshot.topics), knows_topics),
@@ -70,8 +71,8 @@ def counts(snapshot: ClusterSnapshot) -> dict[str, int | None]:
         "offline": (health.offline, knows_states or health.offline > 0),
         "under_min_isr": (health.under_min_isr, knows_min_isr),
         "at_min_isr": (health.at_min_isr, knows_min_isr),
-        "under_replicated": (health.under_replicated, knows_states or health.under_replicated > 0),
-        "not_preferred_leader": (health.not_preferred_leader, knows_states),
+        "under_replicated": (health.under_replicated, knows_isr or health.under_replicated > 0),
+        "not_preferred_leader": (health.not_preferred_leader, knows_isr),
         "moving": (health.moving, (knows_topics and are_listed) or health.moving > 0),
     }
     return {name: count if is_known else None for name, (count, is_known) in found.items()}

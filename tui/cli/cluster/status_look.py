@@ -95,10 +95,11 @@ def verdict(snapshot: ClusterSnapshot, wrong: ProblemsView | None = None) -> Exi
     `wrong` is the list of problems that is printed, so what the profile ignores does not count.
     """
     from ktui.adapters.live.problems import ProblemWatch
+    from ktui.adapters.problems.model import Kind
 
     if wrong is None:
         wrong = ProblemWatch().look(snapshot, now=snapshot.taken_at)
-    if unreachable_listeners(wrong) is not None:
+    if unreachable_listeners(wrong) is not None or wrong.of(Kind.CLUSTER_MISMATCH):
         return Exit.NO_CONNECTION
     if any(map(_fails_health_check, wrong.problems)) or _is_controller_unreported(snapshot):
         return Exit.UNHEALTHY

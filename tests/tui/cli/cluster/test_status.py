@@ -32,6 +32,13 @@ def test_topics_that_may_not_be_seen_are_not_counted_as_none() -> None:
     assert status_document(kraft([]), limit=None)["counts"]["partitions"] == 0
 
 
+def test_counts_that_need_replica_lists_are_unknown_without_them() -> None:
+    leader_only = replace(partition(0, (1,)), replicas=(), isr=())
+    counts = status_document(kraft([topic("orders", [leader_only])]), limit=None)["counts"]
+    unknown = [name for name, count in counts.items() if count is None]
+    assert unknown == ["under_min_isr", "at_min_isr", "under_replicated", "not_preferred_leader"]
+
+
 def test_one_topic_is_one() -> None:
     one = kraft([topic("orders", [partition(0, (1, 2, 3))])])
     assert "Partitions  1 in 1 topic" in status_lines(one, limit=None)

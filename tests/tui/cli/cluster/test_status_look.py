@@ -6,11 +6,11 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.cluster.model import NO_BROKER, BrokerState, ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import CLUSTER_MISMATCH, NO_BROKER, BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.groups.view import EMPTY_GROUPS
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.problems.limits import OwnLimits
-from ktui.tui.cli.cluster.status_look import Look
+from ktui.tui.cli.cluster.status_look import Look, verdict
 from ktui.tui.cli.cluster.status_wrong import wrong_lines
 from tests.tui.builders import NOW, broker, kraft, partition, small, topic
 
@@ -67,3 +67,8 @@ def test_a_check_that_fails_without_a_listed_problem_is_not_an_all_clear(
     assert look.code(is_strict=False) == code
     headline = next(wrong_lines(look.wrong, NOW, limit=None, passes=False))
     assert headline.startswith("Health could not be confirmed; not known: ")
+
+
+def test_an_address_of_another_cluster_fails_the_check_of_a_recording() -> None:
+    fault = Fault(CLUSTER_MISMATCH, "host:9092", "belongs to cluster b, not a", NOW)
+    assert verdict(replace(small(), faults=(fault,))) == 2

@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.common.errors import WrongCluster
 from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.connections.target import Target
 from ktui.tui.cli.cluster.status import _status
@@ -104,3 +105,11 @@ async def test_a_server_without_min_isr_has_unknown_counts_and_a_reason(
     assert "min.insync.replicas" in document["not_known"]
     assert "under min ISR ?  at min ISR ?" in text
     assert "the server does not report this setting" in text
+
+
+async def test_one_advertised_address_of_another_cluster_fails_the_check() -> None:
+    with refusing(MISSING, cluster_id="other") as other, refusing(MISSING) as server:
+        server.elsewhere[2] = other.address.port
+        target = Target(bootstrap_servers=(server.address,), timeout_s=60)
+        with pytest.raises(WrongCluster, match=f"{other.address}.* cluster other, not {server.cluster_id}"):
+            await _status(target, as_json=False, limit=None, watch_s=None)
