@@ -10,6 +10,7 @@ from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.records.writing.new_records import Landed, NewRecord
@@ -133,6 +134,9 @@ class AdminClient(Protocol):
 
     async def writer(self, topic: TopicSeen) -> TopicWriter:
         """For records; nothing is sent before it is started."""
+
+    def confirm(self, api: Api) -> None:
+        """Report that a change has taken effect, which proves that its request no longer blocks the broker."""
 
     async def is_marked_for_deletion(self, name: str) -> bool | None:
         """ZooKeeper mode: whether a deletion waits to be finished; None: cannot be seen. KRaft: always False."""

@@ -32,6 +32,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.steps import in_steps
 from ktui.adapters.connections.blocking.guard import BlockingGuard
 from ktui.adapters.connections.connection import Connection
+from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.groups.requests.describe_groups import group_operations
 from ktui.adapters.polling.releases import mode_of, release_of
@@ -101,7 +102,7 @@ class BrokerAdmin:
 
         `known_size`: bytes of a topic's leaders as the feed knows them; without it the leaders are asked.
 
-        `guard`: the pool's guard, for the producer, which sends requests on connections of its own.
+        `guard`: the pool's guard. The producer needs it, because it sends requests on connections of its own.
         """
         self._pool = pool
         self._timeout_s = timeout_s
@@ -245,6 +246,10 @@ class BrokerAdmin:
         found = (await describe_topic_configs_all(self._any(Lane.BULK), name)).get("max.message.bytes")
         text = "" if found is None else found.value or ""
         return int(text) if text.isdecimal() else None
+
+    def confirm(self, api: Api) -> None:
+        if self._guard is not None:
+            self._guard.confirm(api)
 
     async def is_marked_for_deletion(self, name: str) -> bool | None:
         if self._pending_deletions is not None and (pending := await self._pending_deletions()) is not None:

@@ -34,6 +34,7 @@ class Cut:
     proxy: CuttingProxy
     kept: str = ""
     fresh: str = ""
+    is_zookeeper_mode: bool = False
 
     @property
     def witness(self) -> Librdkafka:
@@ -47,7 +48,8 @@ def through(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
         lone_node(request.param, folder, is_outer_elsewhere=True) as node,
         CuttingProxy(int(node.outer.rpartition(":")[2]), node.outer_port) as proxy,
     ):
-        yield Cut(Real(node, folder, Librdkafka(node.inner)), proxy)  # type: ignore[arg-type]
+        real = Real(node, folder, Librdkafka(node.inner))  # type: ignore[arg-type]
+        yield Cut(real, proxy, is_zookeeper_mode=request.param is Mode.ZOOKEEPER)
 
 
 @pytest.fixture
@@ -55,7 +57,11 @@ def cut(through: Cut, tmp_path: Path) -> Iterator[Cut]:
     """Names and a state folder of the test's own: with ZooKeeper a name is free only a while after a deletion."""
     mark = uuid4().hex[:6]
     made = Cut(
-        Real(through.real.cluster, tmp_path, through.witness), through.proxy, f"kept-{mark}", f"fresh-{mark}"
+        Real(through.real.cluster, tmp_path, through.witness),
+        through.proxy,
+        f"kept-{mark}",
+        f"fresh-{mark}",
+        through.is_zookeeper_mode,
     )
     made.witness.create(made.kept, 2)
     yield made
@@ -93,6 +99,12 @@ def test_what_was_done_is_found_out(cut: Cut, api: int, words: str, what: str) -
     cut.proxy.cut(api)
     ran = run(cut, words)
     assert cut.proxy.was_cut
+    if api == ALTER_CONFIGS and cut.is_zookeeper_mode:
+        # Reading the config back could block a second handler of the only broker, so the outcome stays unknown.
+        assert (ran.returncode, changed(cut), cut.real.audit()[-1]["outcome"]) == (4, {what}, "unknown")
+        assert "--retry-zookeeper" in cut.real.ktui("config", "get", "--topic", cut.kept).stderr
+        return
+    assert not any(record.read_bytes() for record in cut.real.state.rglob("unanswered/*/*.json"))
     assert (ran.returncode, "Unknown so far; checking." in ran.stderr) == (0, True), ran.stderr
     assert changed(cut) == {what}
     assert [(line["phase"], line.get("outcome")) for line in cut.real.audit()] == [

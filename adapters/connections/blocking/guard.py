@@ -70,6 +70,8 @@ class BlockingGuard:
         self.read_registrations = read_registrations
         """Set if the user gave ZooKeeper's address."""
         self._pending: dict[asyncio.Task[bytes], tuple[Permit, Connection]] = {}
+        self._lost: dict[int, Permit] = {}
+        """The last request of each API that ended without a response."""
         self._is_closed = False
 
     async def admit(
@@ -94,14 +96,22 @@ class BlockingGuard:
         """Send the request in a task that outlives its caller, because a late response frees the slot."""
         task = asyncio.create_task(_exchange(permit, connection, request))
         self._pending[task] = permit, connection
-        task.add_done_callback(self._release)
+        task.add_done_callback(partial(self._release, request.api_key))
         return task
 
-    def _release(self, task: asyncio.Task[bytes]) -> None:
+    def _release(self, api_key: int, task: asyncio.Task[bytes]) -> None:
         permit, _ = self._pending.pop(task)
         permit.slot.lock.release()
-        if not task.cancelled():
-            task.exception()  # the caller may be gone
+        if task.cancelled() or task.exception() is not None:
+            self._lost[api_key] = permit
+
+    def confirm(self, api: Api) -> None:
+        """Free the slot of a change whose response was lost. The change must have visibly taken effect."""
+        if (permit := self._lost.pop(api, None)) is None:
+            return
+        for slot, request in ClusterSlots(permit.view.cluster_id).abandoned():
+            if slot is permit.slot and request == permit.request:
+                slot.write(None)
 
     async def close(self) -> None:
         """Wait briefly for responses that are not overdue, then abandon the remaining requests."""

@@ -12,6 +12,7 @@ from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep
+from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.records.writing.new_records import Landed, NewRecord
@@ -167,6 +168,9 @@ class FakeAdmin:
     async def writer(self, topic: TopicSeen) -> FakeWriter:
         self.writer_made.on_change = self.on_change
         return self.writer_made
+
+    def confirm(self, api: Api) -> None:
+        pass
 
     async def is_marked_for_deletion(self, name: str) -> bool | None:
         return self.marked.get(name, False)
