@@ -1,4 +1,4 @@
-"""What is known about leader elections: who may be elected without losing records, and where that was not done."""
+"""Leader candidates of offline partitions, and elections that may have lost records."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ class LeaderCandidates:
     """The replicas outside the ISR that the controller elects without an operator's consent (KIP-966)."""
 
     leader_epoch: int
-    """The epoch in which this was observed. It says nothing about any other."""
+    """The candidates are valid only for this leader epoch."""
     eligible: tuple[int, ...]
     """Eligible leader replicas (ELR): they hold every committed record."""
     last_known: tuple[int, ...] = ()
@@ -26,7 +26,7 @@ class UncleanElection:
 
     seen_at: float
     is_certain: bool = True
-    """False if the new leader may have rejoined the ISR unseen, just before it was elected."""
+    """False if the new leader may have rejoined the ISR unseen, or is the last leader, back from a crash."""
 
 
 CandidatesByTopic: TypeAlias = Mapping[str, Mapping[int, LeaderCandidates]]

@@ -241,9 +241,9 @@ class ClusterSnapshot:
     problem_since: Mapping[tuple[str, int], float] = field(default_factory=dict)
     """When a partition's class was first seen as it is now, for partitions that are not OK."""
     leader_candidates: CandidatesByTopic = field(default_factory=dict)
-    """Who may lead the offline partitions of a cluster with eligible leader replicas."""
+    """The eligible leader replicas and the last known leader of each offline partition."""
     unclean_elections: UncleanByTopic = field(default_factory=dict)
-    """Those seen since ktui connected."""
+    """The latest unclean election of each partition since ktui connected."""
 
     def broker(self, broker_id: int) -> Broker | None:
         return next((broker for broker in self.brokers if broker.id == broker_id), None)

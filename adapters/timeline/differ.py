@@ -148,10 +148,10 @@ class Differ:
                     continue
                 for extend, kind, was, now in self._leader_sinks[leader, leader_now, index in moving]:
                     extend((kind, number, index, was, now, epoch_now))
-        for index, _, epoch, isr, _, epoch_now, isr_now, _ in rows_in(rows):
+        for index, _, epoch, isr, _, _, isr_now, _ in rows_in(rows):
             if isr != isr_now and epoch >= 0:
                 if isr_now == EMPTY:
-                    self._elections.isr_emptied(old, index, epoch_now)
+                    self._elections.isr_emptied(old, index)
                 elif isr == EMPTY:
                     self._elections.isr_refilled(name, index)
                 if index in unclean:
@@ -183,11 +183,13 @@ class Differ:
     def _add_unclean(self, kind: Kind, old: Topic, new: Topic, index: int) -> None:
         before, after = partition_at(old.table, index), partition_at(new.table, index)
         self._rows_for(_UNCLEAN).add(kind, new.name, index, before.leader, after.leader, after.leader_epoch)
-        # With ELR, the controller also flags a leader that is re-elected after its own crash. No other replica had more
-        # records, and without ELR the same restart is a clean election, so it is an event but not a problem.
-        if not self._elections.was_last_leader(old, index, after.leader):
-            election = UncleanElection(self._stamp.seen_at, is_certain=kind is Kind.UNCLEAN_ELECTION)
-            self.unclean.setdefault(new.name, {})[index] = election
+        # With ELR, the controller also flags a leader that is re-elected after its own crash. It may have lost
+        # unflushed records, which its followers then truncate. For an only replica, the election changes nothing.
+        if before.replicas == (after.leader,):
+            return
+        is_certain = kind is Kind.UNCLEAN_ELECTION
+        is_certain = is_certain and not self._elections.was_last_leader(old, index, after.leader)
+        self.unclean.setdefault(new.name, {})[index] = UncleanElection(self._stamp.seen_at, is_certain)
 
     def _add_isr_after_unclean(self, name: str, index: int, before: int, after: int) -> None:
         for kind, was, now, ties in isr_steps(before, after):

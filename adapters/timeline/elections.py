@@ -26,8 +26,11 @@ class _LastLed(NamedTuple):
     """A partition as last seen with a leader. With ELR, the controller then empties its ISR."""
 
     partition: Partition
-    is_complete: bool
-    """Whether every eligible replica must be in that ISR."""
+    min_isr: int | None
+
+    def directly_precedes(self, offline: Partition) -> bool:
+        """Return whether no other replica can have led the partition since."""
+        return offline.leader_epoch == self.partition.leader_epoch + 1
 
 
 class Elections:
@@ -38,12 +41,10 @@ class Elections:
         self.unclean: UncleanByTopic = {}
         self._last_led: dict[str, dict[int, _LastLed]] = {}
 
-    def isr_emptied(self, old: Topic, index: int, epoch: int) -> None:
-        """Remember the last ISR of a partition that went offline in leader epoch `epoch`."""
-        before = partition_at(old.table, index)
-        # A replica that leaves the ISR stays eligible only if the ISR is then below min.insync.replicas.
-        is_complete = old.settings.min_isr == 1 and epoch == before.leader_epoch + 1
-        self._last_led.setdefault(old.name, {})[index] = _LastLed(before, is_complete)
+    def isr_emptied(self, old: Topic, index: int) -> None:
+        """Remember the last ISR of a partition that went offline."""
+        last = _LastLed(partition_at(old.table, index), old.settings.min_isr)
+        self._last_led.setdefault(old.name, {})[index] = last
 
     def isr_refilled(self, topic: str, index: int) -> None:
         """Drop the remembered ISR of a partition that has a leader again."""
@@ -61,6 +62,9 @@ class Elections:
         is_next_change = before.leader == NO_LEADER or 0 <= before.version == after.version - 1
         if is_complete and is_next_election and is_next_change:
             return Kind.UNCLEAN_ELECTION
+        # A small partition can be reassigned between two polls, which replaces its whole ISR without any loss.
+        if before.leader != NO_LEADER and before.leader not in after.replicas:
+            return None
         # An unclean election leaves only the new leader in the ISR.
         if new.settings.allows_unclean_election and clean.isdisjoint(after.isr):
             return Kind.POSSIBLY_UNCLEAN_ELECTION
@@ -70,7 +74,7 @@ class Elections:
         """Return whether this broker was the most recent leader of the partition."""
         before = partition_at(old.table, index)
         last = self._last_led.get(old.name, {}).get(index)
-        if last is not None:
+        if last is not None and last.directly_precedes(before):
             return broker == last.partition.leader
         known = self._candidates_of(old.name, before)
         return broker == before.leader or (known is not None and broker in known.last_known)
@@ -96,7 +100,8 @@ class Elections:
             return frozenset((*before.isr, *known.eligible, *known.last_known)), True
         last = self._last_led.get(topic, {}).get(before.index)
         if not before.isr and last is not None:
-            return frozenset(last.partition.isr), last.is_complete
+            # A replica that leaves the ISR stays eligible only if the ISR is then below min.insync.replicas.
+            return frozenset(last.partition.isr), last.min_isr == 1 and last.directly_precedes(before)
         return frozenset(before.isr), True
 
     def _candidates_of(self, topic: str, partition: Partition) -> LeaderCandidates | None:

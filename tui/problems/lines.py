@@ -103,8 +103,8 @@ def _unclean_explanation(problem: Problem) -> str:
     if problem.severity is Severity.RED:
         return f"An out-of-sync replica became leader{where}. The other replicas discard the records that it lacks."
     return (
-        f"The new leader{where} was not in the last ISR that ktui saw, but it may have caught up just in time. "
-        "Search the controller's log for UNCLEAN to be sure."
+        f"The new leader{where} may lack records: it was not in the last ISR that ktui saw, or it had crashed. "
+        "Search the controller log for UNCLEAN, and the broker logs for truncations."
     )
 
 

@@ -10,7 +10,12 @@ import pytest
 from ktui.adapters.alerts.book import HEAL_S, SETTLE_S, AlertBook
 from ktui.adapters.alerts.causes import sightings
 from ktui.adapters.cluster.elections import LeaderCandidates
-from ktui.adapters.cluster.events import ClusterIdentified, EligibleLeadersObserved, SettingsChanged
+from ktui.adapters.cluster.events import (
+    ClusterIdentified,
+    EligibleLeadersObserved,
+    SettingsChanged,
+    TopicState,
+)
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.problems.partitions import MOST_TOPICS
 from ktui.adapters.cluster.problems.unclean import UNATTENDED_S
@@ -27,7 +32,8 @@ from ktui.adapters.recordings.plain import from_plain, to_plain
 from ktui.adapters.timeline.kinds import OF_LEADERS
 from ktui.tui.console.put_off import PutOff
 from ktui.tui.problems.words import effect_words, what
-from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster
+from tests.adapters.cluster.clusters import partition
+from tests.adapters.timeline.scripted_cluster import LOG, ScriptedCluster, topic
 from tests.adapters.timeline.test_details import one
 
 CLEAN, UNCLEAN, POSSIBLY = "leader-moved", "unclean-election", "possibly-unclean-election"
@@ -112,15 +118,28 @@ def test_polling_may_have_missed_an_isr_expansion(
     assert [one.severity for one in unclean(problems(cluster))] == (["amber"] if expected == POSSIBLY else [])
 
 
-@pytest.mark.parametrize(("leader", "is_problem"), [(3, True), (2, False)])
-def test_a_flagged_election_is_a_problem_unless_the_last_leader_won(leader: int, is_problem: bool) -> None:
+@pytest.mark.parametrize(
+    ("replicas", "leader", "severities"),
+    [
+        pytest.param((2, 3), 3, ["red"], id="stale replica"),
+        pytest.param((2, 3), 2, ["amber"], id="last leader, after a crash"),
+        pytest.param((2,), 2, [], id="only replica, after a crash"),
+    ],
+)
+def test_the_severity_of_an_election_that_the_controller_flags(
+    replicas: tuple[int, ...], leader: int, severities: list[str]
+) -> None:
+    def state(leader: int, epoch: int) -> TopicState:
+        isr = () if leader < 0 else (leader,)
+        return topic("a", partition(0, leader, replicas=replicas, isr=isr, epoch=epoch))
+
     cluster = ScriptedCluster(LOG)
-    cluster.load(one(2, (2,), 4, 8))
-    cluster.tell(cluster.topics(one(-1, (), 5, 9)))
-    cluster.tell(cluster.topics(one(leader, (leader,), 6, 10), unclean=[("a", 0)]))
+    cluster.load(state(2, 4))
+    cluster.tell(cluster.topics(state(-1, 5)))
+    cluster.tell(cluster.topics(state(leader, 6), unclean=[("a", 0)]))
     cluster.wait(10)
     assert elections(cluster) == [UNCLEAN]
-    assert bool(unclean(problems(cluster))) is is_problem
+    assert [problem.severity for problem in unclean(problems(cluster))] == severities
 
 
 def test_the_problem_outlasts_recovery_until_it_is_dismissed_and_returns_with_the_next_election() -> None:
@@ -190,3 +209,42 @@ def test_a_replay_can_start_before_or_after_the_election() -> None:
     change(cluster, 3, (3,), 6)
     resume(cluster)
     assert [problem.key for problem in unclean(problems(cluster))] == ["unclean-election:a"]
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [
+        pytest.param((2,), (3,), id="RF 1"),
+        pytest.param((1, 2), (3, 4), id="all replicas replaced"),
+        pytest.param((2, 3), (3,), id="last step"),
+    ],
+)
+def test_a_reassignment_that_completes_between_two_polls_is_clean(
+    before: tuple[int, ...], after: tuple[int, ...]
+) -> None:
+    cluster = led_by_2(allows_unclean=True)
+    in_sync = tuple(broker for broker in before if broker not in after)
+    for row in (
+        partition(0, 2, replicas=before, isr=in_sync, epoch=4),
+        partition(0, 3, replicas=after, isr=after, epoch=5),
+    ):
+        cluster.tell(cluster.topics(topic("a", row)))
+    cluster.wait(10)
+    assert elections(cluster) == [CLEAN]
+    assert not unclean(problems(cluster))
+
+
+def test_the_last_isr_of_an_earlier_outage_is_not_used() -> None:
+    cluster = led_by_2(min_isr=1)
+    change(cluster, -1, (), 5)
+    change(cluster, -1, (), 8)  # meanwhile, 2 returned, 3 caught up and took over, and both stopped
+    change(cluster, 3, (3,), 9)
+    assert elections(cluster) == [CLEAN]
+
+
+def test_a_leader_that_was_replaced_unseen_is_not_taken_for_the_last_leader() -> None:
+    cluster = ScriptedCluster(LOG)
+    cluster.load(one(2, (2, 3), 4, 8))
+    cluster.tell(cluster.topics(one(-1, (), 6, 10)))  # one batch: 3 took over from 2, then stopped too
+    cluster.tell(cluster.topics(one(2, (2,), 7, 11), unclean=[("a", 0)]))
+    assert [problem.severity for problem in unclean(problems(cluster))] == ["red"]
