@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from collections.abc import Mapping
 from typing import Any, Final
+from uuid import uuid4
 
 import pytest
 from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Producer
@@ -108,6 +109,7 @@ def test_acl_check_agrees_with_the_broker_on_cidr_hosts(
 ) -> None:
     has_cidr = secured.mode is Mode.KRAFT  # Kafka 4.4; the ZooKeeper sandbox runs 3.9
     expected = with_cidr if has_cidr else without_cidr
+    topic = f"{topic}-{uuid4().hex[:8]}"  # a rerun uses the same cluster
     secured.client.create(topic, 1, 1)
     hosts = {"allow": allowed} if denied is None else {"deny": denied, "allow": allowed}
     for permission, host in hosts.items():
