@@ -10,6 +10,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 
 from ktui.adapters.groups import judgement, lag, problems, rounds, watcher
 from ktui.adapters.groups.model import LagStatus
+from ktui.adapters.groups.view import Wanted
 from ktui.adapters.live.feed import Feed
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.problems.model import Severity
@@ -64,10 +65,14 @@ def test_a_stuck_group_is_wrong_until_it_gets_on(cluster: Sandbox) -> None:
 
 
 @pytest.fixture
-def picture(cluster: Sandbox, hurried: None) -> Iterator[Callable[[], ClusterPicture]]:
-    """Return the newest picture of a running feed."""
+def feed(cluster: Sandbox, hurried: None) -> Feed:
+    return Feed(target(cluster.bootstrap_servers))
+
+
+@pytest.fixture
+def picture(feed: Feed) -> Iterator[Callable[[], ClusterPicture]]:
+    """Run the feed, and return its newest picture."""
     pictures = [ClusterPicture()]
-    feed = Feed(target(cluster.bootstrap_servers))
     feed.start(pictures.append)
     yield lambda: pictures[-1]
     feed.stop()
@@ -132,14 +137,21 @@ def test_records_dated_in_the_future_are_as_old_as_they_were_seen_waiting(
 
 @pytest.mark.matrix
 def test_commits_that_stop_before_the_last_record_of_each_partition_are_a_note(
-    cluster: Sandbox, picture: Callable[[], ClusterPicture]
+    cluster: Sandbox, feed: Feed, picture: Callable[[], ClusterPicture], monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setattr(lag, "READ_AGAIN_S", QUICK_S)
     with SickGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic(2)
         groups.fill(name, {0: 5, 1: 5})
         wait_until(lambda: groups.committed(name, 0) is not None, PATIENCE_S, "it has a coordinator")
         commit(cluster.bootstrap_servers, name, 2, 2)
-        wait_until(lambda: name in picture().groups.details, PATIENCE_S, "it is watched")
+        feed.look_at_groups(Wanted(has_list=True, groups=frozenset({name})))
+
+        def is_watched() -> bool:
+            detail = picture().groups.details.get(name)
+            return detail is not None and detail.lag == 6
+
+        wait_until(is_watched, PATIENCE_S, "it is watched")
         commit(cluster.bootstrap_servers, name, 4, 4)
         wait_until(lambda: f"group-off-by-one:{name}" in picture().problems.by_key, PATIENCE_S, "it is noted")
         detail = picture().groups.details[name]

@@ -112,14 +112,14 @@ class GroupsIll:
         return Ill((f"amber group-behind:{name}",), since, heal, {"behind_s": HOUR_S})
 
     def left(self) -> Ill:
-        """Nobody has read it for two hours."""
+        """Its next record is two hours old, but the group is dated by its last commit."""
         groups = self._groups
-        name, since = groups.topic(), time.time() - 2 * HOUR_S
-        self._write(name, 20, since)
+        name = groups.topic()
+        self._write(name, 20, time.time() - 2 * HOUR_S)
         consumer = Consumer({"bootstrap.servers": groups.servers, "group.id": name, "log_level": 0})
         consumer.commit(offsets=[TopicPartition(name, 0, 5)], asynchronous=False)
         consumer.close()
-        return Ill((f"note group-behind:{name}",), since, lambda: _ignore(groups.join(READER, name)))
+        return Ill((f"note group-behind:{name}",), time.time(), lambda: _ignore(groups.join(READER, name)))
 
     def waits(self) -> Ill:
         """For the end of a transaction whose producer is gone."""
@@ -172,6 +172,10 @@ def console(healed: Sandbox) -> Iterator[Console]:
         yield made
 
 
+def _is_dated(problem: Problem | None) -> bool:
+    return problem is not None and not problem.is_at_least
+
+
 def _about_groups(rows: Mapping[str, Any]) -> list[str]:
     return [row for row in rows if row.split()[1].startswith(("group-", "open-transaction:"))]
 
@@ -198,7 +202,7 @@ def test_groups_go_wrong_and_get_well(
         try:
             ill = [makes.stuck(), makes.losing(), makes.behind(), makes.creeps(), makes.left(), makes.waits()]
             wanted, began = {row for one in ill for row in one.rows}, time.monotonic()
-            rows = console.wait("all are ill", lambda rows: wanted <= rows.keys())
+            rows = console.wait("all are ill", lambda rows: all(_is_dated(rows.get(row)) for row in wanted))
             report("groups in trouble are in the list", f"{time.monotonic() - began:.1f} s")
             _check(ill, rows)
             told = json.loads(real.ktui("status", "--json", "--groups", "30s").stdout)["wrong"]

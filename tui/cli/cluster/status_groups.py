@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import time
+from dataclasses import replace
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.groups.judgement import has_stopped_unseen
 from ktui.adapters.groups.model import GroupDetail, LagStatus
 from ktui.adapters.groups.one_look import GroupReader
-from ktui.adapters.groups.past.habits import HabitReader
+from ktui.adapters.groups.past.habits import MOST_STOPPED, HabitReader
 from ktui.adapters.groups.view import GroupsView
 
 if TYPE_CHECKING:
@@ -15,6 +18,8 @@ if TYPE_CHECKING:
 
 USUAL_S: Final = 30.0
 """Shorter than twenty seconds tells nothing of a group that is late."""
+_DATING_S: Final = 5.0
+"""Time spent looking up when stopped groups were last active."""
 
 
 def _is_unsure(detail: GroupDetail) -> bool:
@@ -35,6 +40,10 @@ async def look_at_groups(
     late = [by_name[name] for name, detail in details.items() if _is_unsure(detail)]
     if late:
         details |= await reader.details(late, over_s=seconds)
+    until = time.monotonic() + _DATING_S
+    for detail in list(filter(has_stopped_unseen, details.values()))[:MOST_STOPPED]:
+        if detail.stopped_at is None and time.monotonic() < until:
+            details[detail.name] = replace(detail, stopped_at=(await habits(detail.name)).active_at)
     return GroupsView(
         is_listed=not reader.faults,
         listed=tuple(by_name.values()),
