@@ -336,7 +336,8 @@ def test_the_doctor_says_what_is_lost(guest: Guest) -> None:
     code, out, _ = guest.run("doctor")
     assert code == 0
     assert "on the cluster: not told without Describe" in out
-    assert "needs Describe on Cluster: the controller and the quorum" in out
+    (lost,) = (line for line in out.splitlines() if "needs Describe on Cluster: " in line)
+    assert "the controller and the quorum" in lost
     assert "needs DescribeConfigs on Cluster: settings of brokers, quotas" in out
 
 
