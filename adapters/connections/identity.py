@@ -11,10 +11,11 @@ from collections.abc import Awaitable, Callable, Mapping
 from weakref import WeakKeyDictionary
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ClusterMismatch, ConnectFailed, ConnectStep
+from ktui.adapters.common.errors import AdapterError, ClusterMismatch
 from ktui.adapters.connections.connection import Connection
 from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.connections.link import Link, VersionRange
+from ktui.adapters.connections.reasons import first_request_failed
 from ktui.adapters.connections.request_frames import RawRequest
 
 ReadClusterId = Callable[[Link], Awaitable[str | None]]
@@ -87,9 +88,9 @@ class ClusterIdentity:
         except TimeoutError:
             reason = f"no answer within {max(left_s, 0):.3g} s"
         except AdapterError as error:
-            reason = str(error).removeprefix(f"{connection.address}: ")
+            reason = str(error)
         # Never ConnectionBroke: callers take that to mean that their own request was sent.
-        raise ConnectFailed(str(connection.address), ConnectStep.PROTOCOL, reason)
+        raise first_request_failed(str(connection.address), reason)
 
 
 class _DirectLink:

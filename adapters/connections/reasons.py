@@ -11,7 +11,7 @@ from collections.abc import Sequence
 from ktui.adapters.authentication.certificate_times import lifetime_of_identity
 from ktui.adapters.authentication.oauth import NoToken
 from ktui.adapters.authentication.security import PasswordLogin, Security
-from ktui.adapters.common.errors import AdapterError, ConnectStep
+from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep
 from ktui.adapters.routes.route import HopFailed
 
 _NOT_TLS = frozenset({"WRONG_VERSION_NUMBER", "RECORD_LAYER_FAILURE", "UNEXPECTED_MESSAGE", "HTTP_REQUEST"})
@@ -115,6 +115,13 @@ def broken_reason(error: BaseException, security: Security, *, is_first: bool) -
     return (
         f"{ConnectStep.SASL}: {reason}; perhaps a login is wanted (security.protocol is {security.protocol})"
     )
+
+
+def first_request_failed(address: str, message: str) -> ConnectFailed:
+    """Return the failure of a connection's first request as a failure to connect, with the step of `broken_reason`."""
+    reason, sasl = message.removeprefix(f"{address}: "), f"{ConnectStep.SASL}: "
+    step = ConnectStep.SASL if reason.startswith(sasl) else ConnectStep.PROTOCOL
+    return ConnectFailed(address, step, reason.removeprefix(sasl))
 
 
 def printable(text: str) -> str:

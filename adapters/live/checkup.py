@@ -25,6 +25,7 @@ from ktui.adapters.connections.connection import ConnectionOpener
 from ktui.adapters.connections.identity import ClusterIdentity
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.connections.pool import BrokerPool
+from ktui.adapters.connections.reasons import first_request_failed
 from ktui.adapters.connections.target import Target
 from ktui.adapters.polling.releases import mode_of, release_of
 from ktui.adapters.protocol.acl_operation import AclOperation
@@ -177,22 +178,16 @@ async def reach(
         link = pool.link(address, Lane.READ, timeout_s=timeout_s)
         versions = await api_versions(link)
         cluster_id = await read_cluster_id(link)
-    except ConnectFailed as failure:
+    except AdapterError as error:
+        failure = (
+            error if isinstance(error, ConnectFailed) else first_request_failed(str(address), str(error))
+        )
         before = _IN_ORDER.index(failure.step) if failure.step in _IN_ORDER else len(_IN_ORDER)
         done = tuple(step for step in _IN_ORDER[:before] if _applies(step, security))
         reason = failure.reason
         if isinstance(failure, LoginHeldBack) and failure.address != str(address):
             reason += f" (said by {failure.address}, and not tried here: accounts are locked after a few)"
         return Reached(what, address, done, failure.step, reason, perf_counter() - began)
-    except AdapterError as error:
-        return Reached(
-            what,
-            address,
-            tuple(step for step in (ConnectStep.NAME, ConnectStep.CONNECT) if _applies(step, security)),
-            ConnectStep.PROTOCOL,
-            str(error),
-            perf_counter() - began,
-        )
     finally:
         await pool.close()
     steps = tuple(step for step in _IN_ORDER if _applies(step, security))

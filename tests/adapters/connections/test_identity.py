@@ -140,6 +140,14 @@ async def test_a_lost_id_response_is_a_failed_connection_and_not_a_lost_change()
     assert closing.keys() == [METADATA]
 
 
+async def test_a_listener_that_requires_authentication_fails_at_the_sasl_step() -> None:
+    closing = broker("A")
+    closing.closes_at = METADATA
+    async with pool_of(closing) as pool:
+        with pytest.raises(ConnectFailed, match=f"^{closing.address}: SASL: .*perhaps a login is wanted"):
+            await send(pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S))
+
+
 async def test_a_controller_of_another_cluster_is_not_read() -> None:
     other = controller("B")
     async with pool_of(broker("A"), advertised=other) as pool:
