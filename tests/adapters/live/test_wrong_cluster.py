@@ -113,7 +113,7 @@ def test_the_console_switches_clusters_only_on_request_and_locks_changes(
     forward: SwitchableForward, other: Foreign, expected: str | None
 ) -> None:
     with Live(replace(target(forward.address), expect_cluster_id=expected)) as live:
-        live.wait(lambda snapshot: snapshot.is_loaded)
+        live.wait(lambda snapshot: snapshot.is_loaded and snapshot.cluster_id == "A")
         forward.switch_to(str(other.address))
         assert live.wait(lambda snapshot: snapshot.reaches_other_cluster).cluster_id == "A"
         assert f"{forward.address} belongs to cluster B, not A" in str(live.feed.last_error())
