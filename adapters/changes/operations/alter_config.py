@@ -157,7 +157,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
             lost,
             await context.sees(proof_of(context.admin, change, is_taken=lost is None)),
             done=f"Changed {owner}: {done_text(change)}.",
-            unknown=f"Whether {change.owner.subject_text} changed is not known: the brokers do not tell of it.",
+            unknown=f"Whether {change.owner.subject_text} changed is not known: the new values could not be read back.",
             unseen=f"The cluster took the change of {owner}, but its brokers do not tell of it yet.",
         )
 
