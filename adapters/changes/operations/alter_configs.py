@@ -155,7 +155,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
             lost,
             not unseen,
             done=text,
-            unknown=f"What became of {unseen} is not known: the brokers do not tell of it.",
+            unknown=f"What became of {unseen} is not known: the new values could not be read back.",
             unseen=f"The cluster took the change of {unseen}, but its brokers do not tell of it yet.",
             is_whole=not refused,
             notes=(*others, *map(str, refused.values())),
