@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import random
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from functools import partial
 from typing import Final
 
@@ -43,6 +43,8 @@ class BrokersPoller(Poller):
         super().__init__(state)
         self._on_change = on_change
         self._answering: dict[int, bool] = {}
+        self._dead: frozenset[int] = frozenset()
+        """Brokers that refuse connections but are still listed as active, because no controller can fence them."""
         self._is_in_doubt = False
         """Whether the broker that was asked last did not answer."""
         self.last_error: AdapterError | None = None
@@ -72,10 +74,27 @@ class BrokersPoller(Poller):
         self.state.pool.learn({b.id: Address(b.host, b.port) for b in answer.brokers})
         self._tell(answer)
         fenced = [b.id for b in answer.brokers if b.is_fenced]
-        before = dict(self._answering)
+        before = (self._answering, self._dead)
         self._answering = dict(zip(fenced, await asyncio.gather(*map(self._answers, fenced)), strict=True))
-        if before != self._answering:
+        self._dead = await self._find_dead([b.id for b in answer.brokers if not b.is_fenced])
+        if before != (self._answering, self._dead):
             self._tell(answer)
+
+    async def _find_dead(self, active: Collection[int]) -> frozenset[int]:
+        """Probe the active brokers while the quorum is lost. With combined nodes, a dead broker is the usual cause.
+
+        After the quorum is back, a dead broker stays listed until its session expires, so it is probed further.
+        """
+        has_no_quorum = self.state.has_no_quorum and self.state.mode is Mode.KRAFT
+        suspects = list(active if has_no_quorum else self._dead.intersection(active))
+        errors = await asyncio.gather(*map(self._probe, suspects))
+        if has_no_quorum and None not in errors:
+            return self._dead  # the advertised addresses may be unreachable from here
+        return frozenset(
+            broker
+            for broker, error in zip(suspects, errors, strict=True)
+            if isinstance(error, ConnectFailed) and error.is_refused
+        )
 
     def _replacement(self) -> str | None:
         """Return the id of the cluster that has taken over a bootstrap address, unless the user expects an id.
@@ -139,19 +158,22 @@ class BrokersPoller(Poller):
             self._on_change(bool(before))
 
     def _broker(self, described: DescribedBroker) -> Broker:
-        state = BrokerState.UP
+        state = BrokerState.MISSING if described.id in self._dead else BrokerState.UP
         if described.is_fenced:
             is_answering = self._answering.get(described.id, False)
             state = BrokerState.FENCED if is_answering else BrokerState.MISSING
         return Broker(described.id, described.host, described.port, described.rack, state)
 
     async def _answers(self, broker_id: int) -> bool:
+        return await self._probe(broker_id) is None
+
+    async def _probe(self, broker_id: int) -> AdapterError | None:
         link = self.state.pool.link(broker_id, Lane.READ, timeout_s=PROBE_S, is_urgent=True)
         try:
             await api_versions(link)
-        except AdapterError:
-            return False
-        return True
+        except AdapterError as error:
+            return error
+        return None
 
 
 __getattr__ = old_names_of(__name__)

@@ -252,6 +252,7 @@ class ControllerPoller(Poller):
         if last is not None and answer.quorum.leader_epoch < last.quorum.leader_epoch:
             raise Refused(74, "FENCED_LEADER_EPOCH", "told of a leader of the past")
         self._last, self._last_of, self._favourite = answer, self.state.cluster_id, node
+        self.state.has_no_quorum = False
         self._on_quorum(answer)
         self._answered_at = time.monotonic()
         self._refusals.clear()
@@ -295,7 +296,7 @@ class ControllerPoller(Poller):
     def _give_up(self) -> None:
         stamp = self.state.stamp()
         reason = self._reason()
-        is_absent = reason == NO_LEADER
+        is_absent = self.state.has_no_quorum = reason == NO_LEADER
         if reason in (NO_LEADER, NOBODY):
             self._on_quorum(None)
         if reason == NOBODY:

@@ -54,6 +54,8 @@ class PollState:
     controller_id: int | None = None
     """ZooKeeper mode: the broker that is the controller."""
     is_controller_told: asyncio.Event = field(default_factory=asyncio.Event)
+    has_no_quorum: bool = False
+    """KRaft: the quorum has no leader, so nobody fences a broker that dies."""
     is_moving: bool = True
     """Whether partitions are being reassigned, or that is not known."""
     pace: float = 1.0

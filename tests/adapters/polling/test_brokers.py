@@ -7,7 +7,7 @@ import pytest
 
 from ktui.adapters.cluster.events import BrokersChanged, SourceState
 from ktui.adapters.cluster.model import NO_BROKER, Mode
-from ktui.adapters.common.errors import NoAnswer, WrongCluster
+from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NoAnswer, WrongCluster
 from ktui.adapters.polling import brokers as module
 from ktui.adapters.polling.brokers import BrokersPoller
 from ktui.adapters.requests.describe_cluster import ClusterDescription, DescribedBroker
@@ -85,3 +85,30 @@ def test_brokers_of_another_cluster_do_answer() -> None:
     fault = told.last(SourceState)
     assert isinstance(fault, SourceState)
     assert (fault.what, fault.where) != NO_BROKER
+
+
+@pytest.mark.parametrize(
+    ("has_no_quorum", "refusing", "up"),
+    [(True, {2}, [1, 3]), (False, {2}, [1, 2, 3]), (True, {1, 2, 3}, [1, 2, 3])],
+)
+async def test_a_broker_that_refuses_connections_is_missing_when_no_controller_can_fence_it(
+    monkeypatch: pytest.MonkeyPatch, has_no_quorum: bool, refusing: set[int], up: list[int]
+) -> None:
+    async def describe(_: NowhereLink) -> ClusterDescription:
+        return ClusterDescription("c", THREE, tells_fenced=True)
+
+    async def versions(link: NowhereLink) -> None:
+        if link.node in refusing and not is_restarted:
+            raise ConnectFailed(f"host{link.node}:9092", ConnectStep.CONNECT, "connection refused")
+
+    monkeypatch.setattr(module, "describe_cluster", describe)
+    monkeypatch.setattr(module, "api_versions", versions)
+    shared, _ = state()
+    poller, is_restarted = BrokersPoller(shared, lambda were_known: None), False
+    for is_lost in (has_no_quorum, False):
+        shared.has_no_quorum = is_lost
+        await poller.ask()
+        assert shared.up == up
+    is_restarted = True
+    await poller.ask()
+    assert shared.up == [1, 2, 3]

@@ -1,0 +1,68 @@
+"""Topologies that need a cluster of their own: combined nodes, and a migration from ZooKeeper to KRaft."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.cluster.model import BrokerState
+from ktui.adapters.live.one_round import open_cluster
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
+from tests.integration.real import Real
+from tests.integration.test_may_stop_is_true import PATIENT, told
+from tests.support.clients.independent import wait_until
+from tests.support.live import target
+from tests.support.patience import PATIENCE_S
+
+pytestmark = [pytest.mark.integration, pytest.mark.matrix]
+
+
+@contextmanager
+def running(spec: SandboxSpec) -> Iterator[Real]:
+    sandbox = Sandbox(spec, is_guarded=True)
+    try:
+        sandbox.up()
+        yield Real.of(sandbox, spec.data_dir.parent)
+    finally:
+        sandbox.down(deletes_data=True, at_once=True)
+
+
+async def test_combined_nodes_that_take_the_quorum_with_them_are_missing(tmp_path: Path) -> None:
+    """No controller is left to fence them, so the surviving broker keeps listing them."""
+    with running(SandboxSpec(Mode.KRAFT, tmp_path / "cluster", properties=PATIENT, is_combined=True)) as real:
+        nodes = told(real, "--wait", "2m")
+        assert [(node["role"], node["answer"]) for node in nodes.values()] == [("both", "yes")] * 3
+        async with open_cluster(target(real.cluster.bootstrap_servers)) as cluster:
+            await cluster.snapshot()
+            for name in ("broker-1", "broker-2"):
+                real.cluster.fault(Fault.KILL, name)
+            expected = [BrokerState.MISSING, BrokerState.MISSING, BrokerState.UP]
+            async with asyncio.timeout(PATIENCE_S):
+                while [broker.state for broker in cluster.newest().brokers] != expected:  # noqa: ASYNC110
+                    await asyncio.sleep(0.1)
+        assert told(real, "3")[3]["answer"] == "no"
+        assert real.ktui("status").returncode == 1
+
+
+def test_a_migration_needs_the_quorum(tmp_path: Path) -> None:
+    patient = {"zookeeper.session.timeout.ms": "10000", **PATIENT}
+    with running(SandboxSpec(Mode.ZOOKEEPER, tmp_path / "cluster", brokers=1, properties=patient)) as real:
+        real.client.create("orders")
+        status = real.cluster.migrate()
+        assert told(real, "1")[1]["unverified"] == ["controller"]
+        direct = ("-z", str(status.zookeeper), "--bootstrap-controller", str(status.bootstrap_controllers))
+
+        def is_migrating() -> bool:
+            return bool(json.loads(real.ktui("status", "--json", *direct).stdout)["mode"] == "migrating")
+
+        wait_until(is_migrating, PATIENCE_S, "the KRaft controller has taken over")
+        assert told(real, "1", "--wait", "2m", *direct)[1]["answer"] == "yes"
+        real.cluster.fault(Fault.KILL, "controller-101")
+        for options in ((), direct):
+            assert not told(real, "1", *options)[1]["may_stop"]
