@@ -288,7 +288,7 @@ class ClusterSnapshot:
         is_unread = any(fault.what == MIN_ISR for fault in self.faults)
         if is_unread and any_strict(broker.version for broker in self.brokers):
             return False
-        return not self.topics.health.unjudged
+        return not (self.topics.health.unjudged or self.topics.health.without_replicas)
 
     @property
     def knows_replicas(self) -> bool:

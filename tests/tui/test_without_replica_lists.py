@@ -5,6 +5,7 @@ from __future__ import annotations
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.tui.cells.partition_cells import isr_cell
+from ktui.tui.cli.cluster.status_json import counts
 from ktui.tui.problems.calm import calm_sentence
 from ktui.tui.text.words import health_run
 from tests.tui.builders import NOW, kraft, partition, topic
@@ -26,3 +27,8 @@ def test_the_partitions_are_not_called_in_sync() -> None:
 
 def test_replication_is_listed_as_unknown() -> None:
     assert "replicas" in ProblemWatch().look(snapshot(), now=NOW).not_known
+
+
+def test_counts_that_need_replica_lists_are_unknown() -> None:
+    unknown = {name for name, count in counts(snapshot()).items() if count is None}
+    assert unknown == {"under_min_isr", "at_min_isr", "under_replicated", "not_preferred_leader"}
