@@ -32,7 +32,7 @@ def of_one(verdict: Verdict, word: str, looked: Looked, move_key: str, width: in
     what = _NOUNS[verdict.role]
     yield heading((Run(f"{what} {verdict.id}: ", Tone.TITLE), Run(word, ANSWER_TONE[word])), width)
     if verdict.is_away:
-        yield from said("●", Tone.GOOD, "it is away already: start it whenever you like", width)
+        yield from said("●", Tone.GOOD, "it is already down, so a stop changes nothing", width)
         return
     yield from _reasons(verdict, width)
     if verdict.may_stop and any(reason.kind is ReasonKind.OFFLINE for reason in verdict.warnings):

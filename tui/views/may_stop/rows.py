@@ -122,7 +122,7 @@ def hit(verdict: Verdict, kind: ReasonKind) -> int:
 def in_short(verdict: Verdict) -> str:
     """The worst that would happen: `4 partitions of orders would refuse writes`."""
     if verdict.is_away:
-        return "it is away: start it whenever you like"
+        return "it is already down"
     reason = next(iter((*verdict.blocks, *verdict.warnings)), None)
     if reason is None and verdict.role is Role.CONTROLLER and verdict.controllers_left is not None:
         left, voters = verdict.controllers_left
