@@ -37,9 +37,10 @@ VERDICTS_PER_ROUND: Final = 3
 SHAPES: Final = ((3, 2), (3, 3), (2, 1), (2, 2), (1, 1))
 """Replication factor and min ISR. Each round has one of these, plus a topic that needs only one of three replicas."""
 EXIT_CODES: Final = {"yes": 0, "no": 1, "unknown": 2}
+KRAFT: Final = {**PATIENT, "broker.heartbeat.interval.ms": "2000"}
 TOPOLOGIES: Final = {
-    "kraft": SandboxSpec(Mode.KRAFT, Path(), properties=PATIENT),
-    "combined": SandboxSpec(Mode.KRAFT, Path(), brokers=4, properties=PATIENT, is_combined=True),
+    "kraft": SandboxSpec(Mode.KRAFT, Path(), properties=KRAFT),
+    "combined": SandboxSpec(Mode.KRAFT, Path(), brokers=4, properties=KRAFT, is_combined=True),
     "zookeeper": SandboxSpec(
         Mode.ZOOKEEPER,
         Path(),
@@ -59,6 +60,7 @@ class Partition(NamedTuple):
         return f"{self.topic}-{self.number}"
 
 
+@pytest.mark.flaky(reruns=1, only_rerun=["NodeFailed"])  # an unsafe yes must not be retried away
 @pytest.mark.parametrize("topology", TOPOLOGIES)
 def test_every_yes_is_safe(
     topology: str, tmp_path: Path, report: Report, monkeypatch: pytest.MonkeyPatch
