@@ -151,13 +151,8 @@ def test_a_protected_topic(filled: FilledTopic) -> None:
 def test_another_cluster_than_expected(filled: FilledTopic) -> None:
     with filled.console(expect_cluster_id="other") as terminal:
         terminal.wait_for("not other as", 60)
-        terminal.press("n")
-        terminal.wait_for("There is no connection to the cluster yet.", PATIENCE_S)
-        terminal.press(":")
-        terminal.type(f"delete {filled.topic}")
-        terminal.press("enter")
-        terminal.wait_for("The cluster's id is", PATIENCE_S)
-        terminal.wait_for("Delete (refused)", PATIENCE_S)
+        go(terminal, f"delete {filled.topic}", "There is no connection to the cluster yet.")
+        terminal.wait_for(has("NOT CONNECTED", "Nothing has been read yet."), PATIENCE_S)
     assert filled.is_untouched()
     assert filled.has_sent_nothing
 
