@@ -8,7 +8,7 @@ from typing import Final
 from ktui.adapters.alerts.model import BLIND, Sighting
 from ktui.adapters.cluster.disks import copies, growth
 from ktui.adapters.cluster.health import SEVERITY, Health, PartitionClass
-from ktui.adapters.cluster.model import HIDDEN, MIN_ISR, BrokerState, ClusterSnapshot
+from ktui.adapters.cluster.model import HIDDEN, MIN_ISR, NOT_REPORTED, BrokerState, ClusterSnapshot
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.judgement import UNKNOWN_PATIENCE_S, has_age
 from ktui.adapters.groups.model import EMPTY_STATES, LagStatus
@@ -121,8 +121,13 @@ def blind(reason: str) -> Sighting:
 
 def partly_blind(picture: ClusterPicture) -> Iterator[Sighting]:
     """Yield a sighting for each part of the cluster that cannot be checked completely."""
+    unknown = set(picture.problems.not_known)
+    if all(one.reason.endswith(NOT_REPORTED) for one in picture.snapshot.faults if one.what == MIN_ISR):
+        unknown.discard(
+            MIN_ISR
+        )  # Nobody could resolve an alert about a setting that the server does not have.
     for part, gaps in PARTS.items():
-        if any(gap in picture.problems.not_known for gap in gaps):
+        if not unknown.isdisjoint(gaps):
             is_explained = bool(picture.problems.of(Kind.CLUSTER_UNREACHABLE, *_EXPLAINS_GAP.get(part, ())))
             key = f"{BLIND}:{part}"
             words = {

@@ -16,7 +16,7 @@ from typing import Final
 from ktui import old_names_of
 from ktui.adapters.cluster.events import SettingsChanged
 from ktui.adapters.cluster.min_isr import any_strict
-from ktui.adapters.cluster.model import MIN_ISR, Mode
+from ktui.adapters.cluster.model import MIN_ISR, NOT_REPORTED, Mode
 from ktui.adapters.common.errors import AdapterError, NotPermitted, Refused, RequestWithheld
 from ktui.adapters.connections.blocking.classify import is_zookeeper_broker
 from ktui.adapters.connections.link import Lane, Link
@@ -40,7 +40,7 @@ BRIEF_LANES: Final = (Lane.BULK, Lane.WHOLE)
 AT_ONCE: Final = 3
 """Questions under way: a broker begins with the next one while we take in what it said."""
 ANSWER_S: Final = 10.0
-_NOT_REPORTED: Final = Refused(0, "NOT_REPORTED", "the server does not report this setting")
+_NOT_REPORTED: Final = Refused(0, "NOT_REPORTED", NOT_REPORTED)
 
 
 class SettingsPoller(Poller):

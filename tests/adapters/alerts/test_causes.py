@@ -10,6 +10,7 @@ from ktui.adapters.alerts.causes import HOLDS_S, is_seen_well, partly_blind, sig
 from ktui.adapters.cluster.model import (
     HIDDEN,
     MIN_ISR,
+    NOT_REPORTED,
     BrokerState,
     ClusterSnapshot,
     DirectoryUse,
@@ -166,6 +167,14 @@ def test_a_short_isr_with_an_unreadable_min_isr_raises_an_alert() -> None:
     (seen,) = partly_blind(picture(kraft([short], faults=(denied,))))
     assert (seen.key, seen.is_explained) == ("watcher-blind:topics", False)
     assert seen.annotations["description"] == "min.insync.replicas is unknown: needs DescribeConfigs"
+
+
+def test_a_server_without_min_isr_raises_no_permanent_alert() -> None:
+    old = [replace(broker(number), version="2.6") for number in (1, 2, 3)]
+    absent = Fault(MIN_ISR, "topics", f"1 or more topics: {NOT_REPORTED}", NOW)
+    healthy = picture(replace(small(), brokers=tuple(old), faults=(absent,)))
+    assert MIN_ISR in healthy.problems.not_known
+    assert not list(partly_blind(healthy))
 
 
 def test_a_missing_broker_explains_only_the_gap_in_groups() -> None:
