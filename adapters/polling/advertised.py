@@ -15,8 +15,8 @@ from typing import Final
 from ktui.adapters.cluster.model import UNREACHABLE_LISTENERS
 from ktui.adapters.common.errors import AdapterError, ClusterMismatch, ConnectFailed
 from ktui.adapters.connections.race import first_success
-from ktui.adapters.polling.mode_and_log_dirs import LATE_S, ModePoller
-from ktui.adapters.polling.poller import Poller, PollState
+from ktui.adapters.polling.mode_and_log_dirs import ModePoller
+from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
 PROBE_PERIOD_S: Final = 5.0
@@ -43,8 +43,9 @@ class AdvertisedPoller(Poller):
 
     async def ask(self) -> None:
         await self.state.is_oriented.wait()
+        # A probe connects to every broker, so give distant ones the time to finish TLS and SASL first.
         with suppress(TimeoutError):
-            async with asyncio.timeout(LATE_S):
+            async with asyncio.timeout(QUICK_S):
                 await self._versions.first_round.wait()
         self._has_probed = self._is_in_doubt()
         if not self._has_probed:

@@ -5,12 +5,14 @@ from __future__ import annotations
 import time
 from collections.abc import Iterator
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import pytest
 
 from ktui.adapters.connections.target import Target
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.live.problems import ProblemWatch
+from ktui.adapters.polling.advertised import AdvertisedPoller
 from ktui.tui.clusters.glance import Health
 from ktui.tui.problems.verdict import verdict
 from ktui.widgets.text.cells import Tone
@@ -38,6 +40,18 @@ async def test_the_header_names_the_advertised_address(server: Foreign) -> None:
         Tone.BAD,
     )
     assert snapshot.topics.health.offline == 0, "other clients may well be served"
+
+
+async def test_slow_brokers_get_no_extra_connections(monkeypatch: pytest.MonkeyPatch) -> None:
+    for module in ("advertised", "mode_and_log_dirs"):
+        monkeypatch.setattr(f"ktui.adapters.polling.{module}.QUICK_S", PATIENCE_S, raising=False)
+    connect = AsyncMock()
+    monkeypatch.setattr(AdvertisedPoller, "_connect", connect)
+    with refusing(MISSING, throttle_ms=300) as distant, refusing(MISSING) as server:
+        server.elsewhere.update(dict.fromkeys(BROKERS, distant.address.port))
+        async with open_cluster(Target(bootstrap_servers=(server.address,), timeout_s=PATIENCE_S)) as cluster:
+            assert (await cluster.as_reached(await cluster.snapshot())).listener_fault is None
+    connect.assert_not_called()
 
 
 def test_the_list_of_clusters_names_the_address_until_one_broker_is_reachable(
