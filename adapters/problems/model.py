@@ -152,7 +152,7 @@ class Act(StrEnum):
     CHECK_LISTENERS = "check-listeners"
     """Fix `advertised.listeners`, or the route to those addresses."""
     ADD_BROKERS = "add-brokers"
-    """Or lower the replication factor that needs them."""
+    """Add brokers, or lower the replication factor of the internal topic."""
 
 
 @frozen

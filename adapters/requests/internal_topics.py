@@ -54,4 +54,6 @@ async def uncreatable_topics(
 
 def uncreatable_message(topic: str, reason: str) -> str:
     """Return the complete message for a reason from `uncreatable_topics`."""
-    return f"{topic} cannot be created: {reason}. Add brokers, or lower the setting and restart the brokers."
+    # Before Kafka 4.0, DescribeCluster omits brokers that are down, so the count can be too low.
+    advice = "Start any broker that is down. Otherwise add brokers, or lower the setting and restart."
+    return f"{topic} cannot be created: {reason}. {advice}"

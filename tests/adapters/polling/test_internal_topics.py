@@ -68,7 +68,8 @@ async def test_commands_name_the_setting(server: Foreign, capsys: pytest.Capture
     assert await why_group(target, "app", most_s=1, as_json=False) == 1
     assert CAUSE in capsys.readouterr().err
     assert await _doctor(target, None, retry_zookeeper=False) == 1
-    assert CAUSE in capsys.readouterr().out
+    printed = capsys.readouterr().out
+    assert f"{CAUSE}, so consumer groups do not work. Start any broker that is down." in printed
 
 
 async def test_a_broker_that_is_down_still_counts(monkeypatch: pytest.MonkeyPatch) -> None:
