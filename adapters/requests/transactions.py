@@ -13,7 +13,7 @@ from ktui.frozen import frozen
 
 _MESSAGES: Final[dict[int, str]] = {
     Code.COORDINATOR_LOAD_IN_PROGRESS: "the transaction coordinator is still loading",
-    Code.NOT_COORDINATOR: "the transaction coordinator has moved to another broker",
+    Code.NOT_COORDINATOR: "the transaction coordinator is moving between brokers",
 }
 _NEEDS: Final = "Describe on TransactionalId"
 _AFTER_AUTHORIZATION: Final = frozenset({

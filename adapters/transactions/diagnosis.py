@@ -4,14 +4,17 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import replace
+from functools import lru_cache
+from itertools import count
 from operator import attrgetter
 from typing import Final, NamedTuple, TypeAlias
 from uuid import uuid4
 
 from ktui.adapters.acls.model import ANY_NAME, Pattern, ResourceKind
 from ktui.adapters.acls.requests.acls import describe_acls
+from ktui.adapters.cluster.coordinator_partition import coordinator_partition
 from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.cluster.topic_names import TRANSACTION_TOPIC
 from ktui.adapters.common.errors import AdapterError, NotSupported, Refused
 from ktui.adapters.common.steps import in_steps
 from ktui.adapters.connections.link import Link
@@ -19,8 +22,14 @@ from ktui.adapters.protocol.error_codes import Code, refusal
 from ktui.adapters.requests.describe_producers import ActiveProducer, describe_producers
 from ktui.adapters.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.requests.metadata.request import fetch_metadata
-from ktui.adapters.requests.transactions import Transaction, may_describe, transactions_of
+from ktui.adapters.requests.transactions import (
+    Transaction,
+    describe_transactions,
+    may_describe,
+    transactions_of,
+)
 from ktui.adapters.transactions.verdict import (
+    NOT_QUERIED,
     CoordinatorView,
     TransactionStatus,
     TransactionVerdict,
@@ -30,7 +39,6 @@ from ktui.frozen import frozen
 
 Key: TypeAlias = tuple[str, int, int]
 """Topic, partition and producer ID."""
-_STATE_TOPIC: Final = "__transaction_state"
 _TOO_OLD: Final = "the brokers do not support ListTransactions (Kafka 3.0 and later do)"
 _HIDDEN: Final = (
     "its transactional ID may be hidden from this principal (needs Describe on TransactionalId *)"
@@ -76,6 +84,15 @@ class _Report(NamedTuple):
     leaders: tuple[tuple[_Leader, ...] | AdapterError, ...]
 
 
+class _Listing(NamedTuple):
+    """The transactions that all brokers reported in one round of requests."""
+
+    transactions: Mapping[int, Transaction]
+    errors: Mapping[int, AdapterError]
+    coordinators: tuple[_Leader, ...] | str
+    """By partition of `__transaction_state`, or why one of them may be missing from the listing."""
+
+
 async def diagnose(brokers: Mapping[int, Link], producers: Sequence[PartitionProducer]) -> Diagnosis:
     """Find the producers' transactions, and judge those that are open. An error makes a verdict unknown."""
     if not producers:
@@ -83,14 +100,20 @@ async def diagnose(brokers: Mapping[int, Link], producers: Sequence[PartitionPro
     ids = {one.producer.id for one in producers}
     open_ones = [one for one in producers if one.producer.open_since_offset is not None]
     topics = {one.topic for one in open_ones}
-    results = await asyncio.gather(*(_report(link, ids, topics) for link in brokers.values()))
-    by_broker = dict(zip(brokers, results, strict=True))
-    reports = {broker: one for broker, one in by_broker.items() if isinstance(one, _Report)}
-    errors = {broker: one for broker, one in by_broker.items() if isinstance(one, AdapterError)}
-    found = {id_: one for report in reports.values() for id_, one in report.transactions.items()}
-    view = CoordinatorView(found, _incomplete_reason(reports, errors))
-    if view.incomplete_reason is None and any(one.producer.id not in found for one in open_ones):
-        view = replace(view, hidden_reason=await _hidden_reason(brokers[next(iter(reports))]))
+    listing = await _list_transactions(brokers, ids, topics)
+    coordinators = listing.coordinators
+    hidden_reason: str | None = NOT_QUERIED
+    if isinstance(coordinators, tuple) and any(
+        one.producer.id not in listing.transactions for one in open_ones
+    ):
+        hidden_reason = await _hidden_reason(brokers, coordinators)
+        if hidden_reason is None:
+            # The probes say nothing about the earlier listing: a coordinator or an ACL may be newer than it.
+            listing = await _list_transactions(brokers, ids, topics)
+            if listing.coordinators != coordinators:
+                hidden_reason = f"the leaders of {TRANSACTION_TOPIC} have just changed"
+    incomplete_reason = listing.coordinators if isinstance(listing.coordinators, str) else None
+    view = CoordinatorView(listing.transactions, incomplete_reason, hidden_reason)
     verdicts = {one.key: _judge(one, view, is_still_open=True) for one in open_ones}
     suspects = [one for one in open_ones if verdicts[one.key].status is TransactionStatus.HANGING]
     still_open = await _read_again(suspects)
@@ -99,7 +122,18 @@ async def diagnose(brokers: Mapping[int, Link], producers: Sequence[PartitionPro
             verdicts[one.key] = _judge(one, view, is_still_open=False)
         elif not still_open[one.key]:
             del verdicts[one.key]
-    return Diagnosis(found, verdicts, errors)
+    return Diagnosis(listing.transactions, verdicts, listing.errors)
+
+
+async def _list_transactions(
+    brokers: Mapping[int, Link], producers: Collection[int], topics: Collection[str]
+) -> _Listing:
+    results = await asyncio.gather(*(_report(link, producers, topics) for link in brokers.values()))
+    by_broker = dict(zip(brokers, results, strict=True))
+    reports = {broker: one for broker, one in by_broker.items() if isinstance(one, _Report)}
+    errors = {broker: one for broker, one in by_broker.items() if isinstance(one, AdapterError)}
+    found = {id_: one for report in reports.values() for id_, one in report.transactions.items()}
+    return _Listing(found, errors, _agreed_coordinators(reports, errors))
 
 
 def _judge(one: PartitionProducer, view: CoordinatorView, *, is_still_open: bool) -> TransactionVerdict:
@@ -128,22 +162,24 @@ async def _coordinators(link: Link, topics: Collection[str]) -> tuple[_Leader, .
     DescribeTransactions silently omits topics that the principal may not describe, so `topics` are checked too.
     """
     try:
-        raw = await fetch_metadata(link, sorted({_STATE_TOPIC, *topics}))
+        raw = await fetch_metadata(link, sorted({TRANSACTION_TOPIC, *topics}))
         metadata = await in_steps(MetadataDecoder().named(raw))
     except Refused as error:
         return error
     for name, code in metadata.topic_errors.items():
         reason = refusal(code, needs=f"Describe on Topic {name}")
         return AdapterError(f"cannot describe {name}: {reason}")
-    table = next((topic.table for topic in metadata.topics if topic.name == _STATE_TOPIC), None)
+    table = next((topic.table for topic in metadata.topics if topic.name == TRANSACTION_TOPIC), None)
     leaders = (
         () if table is None else tuple(_Leader(one.leader, one.leader_epoch) for one in partitions(table))
     )
-    return leaders or AdapterError(f"{_STATE_TOPIC} has no partitions")
+    return leaders or AdapterError(f"{TRANSACTION_TOPIC} has no partitions")
 
 
-def _incomplete_reason(reports: Mapping[int, _Report], errors: Mapping[int, AdapterError]) -> str | None:
-    """Return why a coordinator may be missing from the reports, or None if all of them responded."""
+def _agreed_coordinators(
+    reports: Mapping[int, _Report], errors: Mapping[int, AdapterError]
+) -> tuple[_Leader, ...] | str:
+    """Return the coordinators if all of them responded, or else why one may be missing from the reports."""
     views = [leaders for report in reports.values() for leaders in report.leaders]
     if not views:
         return _failure(*min(errors.items())) if errors else "no broker was queried"
@@ -152,15 +188,15 @@ def _incomplete_reason(reports: Mapping[int, _Report], errors: Mapping[int, Adap
         return str(leaders)
     for index, leader in enumerate(leaders):
         if leader.id < 0:
-            return f"{_STATE_TOPIC}-{index} has no leader"
+            return f"{TRANSACTION_TOPIC}-{index} has no leader"
         if leader.id in errors:
             return _failure(leader.id, errors[leader.id])
         if leader.id not in reports:
             return f"broker {leader.id}, a transaction coordinator, was not queried"
     listed = [id_ for report in reports.values() for id_ in report.transactions]
     if any(other != leaders for other in views) or len(listed) != len(set(listed)):
-        return f"the brokers disagree about the leaders of {_STATE_TOPIC}"
-    return None
+        return f"the brokers disagree about the leaders of {TRANSACTION_TOPIC}"
+    return leaders
 
 
 def _failure(broker: int, error: AdapterError) -> str:
@@ -169,26 +205,62 @@ def _failure(broker: int, error: AdapterError) -> str:
     return f"broker {broker} did not report its transactions: {error}"
 
 
-async def _hidden_reason(link: Link) -> str | None:
-    """Return why ListTransactions may have omitted an ID, or None if the principal may describe all of them.
+async def _hidden_reason(brokers: Mapping[int, Link], coordinators: Sequence[_Leader]) -> str | None:
+    """Return why ListTransactions may omit an ID, or None if every coordinator lists all of its IDs."""
+    probes: dict[int, list[str]] = {}
+    for leader, probe in zip(coordinators, _probe_ids(len(coordinators)), strict=True):
+        probes.setdefault(leader.id, []).append(probe)
+    reasons = await asyncio.gather(*(_probe(broker, brokers[broker], ids) for broker, ids in probes.items()))
+    return next(filter(None, reasons), None)
 
-    The ACLs alone cannot show this, because only the broker knows our principal and the super users. But the decision
-    is the same for all IDs that match the same ACLs, so it is enough to describe one ID of each such set.
+
+@lru_cache(maxsize=4)
+def _probe_ids(partition_count: int) -> tuple[str, ...]:
+    """Return an unused transactional ID for each partition of `__transaction_state`."""
+    found: dict[int, str] = {}
+    while len(found) < partition_count:
+        name = f"ktui-probe-{uuid4().hex}"
+        found[coordinator_partition(name, partition_count)] = name
+    return tuple(found[index] for index in range(partition_count))
+
+
+async def _probe(broker: int, link: Link, probe_ids: Sequence[str]) -> str | None:
+    """Return why this coordinator may omit an ID. Brokers can differ in their authorizer and their super users.
+
+    A KRaft broker reports itself as the leader before its coordinator takes over, and lists nothing until then. Only
+    DescribeTransactions fails for such a partition, so `probe_ids` has one ID for each that the broker leads.
     """
-    unused = f"ktui-{uuid4().hex}"
     try:
-        if not await may_describe(link, [unused]):
+        if not (
+            await may_describe(link, probe_ids[:1]) and await may_describe(link, await _acl_samples(link))
+        ):
             return _HIDDEN
-        samples = {
-            acl.name + unused if acl.pattern == Pattern.PREFIXED else acl.name
-            for acl in await describe_acls(link, ResourceKind.TRANSACTIONAL_ID)
-            if (acl.pattern, acl.name) != (Pattern.LITERAL, ANY_NAME)
-        }
-        return None if await may_describe(link, sorted(samples)) else _HIDDEN
     except AdapterError as error:
-        if isinstance(error, Refused) and error.code == Code.SECURITY_DISABLED:
-            return None
         return f"cannot check whether ACLs hide its transactional ID: {error}"
+    try:
+        await describe_transactions(link, probe_ids)
+    except AdapterError as error:
+        return _failure(broker, error)
+    return None
+
+
+async def _acl_samples(link: Link) -> list[str]:
+    """Return one transactional ID for each set of IDs that match the same ACLs, and so get the same decision.
+
+    The ACLs alone cannot show what is hidden, because only the broker knows our principal and the super users.
+    """
+    try:
+        acls = await describe_acls(link, ResourceKind.TRANSACTIONAL_ID)
+    except Refused as error:
+        if error.code == Code.SECURITY_DISABLED:
+            return []
+        raise
+    literals = {acl.name for acl in acls if acl.pattern == Pattern.LITERAL} - {ANY_NAME}
+    prefixes = {"", *(acl.name for acl in acls if acl.pattern == Pattern.PREFIXED)}
+    # After a character that no ACL contains, a sample cannot match a longer prefix by accident.
+    used = set("".join(literals | prefixes))
+    separator = next(char for char in map(chr, count(ord("+"))) if char not in used)
+    return sorted(literals | {f"{prefix}{separator}ktui-probe" for prefix in prefixes})
 
 
 async def _read_again(suspects: Sequence[PartitionProducer]) -> dict[Key, bool]:

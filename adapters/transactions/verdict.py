@@ -56,7 +56,7 @@ class CoordinatorView:
     incomplete_reason: str | None = NOT_QUERIED
     """None only if the leader of every partition of `__transaction_state` responded without an error."""
     hidden_reason: str | None = NOT_QUERIED
-    """None only if the principal may describe every transactional ID: ListTransactions silently omits the others."""
+    """None only if ListTransactions omitted no ID, as it silently does without the permission or during a failover."""
 
 
 def judge_transaction(

@@ -25,20 +25,27 @@ VERSIONS = {
     Api.LIST_TRANSACTIONS: 0,
 }  # fmt: skip
 SECURITY_DISABLED, NOT_FOUND, LOADING, NOT_LEADER, TOPIC_DENIED = 54, 105, 14, 6, 29
+NOT_COORDINATOR, ID_DENIED = 16, 53
+TRANSACTIONAL_ID, PREFIXED = 5, 4
 
 
 @dataclass(eq=False)
 class Broker:
-    """Has no authorizer and knows no transactional ID; producer 7 has a transaction open on orders-0."""
+    """By default it has no authorizer and knows no transactional ID; producer 7 is open on orders-0."""
 
-    coordinators: list[Sequence[int]] = field(default_factory=lambda: [(1, 2), (1, 2)])
-    """The leaders of __transaction_state in each Metadata response."""
+    coordinators: list[Sequence[int]] = field(default_factory=lambda: [(1, 2)])
+    """The leaders of __transaction_state in each Metadata response. The last entry repeats."""
     hidden_topic: str | None = None
     list_error: int = 0
     producers_error: int = 0
     open_offset: int = 12
     is_silent: bool = False
     lacks: int | None = None
+    allowed_prefixes: tuple[str, ...] | None = None
+    """The transactional IDs that its ACLs let us describe; None without an authorizer."""
+    describe_error: int = NOT_FOUND
+    empty_lists: int | None = None
+    """After this many ListTransactions responses, it reports the transaction of producer 7 as ongoing."""
 
     async def versions(self) -> Mapping[int, VersionRange]:
         if self.is_silent:
@@ -52,9 +59,10 @@ class Broker:
 
     def _respond(self, api: int, request: Any) -> Mapping[str, Any]:
         if api == METADATA:
+            leaders = self.coordinators.pop(0) if len(self.coordinators) > 1 else self.coordinators[0]
             parts = [
                 {"partition_index": index, "leader_id": leader, "replica_nodes": (1, 2), "isr_nodes": (1, 2)}
-                for index, leader in enumerate(self.coordinators.pop(0))
+                for index, leader in enumerate(leaders)
             ]
             topics = [
                 {"name": one.name, "error_code": TOPIC_DENIED}
@@ -64,15 +72,42 @@ class Broker:
             ]
             return {"brokers": [{"node_id": 1, "host": "127.0.0.1", "port": 1}], "topics": topics}
         if api == Api.DESCRIBE_TRANSACTIONS:
-            states = [
-                {"error_code": NOT_FOUND, "transaction_start_time": EPOCH} for _ in request.transactional_ids
-            ]
-            return {"transaction_states": states}
+            return {"transaction_states": [self._describe(name) for name in request.transactional_ids]}
         if api == Api.DESCRIBE_PRODUCERS:
             producer = {"producer_id": 7, "producer_epoch": 2, "current_txn_start_offset": self.open_offset}
             part = {"error_code": self.producers_error, "active_producers": [producer]}
             return {"topics": [{"name": "orders", "partitions": [part]}]}
-        return {"error_code": SECURITY_DISABLED if api == Api.DESCRIBE_ACLS else self.list_error}
+        if api == Api.DESCRIBE_ACLS:
+            acl = {"principal": "User:ann", "host": "*", "operation": 4, "permission_type": 3}
+            resources = [
+                {
+                    "resource_type": TRANSACTIONAL_ID,
+                    "resource_name": name,
+                    "pattern_type": PREFIXED,
+                    "acls": [acl],
+                }
+                for name in self.allowed_prefixes or ()
+            ]
+            return {"resources": resources} if resources else {"error_code": SECURITY_DISABLED}
+        if self.empty_lists == 0:
+            return {"transaction_states": [{"transactional_id": "payer", "producer_id": 7}]}
+        self.empty_lists = self.empty_lists and self.empty_lists - 1
+        return {"error_code": self.list_error}
+
+    def _describe(self, name: str) -> Mapping[str, Any]:
+        if name == "payer":
+            topics = [{"topic": "orders", "partitions": [0]}]
+            return {
+                "transaction_state": "Ongoing",
+                "transaction_start_time": EPOCH,
+                "producer_id": 7,
+                "topics": topics,
+            }
+        is_allowed = self.allowed_prefixes is None or name.startswith(self.allowed_prefixes)
+        return {
+            "error_code": self.describe_error if is_allowed else ID_DENIED,
+            "transaction_start_time": EPOCH,
+        }
 
 
 async def verdict(*brokers: Broker) -> TransactionVerdict | None:
@@ -92,6 +127,11 @@ async def test_a_transaction_that_ended_meanwhile_gets_no_verdict() -> None:
     assert await verdict(Broker(open_offset=40), Broker()) is None
 
 
+async def test_a_transaction_that_becomes_visible_during_the_checks_is_live() -> None:
+    """The coordinator took over, or an ACL was added, just after the first ListTransactions."""
+    assert await verdict(Broker(), Broker(empty_lists=1)) == TransactionVerdict(TransactionStatus.LIVE)
+
+
 @pytest.mark.parametrize(
     ("brokers", "reason"),
     [
@@ -108,6 +148,10 @@ async def test_a_transaction_that_ended_meanwhile_gets_no_verdict() -> None:
         ((Broker(hidden_topic="orders"),), "needs Describe on Topic orders"),
         ((Broker(lacks=Api.LIST_TRANSACTIONS),), "Kafka 3.0"),
         ((Broker(lacks=Api.DESCRIBE_ACLS), Broker()), "cannot check whether ACLs hide"),
+        ((Broker(allowed_prefixes=("ktui-",)), Broker(allowed_prefixes=("ktui-",))), "may be hidden"),
+        ((Broker(), Broker(allowed_prefixes=("payments-",))), "may be hidden"),
+        ((Broker(), Broker(describe_error=NOT_COORDINATOR)), "broker 2"),
+        ((Broker([(1, 2), (1, 2), (2, 1)]), Broker([(1, 2), (1, 2), (2, 1)])), "have just changed"),
         ((Broker(producers_error=NOT_LEADER), Broker()), "did not confirm that it is still open"),
     ],
 )

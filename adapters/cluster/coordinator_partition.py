@@ -1,0 +1,19 @@
+"""Map a group or transactional ID to its partition of the coordinators' internal topic."""
+
+from __future__ import annotations
+
+from typing import Final
+
+_LEAST: Final = 1 << 31
+"""Java's lowest int has no absolute value; Kafka takes 0."""
+
+
+def coordinator_partition(key: str, partitions: int) -> int:
+    """Return the absolute value of Java's hashCode, as `Utils.abs` defines it, modulo the number of partitions."""
+    units = key.encode("utf-16-be", "surrogatepass")
+    hashed = 0
+    for at in range(0, len(units), 2):
+        hashed = (31 * hashed + int.from_bytes(units[at : at + 2], "big")) & 0xFFFFFFFF
+    if hashed > _LEAST:
+        hashed = (1 << 32) - hashed
+    return (0 if hashed == _LEAST else hashed) % partitions
