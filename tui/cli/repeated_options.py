@@ -2,20 +2,33 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from copy import copy
-from typing import Final
+from typing import Any, Final
 
 import click
 
 ROOT_ARGUMENTS: Final = "ktui.root_arguments"
 """The key in `Context.meta` under which the root command keeps the whole command line."""
-_HARMLESS: Final = frozenset({"--timeout", "--log-file", "--log-level"})
+HANDED_ON_COUNT: Final = "ktui.handed_on_count"
+"""The key in `Context.meta` for the number of words that the root command prepended to a command's arguments."""
+_HARMLESS: Final = frozenset({
+    "--timeout", "--log-file", "--log-level", "--command-config", "--controller-command-config", "--zk-config",
+    "--confirm", "--wait", "--rate", "--max-record-size",
+})  # fmt: skip
 """These select neither a cluster nor a change, so a later value may override that of an alias."""
 
 
 class StrictCommand(click.Command):
-    """A command for which a dropped value would be dangerous. Options before the command's name count too."""
+    """A command for which a dropped value would be dangerous.
+
+    An option after the command's name still overrides the same option before it, which is how aliases set defaults.
+    """
+
+    def __init__(self, *args: Any, strict_options: Collection[str] | None = None, **kwargs: Any) -> None:
+        """Refuse repeats of `strict_options`; by default, of every option that selects a cluster or a change."""
+        super().__init__(*args, **kwargs)
+        self._strict_options = strict_options
 
     def is_strict(self, ctx: click.Context) -> bool:
         """Return whether repeats are refused with these parameters; commands that only read may allow them."""
@@ -23,25 +36,23 @@ class StrictCommand(click.Command):
         return True
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
-        typed = list(args)  # The parser consumes its list.
+        typed = args[ctx.meta.get(HANDED_ON_COUNT, 0) :]  # A copy, because the parser consumes its list.
         rest = super().parse_args(ctx, args)
         if not ctx.resilient_parsing and self.is_strict(ctx):
-            _refuse_repeats(ctx, typed)
+            self._refuse_repeats(ctx, typed)
         return rest
 
-
-def _refuse_repeats(ctx: click.Context, args: list[str]) -> None:
-    """Raise UsageError for conflicting values. They are not shown, because a URL may hold a password."""
-    before = (
-        dict(_typed_values(ctx.find_root(), ctx.meta[ROOT_ARGUMENTS])) if ROOT_ARGUMENTS in ctx.meta else {}
-    )
-    for names, values in _typed_values(ctx, args):
-        if len(values | before.get(names, set())) > 1:
-            raise click.UsageError(
-                f"{'/'.join(names)} was given more than once with different values, but it takes only one. "
-                "Give it once, or run the command once for each value.",
-                ctx,
-            )
+    def _refuse_repeats(self, ctx: click.Context, args: list[str]) -> None:
+        """Raise UsageError for conflicting values. They are not shown, because a URL may hold a password."""
+        before = dict(_typed_values(ctx.find_root(), ctx.meta.get(ROOT_ARGUMENTS, [])))
+        for names, values in _typed_values(ctx, args):
+            is_checked = self._strict_options is None or any(name in self._strict_options for name in names)
+            if is_checked and len(values or before.get(names, ())) > 1:
+                raise click.UsageError(
+                    f"{'/'.join(names)} was given more than once with different values, but it takes only one. "
+                    "Give it once, or run the command once for each value.",
+                    ctx,
+                )
 
 
 def _typed_values(ctx: click.Context, args: list[str]) -> Iterator[tuple[tuple[str, ...], set[str]]]:

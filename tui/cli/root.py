@@ -18,7 +18,7 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.garbage import collect_in_short_steps
 from ktui.tui.cli.exits import complain, exit_code_of, failed_unexpectedly, leave
 from ktui.tui.cli.options import VIEWING_OPTIONS, add_connection_options, ascii_option, with_options
-from ktui.tui.cli.repeated_options import ROOT_ARGUMENTS
+from ktui.tui.cli.repeated_options import HANDED_ON_COUNT, ROOT_ARGUMENTS
 from ktui.tui.cli.screens import SCREENS
 
 _CONSOLE_OPTIONS: Final = (
@@ -181,6 +181,7 @@ def _handed_on(context: click.Context, command: click.Command, rest: list[str]) 
             raise click.UsageError(sentence)
         else:
             complain(f"{flag} is for the console; {name} goes on without it")
+    context.meta[HANDED_ON_COUNT] = len(words)
     return [*rest[:place], *words, *rest[place:]]
 
 

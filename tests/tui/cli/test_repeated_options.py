@@ -15,14 +15,17 @@ NOT_STRICT: Final = {
     "topic describe", "topic list", "topic producers", "config get", "dlq causes", "schema check", "schema diff",
     "schema list", "schema show", "group describe", "group history", "group list", "group why", "connector describe",
     "connector list", "connector offsets", "connector validate", "acl check", "acl list", "user list", "quota list",
-    "sandbox status",
+    "sandbox status", "broker may-stop",
 }  # fmt: skip
 """Commands that change no cluster. Every other one is tested, so a new command has to be strict or be listed."""
 MAKES_IT_A_CHANGE: Final = {
     "partition reassignments": ["--clear-throttle"],
     "schema compatibility": ["--set", "NONE"],
 }
-MAY_BE_OVERRIDDEN: Final = {"--timeout", "--log-file", "--log-level"}
+MAY_BE_OVERRIDDEN: Final = {
+    "--timeout", "--log-file", "--log-level", "--command-config", "--controller-command-config", "--zk-config",
+    "--confirm", "--wait", "--rate", "--max-record-size",
+}  # fmt: skip
 
 
 def commands(group: click.Group, *path: str) -> Iterator[tuple[str, click.Command]]:
@@ -80,14 +83,15 @@ def test_every_option_keeps_both_values_or_refuses_them(name: str) -> None:
 @pytest.mark.parametrize(
     "line",
     [
-        "-p prod topic create orders -p staging",
         "-p prod --profile=staging topic create orders",
         "-ba:1 -bb:1 produce orders",
         "--kafka-connect http://a --kafka-connect http://b connector pause sink",
-        "--schema-registry http://a schema delete orders --schema-registry http://b",
+        "--schema-registry http://a schema delete orders --schema-registry http://a --schema-registry http://b",
+        "-p prod topic create orders -p prod -p staging",
+        "broker may-stop --rack a --rack b",
     ],
 )
-def test_options_before_the_command_count_too(line: str) -> None:
+def test_conflicting_values_on_one_side_of_the_command_are_refused(line: str) -> None:
     with pytest.raises(click.UsageError, match="was given more than once"):
         parse(line.split())
 
@@ -101,6 +105,12 @@ def test_options_before_the_command_count_too(line: str) -> None:
         "-p prod topic list -p staging",
         "partition reassignments -p prod -p staging",
         "schema compatibility -p prod -p staging",
+        "-p prod topic create orders -p staging",
+        "-b a:1 -b b:1 topic create orders -b c:1",
+        "--schema-registry http://a schema delete orders --schema-registry http://b",
+        "topic create orders -c reader.properties -c admin.properties",
+        "dlq send-back orders-dlt --rate 5 --rate 9 --wait 5 --wait 9",
+        "broker may-stop 1 --wait 5 --wait 9 --margin 0 --margin 1 -b a:1 -b b:1",
     ],
 )
 def test_repeats_that_drop_nothing_from_a_change_are_accepted(line: str) -> None:

@@ -25,7 +25,7 @@ unregister = ChangeCommand(
 broker.add_command(unregister)
 
 
-@broker.command("may-stop", cls=StrictCommand)
+@broker.command("may-stop", cls=StrictCommand, strict_options={"--rack"})
 @click.argument("ids", metavar="[ID]...", nargs=-1, type=click.IntRange(min=0))
 @click.option("--rack", metavar="R", help="All brokers of this rack, together.")
 @click.option(
