@@ -32,6 +32,10 @@ _STALE: Final = "its replicas are stale: if it starts first, an unclean leader e
 _MAYBE_STALE: Final = (
     "start the broker that stopped last first, or an unclean leader election could lose records"
 )
+_ALL_STALE: Final = (
+    "no start order avoids stale replicas: make sure that unclean.leader.election.enable is false, "
+    "or records may be lost"
+)
 UNREACHABLE: Final = key_of(Kind.CLUSTER_UNREACHABLE, About())
 
 
@@ -73,6 +77,7 @@ def away(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     """Each broker that should be there, with the partitions that it harms."""
     gone = [broker for broker in snapshot.brokers if broker.state in AWAY]
     lacks = _by_broker(lacks_of(snapshot.topics), frozenset(broker.id for broker in gone)) if gone else {}
+    order = {broker.id: _start_first(broker.id, lacks[broker.id], lacks.keys()) for broker in gone}
     for broker in gone:
         harmed = lacks[broker.id]
         harm = replace(effect_of(harmed), topic=_stopped_topic(snapshot.topics, harmed))
@@ -82,7 +87,10 @@ def away(snapshot: ClusterSnapshot) -> Iterator[Problem]:
         elif _is_emptied(snapshot, broker.id):
             # ZooKeeper forgets a broker by itself.
             severity, act = Severity.NOTE, act if snapshot.mode is Mode.ZOOKEEPER else Act.UNREGISTER
-        first = _start_first(broker.id, harmed, lacks.keys()) if act is Act.START else None
+        first = order[broker.id] if act is Act.START else None
+        reason = None if first is None else _STALE if first else _MAYBE_STALE
+        if first and _waits_for_itself(broker.id, order):
+            first, reason = (), _ALL_STALE
         yield Problem(
             AWAY[broker.state],
             About(broker=broker.id),
@@ -90,7 +98,7 @@ def away(snapshot: ClusterSnapshot) -> Iterator[Problem]:
             broker.since,
             harm,
             act,
-            None if first is None else _STALE if first else _MAYBE_STALE,
+            reason,
             may_follow_from=(UNREACHABLE,),
             start_first=first,
         )
@@ -109,6 +117,16 @@ def _start_first(broker: int, harmed: Lacks, gone: Collection[int]) -> tuple[int
     if not stale:
         return None
     return tuple(sorted({other for lack in stale for other in lack.last_in_sync if other in gone}))
+
+
+def _waits_for_itself(broker: int, order: Mapping[int, tuple[int, ...] | None]) -> bool:
+    """Check for a cycle in the start order, as when each broker was the last in-sync replica of some partition."""
+    seen: set[int] = set()
+    pending = {*(order[broker] or ())}
+    while pending and broker not in pending:
+        seen |= pending
+        pending = {earlier for other in pending for earlier in order[other] or ()} - seen
+    return bool(pending)
 
 
 def _is_emptied(snapshot: ClusterSnapshot, broker: int) -> bool:

@@ -35,6 +35,16 @@ def test_the_last_in_sync_replica_is_started_before_a_stale_one() -> None:
     assert in_sync.reason is None
 
 
+def test_two_brokers_are_not_told_to_wait_for_each_other() -> None:
+    brokers = (broker(1), broker(2, BrokerState.MISSING), broker(3, BrokerState.MISSING))
+    parts = [partition(0, (2, 3), (3,), leader=-1), partition(1, (2, 3), (2,), leader=-1)]
+    found = problems(kraft([topic("orders", parts)], brokers=brokers))
+    for number in (2, 3):
+        problem = found[f"broker-missing:{number}"]
+        assert shell_step(problem) == f"start broker {number}"
+        assert "unclean.leader.election.enable" in (problem.reason or "")
+
+
 def test_with_an_empty_isr_the_order_of_starts_is_unknown() -> None:
     """With eligible leader replicas, Kafka removes the last replica from the ISR too."""
     snapshot = two_brokers_down(isr=())
