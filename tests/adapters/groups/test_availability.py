@@ -2,21 +2,28 @@
 
 from __future__ import annotations
 
+from contextlib import nullcontext
 from dataclasses import replace
+from types import SimpleNamespace
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
 from ktui.adapters.alerts.causes import is_seen_well
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import NoAnswer
 from ktui.adapters.groups import group_lists
 from ktui.adapters.groups import watcher as watch_module
 from ktui.adapters.groups.one_look import GroupReader
+from ktui.adapters.groups.past.history import GroupHistory
+from ktui.adapters.groups.past.model import GroupPast
 from ktui.adapters.groups.past.partition_of import OFFSETS, partition_of
 from ktui.adapters.groups.view import Wanted
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.problems.model import Kind
+from ktui.tui.cli.groups import history, reading
 from tests.adapters.connections.scripted_link import response
 from tests.adapters.connections.stub import running
 from tests.adapters.groups.coordinators import LIST, NO_TAGS, Coordinator, pool_of, snapshot_of
@@ -85,3 +92,37 @@ async def test_a_command_reports_that_its_list_is_incomplete() -> None:
         finally:
             await pool.close()
     assert [fault.where for fault in reader.faults] == [OFFSETS]
+
+
+@pytest.mark.parametrize(
+    ("names", "code"),
+    [([STORED_ONLINE], 0), (["c"], 1), ([STORED_OFFLINE], 2), ([STORED_ONLINE, STORED_OFFLINE], 2)],
+    ids=["online", "absent", "offline", "online and offline"],
+)
+async def test_describe_exits_2_only_for_a_group_that_may_be_offline(
+    monkeypatch: pytest.MonkeyPatch, names: list[str], code: int
+) -> None:
+    broker = Coordinator([STORED_ONLINE])
+    async with running(broker):
+        pool = pool_of({1: broker.address})
+        snapshot = AsyncMock(return_value=with_offsets(snapshot_of({1: broker.address}), -1))
+        cluster = SimpleNamespace(pool=pool, snapshot=snapshot)
+        monkeypatch.setattr(reading, "open_cluster", lambda target: nullcontext(cluster))
+        monkeypatch.setattr(reading, "with_topics", lambda snapshot: snapshot)
+        try:
+            found = await reading.describe_groups(Mock(timeout_s=30), names, over_s=None, as_json=True)
+        except NoAnswer:
+            found = 2
+        finally:
+            await pool.close()
+    assert found == code
+
+
+@pytest.mark.parametrize(("name", "code"), [(STORED_ONLINE, 1), (STORED_OFFLINE, 2)])
+async def test_history_exits_2_if_the_log_is_offline(
+    monkeypatch: pytest.MonkeyPatch, name: str, code: int
+) -> None:
+    cluster = SimpleNamespace(pool=None, snapshot=AsyncMock(return_value=with_offsets(small(), -1)))
+    monkeypatch.setattr(history, "open_cluster", lambda target: nullcontext(cluster))
+    monkeypatch.setattr(history, "read_history", AsyncMock(return_value=GroupHistory(GroupPast(name), 0)))
+    assert await history.show_history(Mock(), name, 0, as_json=False) == code

@@ -11,6 +11,7 @@ from typing import Any, Final
 import click
 
 from ktui.adapters.connections.target import Target
+from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.model import Member
 from ktui.adapters.groups.past.events import PastEvent, events_of, members_at
 from ktui.adapters.groups.past.history import GroupHistory, read_history
@@ -40,8 +41,8 @@ def moment_of(text: str) -> int:
 async def show_history(target: Target, group: str, since_ms: int, *, as_json: bool) -> int:
     """Print it; refused when nothing of the past can be read."""
     async with open_cluster(target) as cluster:
-        topics = with_topics(await cluster.snapshot()).topics
-        history = await read_history(cluster.pool, topics, group, since_ms)
+        snapshot = with_topics(await cluster.snapshot())
+        history = await read_history(cluster.pool, snapshot.topics, group, since_ms)
     past = history.past
     is_told = bool(past.commits or past.generations)
     if as_json:
@@ -51,7 +52,9 @@ async def show_history(target: Target, group: str, since_ms: int, *, as_json: bo
     else:
         why = past.reason or "the log of its coordinator does not name it"
         complain(f"There is no past of group {safe(group)}: {safe(why)}.")
-    return Exit.DONE if is_told else Exit.REFUSED
+    if is_told:
+        return Exit.DONE
+    return Exit.NO_CONNECTION if Availability(snapshot).is_offline(group) else Exit.REFUSED
 
 
 def history_lines(history: GroupHistory, width: int) -> Iterator[str]:

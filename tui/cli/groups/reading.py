@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from ktui.adapters.cluster.model import Fault
 from ktui.adapters.common.errors import NoAnswer
 from ktui.adapters.connections.target import Target
-from ktui.adapters.groups.availability import Availability
+from ktui.adapters.groups.availability import FAULT, Availability
 from ktui.adapters.groups.one_look import GroupReader, offline_group
 from ktui.adapters.groups.past.habits import HabitReader
 from ktui.adapters.live.one_round import open_cluster, with_topics
@@ -27,7 +28,7 @@ async def list_groups(target: Target, *, with_lag: bool, as_json: bool) -> int:
             cluster.pool, with_topics(snapshot) if with_lag else snapshot, timeout_s=target.timeout_s
         )
         groups = list((await reader.list_all()).values())
-        _check(reader, groups)
+        _check(reader.faults, groups)
         details = await reader.details(groups) if with_lag else None
         why = None if groups else why_no_groups(await cluster.with_internal_topics(snapshot))
     if as_json:
@@ -56,7 +57,7 @@ async def describe_groups(
         offline = [name for name in asked if name not in known and Availability(snapshot).is_offline(name)]
         if offline and not groups:
             raise NoAnswer("; ".join(map(offline_group, offline)))
-        _check(reader, groups)
+        _check([fault for fault in reader.faults if (fault.what, fault.where) != FAULT], groups)
         details = await reader.details(groups, over_s=over_s)
         settings = {} if as_json else await reader.settings_of(details.values())
         why = None if known else why_no_groups(await cluster.with_internal_topics(snapshot))
@@ -73,11 +74,13 @@ async def describe_groups(
         complain(safe(offline_group(name) if name in offline else absent))
     if why is not None:
         complain(why)
+    if offline:
+        return Exit.NO_CONNECTION
     is_hidden = any(detail.is_partial for detail in details.values())
     return Exit.REFUSED if missing or is_hidden else Exit.DONE
 
 
-def _check(reader: GroupReader, groups: Sequence[object]) -> None:
+def _check(faults: Sequence[Fault], groups: Sequence[object]) -> None:
     """Nothing at all was heard: that is not an empty list."""
-    if not groups and reader.faults:
-        raise NoAnswer("; ".join(f"{fault.where}: {fault.reason}" for fault in reader.faults))
+    if not groups and faults:
+        raise NoAnswer("; ".join(f"{fault.where}: {fault.reason}" for fault in faults))
