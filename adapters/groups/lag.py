@@ -258,15 +258,22 @@ class Series:
         status = settled(status, standing, behind_s)
         if committed > end:
             return GroupPart(*key, committed, end, owner, status=status, start=known, standing=standing)
-        deleted = lost(samples)
-        if deleted and self.is_off_by_one:
-            deleted -= 1
+        deleted = self._lost(samples)
         is_doubtful = not reaches_end and committed == end - 1 and (has_unread or bool(deleted))
         return GroupPart(
             *key, committed, end, owner, trend(samples), status, samples.lags[-1], known, deleted,
             behind_s, self._pace(), standing=standing, is_behind_at_least=is_at_least,
             is_off_by_one=self.is_off_by_one or (None if is_doubtful else False),
         )  # fmt: skip
+
+    def _lost(self, samples: Samples) -> int | None:
+        """Count the lost records, except for offsets that are known to hold nothing unprocessed."""
+        deleted, read = lost(samples), self._read
+        if not deleted:
+            return deleted
+        if read is not None and read.asked <= self.committed and read.record.offset >= samples.starts[-1]:
+            return 0  # Only transaction markers and aborted records were deleted.
+        return deleted - self.is_off_by_one
 
     def _pace(self) -> Pace | None:
         """Commits come every few seconds: a shorter time may see none."""

@@ -343,3 +343,15 @@ async def test_a_writer_that_was_cancelled_while_it_waited_delays_nothing() -> N
     await asyncio.wait((first, second))
     await book.write(look(3))
     assert [part.committed for part in book.view.details["g"].parts or ()] == [3]
+
+
+@pytest.mark.parametrize(("first_record", "lost"), [(6, 0), (5, 1)], ids=["marker", "record"])
+def test_an_expired_transaction_marker_is_no_lost_record(first_record: int, lost: int) -> None:
+    book, key = GroupStore(), ("t", 0)
+    take(book, "g", None, {key: Committed(5)})
+    take_ends(book, "g", {key: (6, time.monotonic())})
+    (place,) = book.ask_records(["g"])
+    book.take_records(["g"], {place: FirstRecord(first_record, None, 6)})
+    for _ in range(2):
+        book.take_ends(book.committed(["g"]), [key], {key: (6, time.monotonic())}, {key: 6})
+    assert book.view.details["g"].lost == lost
