@@ -16,7 +16,7 @@ class Attendance(NamedTuple):
 
 
 class LastActive(NamedTuple):
-    """When a group last had members, in seconds since the epoch, and their topics if known."""
+    """When a group last had members or committed, in seconds since the epoch, and its topics then, if known."""
 
     at: float
     topics: tuple[str, ...] | None

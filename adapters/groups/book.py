@@ -77,7 +77,7 @@ class GroupStore:
         self._ranges = Ranges()
         self._series: dict[str, dict[PartKey, Series]] = {}
         self._behind_since: dict[str, float] = {}
-        self._stopped_at: dict[str, float] = {}
+        self._stopped: dict[str, LastActive] = {}
         self._parts_kept = 0
         self._lists = GroupLists()
         self._faults: dict[tuple[str, str], Fault] = {}
@@ -298,8 +298,8 @@ class GroupStore:
         if name in self._heard and habits.behind_since is not None:
             self._behind_since[name] = habits.behind_since
         detail = self.view.details.get(name)
-        if detail is not None and has_stopped_unseen(detail) and habits.active_at is not None:
-            self._stopped_at[name] = habits.active_at
+        if detail is not None and has_stopped_unseen(detail) and habits.last_active is not None:
+            self._stopped[name] = habits.last_active
         self._show_soon((name,))
         yield
 
@@ -339,7 +339,7 @@ class GroupStore:
             if is_quiet(made[name]) and not is_far_behind(made[name]):
                 self._behind_since.pop(name, None)
             if not has_stopped_unseen(made[name]):
-                self._stopped_at.pop(name, None)
+                self._stopped.pop(name, None)
             yield
         details = dict(self.view.details)
         for name, detail in made.items():
@@ -364,10 +364,11 @@ class GroupStore:
         active = self.last_active.pop(name, None)
         if active is not None and (before is None or before.manned_at is None):
             before = GroupDetail(name, manned_at=active.at, assigned_topics=active.topics)
+        stopped_at, topics = self._stopped.get(name, (None, None))
         return GroupDetail(
             name, told.seen, parts, told.reason, read_at, past, told.is_partial,
             *attendance(told, self.view.by_name.get(name), before, read_at), self._behind_since.get(name),
-            assigned_topics(told, before), self._stopped_at.get(name),
+            assigned_topics(told, before) or topics, stopped_at,
         )  # fmt: skip
 
     def _forget_groups(self, names: Collection[str]) -> None:
@@ -378,7 +379,7 @@ class GroupStore:
             self._heard.pop(name, None)
             self._series.pop(name, None)
             self._behind_since.pop(name, None)
-            self._stopped_at.pop(name, None)
+            self._stopped.pop(name, None)
         if len(details) < len(self.view.details):
             self._show(details=details)
 

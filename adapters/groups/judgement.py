@@ -110,6 +110,14 @@ def has_stopped_unseen(detail: GroupDetail) -> bool:
     return bool(detail.lost) or (detail.status is LagStatus.STOPPED and (detail.behind_s or 0.0) >= LEFT_S)
 
 
+def is_still_committed(part: GroupPart) -> bool:
+    """Return whether the offset moved recently. Consumers that assign partitions themselves commit without joining."""
+    standing = part.standing
+    if standing is None:
+        return True
+    return standing.is_whole and standing.for_s < max(LATE_S, _PAUSES * (standing.paused_s or 0.0))
+
+
 def held(detail: GroupDetail) -> Sequence[GroupPart]:
     """The partitions that its members read; of some protocols, and before they were asked, that may be any."""
     parts, seen = detail.parts or (), detail.seen

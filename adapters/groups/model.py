@@ -278,7 +278,7 @@ class GroupDetail:
     behind_since: float | None = None
     """By the log of its commits; None: not known, or it keeps up."""
     assigned_topics: tuple[str, ...] | None = None
-    """The topics that its members were last seen to read; None: unknown."""
+    """The topics that its members were last seen to read, or else of its last commits; None: unknown."""
     stopped_at: float | None = None
     """For a group that was never seen with members: its last commit or member, according to its log."""
     lag: int | None = field(init=False)

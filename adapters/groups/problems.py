@@ -31,6 +31,7 @@ from ktui.adapters.groups.judgement import (
     is_far_behind,
     is_manned,
     is_quiet,
+    is_still_committed,
     moving,
     stands_too_long,
     unread_s,
@@ -243,7 +244,8 @@ def _stopped_consumers(detail: GroupDetail) -> Iterator[Problem]:
     if not LATE_S <= (detail.read_at or 0.0) - since < (ABANDONED_S if was_seen else RECENT_S):
         return
     parts = _unread(detail)
-    late = [part for part in parts if part.status is LagStatus.STOPPED and unread_s(part) >= LATE_S]
+    stopped = (part for part in parts if part.status is LagStatus.STOPPED and not is_still_committed(part))
+    late = [part for part in stopped if unread_s(part) >= LATE_S]
     if late and was_seen:
         problem = _problem(Kind.GROUP_BEHIND, _severity(late), detail, since)
         minutes = max(map(unread_s, late)) // _MINUTE_S * _MINUTE_S
@@ -254,7 +256,7 @@ def _stopped_consumers(detail: GroupDetail) -> Iterator[Problem]:
 
 
 def _unread(detail: GroupDetail) -> Sequence[GroupPart]:
-    """Return the partitions with lag or lost records, except on topics that the members had unsubscribed from."""
+    """Return the partitions with lag or lost records, except on topics that the group had stopped reading."""
     topics = detail.assigned_topics
     return [
         part

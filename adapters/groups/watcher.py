@@ -280,6 +280,7 @@ class GroupWatch:
             self._late.update(group.name for group in groups if group.name not in self.view.by_name)
         self._book.take_availability(Availability(self.snapshot()))
         await self._book.write(self._book.list_in_steps(broker, groups, self._brokers(), asked_at))
+        self._habit_turns.keep_only(self.view.by_name)
         if any(fault.where == f"broker {broker}" for fault in self.view.faults):
             await self._forgive(broker)
 

@@ -4,14 +4,15 @@ that commits every five minutes."""
 from __future__ import annotations
 
 import time
-from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Container, Iterable, Iterator, Mapping
 from itertools import pairwise
 from math import inf
 from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.groups.judgement import has_stopped_unseen, is_far_behind, is_quiet, lacks_habit
+from ktui.adapters.groups.attendance import LastActive
+from ktui.adapters.groups.judgement import LEFT_S, has_stopped_unseen, is_far_behind, is_quiet, lacks_habit
 from ktui.adapters.groups.lag import DENIED_AGAIN_S
 from ktui.adapters.groups.model import GroupDetail, PartKey
 from ktui.adapters.groups.past.commits import Commit, Commits
@@ -52,8 +53,8 @@ class Habits(NamedTuple):
     """In seconds since the epoch; None: it keeps up, or nobody knows."""
     has_failed: bool = False
     """Whether its log could not be read now, although it may be."""
-    active_at: float | None = None
-    """Its last commit or change of members, in seconds since the epoch; None: the log has neither."""
+    last_active: LastActive | None = None
+    """Its last commit or change of members; None: the log has neither."""
 
 
 ReadHabits = Callable[[str], Awaitable[Habits]]
@@ -80,13 +81,21 @@ class HabitReader:
         elif past.whole_from is None and past.reason is not None:
             return Habits({}, has_failed=True)
         since = await behind_since(self._pool, self._snapshot().topics, past)
-        return Habits(habits(past), since, active_at=_active_at(past))
+        return Habits(habits(past), since, last_active=last_active(past))
 
 
-def _active_at(past: GroupPast) -> float | None:
-    times = [commits[-1].at_ms for commits in past.commits.values() if commits[-1].offset is not None]
-    times += (generation.at_ms for generation in past.generations[-1:])
-    return max(times) / 1000 if times else None
+def last_active(past: GroupPast) -> LastActive | None:
+    """Return when the group was last active, and the topics that it committed in the hour before its last commit.
+
+    Offsets on a topic that a job has dropped remain for days, and retention overtakes them.
+    """
+    committed_at = {
+        key: one[-1].at_ms / 1000 for key, one in past.commits.items() if one[-1].offset is not None
+    }
+    newest = max(committed_at.values(), default=0.0)
+    topics = sorted({topic for (topic, _), at in committed_at.items() if newest - at < LEFT_S})
+    at = max((newest, *(generation.at_ms / 1000 for generation in past.generations[-1:])))
+    return LastActive(at, tuple(topics) or None) if at else None
 
 
 def habits(past: GroupPast) -> Mapping[PartKey, Habit]:
@@ -141,6 +150,10 @@ class HabitTurns:
                 self._is_open(name) and (is_late or lacks_habit(detail))
             ):
                 self._waiting[name] = is_late
+
+    def keep_only(self, names: Container[str]) -> None:
+        """Free the places of stopped groups that were deleted."""
+        self._stopped = {name: waits for name, waits in self._stopped.items() if name in names}
 
     def _is_open(self, name: str) -> bool:
         return name not in self._had or time.monotonic() >= self._failed.get(name, inf)

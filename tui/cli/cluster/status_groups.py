@@ -32,7 +32,7 @@ def _is_unsure(detail: GroupDetail) -> bool:
 async def look_at_groups(
     cluster: OpenCluster, snapshot: ClusterSnapshot, seconds: float = USUAL_S
 ) -> GroupsView:
-    """For `ProblemWatch.look`. It takes `seconds` where a group is late, else it returns at once."""
+    """For `ProblemWatch.look`. It takes `seconds` where a group is late, and a few more to date stopped groups."""
     habits = HabitReader(cluster.pool, lambda: snapshot)
     reader = GroupReader(cluster.pool, snapshot, timeout_s=cluster.target.timeout_s, read_habits=habits)
     by_name = await reader.list_all()
@@ -42,8 +42,9 @@ async def look_at_groups(
         details |= await reader.details(late, over_s=seconds)
     until = time.monotonic() + _DATING_S
     for detail in list(filter(has_stopped_unseen, details.values()))[:MOST_STOPPED]:
-        if detail.stopped_at is None and time.monotonic() < until:
-            details[detail.name] = replace(detail, stopped_at=(await habits(detail.name)).active_at)
+        is_due = detail.stopped_at is None and time.monotonic() < until
+        if is_due and (active := (await habits(detail.name)).last_active) is not None:
+            details[detail.name] = replace(detail, stopped_at=active.at, assigned_topics=active.topics)
     return GroupsView(
         is_listed=not reader.faults,
         listed=tuple(by_name.values()),
