@@ -4,21 +4,13 @@ from __future__ import annotations
 
 import time
 from array import array
-import time
-from array import array
-import time
-from array import array
 from dataclasses import replace
 
 import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.steps import at_once
-from ktui.adapters.common.steps import at_once
-from ktui.adapters.common.steps import at_once
 from ktui.adapters.groups.attendance import attendance
-from ktui.adapters.groups.book import GroupStore
-from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.model import Committed, GroupDetail, GroupSeen, LagStatus
 from ktui.adapters.groups.past.commits import Commits
@@ -77,28 +69,6 @@ def test_a_group_that_commits_without_members_is_critical_only_once_the_commits_
     assert 2_100 <= critical[0] <= 2_140
 
 
-def test_a_group_that_commits_without_members_is_critical_only_once_the_commits_stop(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    """A job moves to `assign()`, as Flink uses it, and works through a backlog with a checkpoint every minute."""
-    group = WatchedGroup(
-        monkeypatch, lambda at: end_at(min(at, 1_800) // 60 * 60 - 3_000), lambda at: ("m",) if at < 100 else ()
-    )
-    critical = [at for at, problems in group.watch(2_400.0) for one in problems if one.severity is Severity.RED]
-    assert 2_100 <= critical[0] <= 2_140
-
-
-def test_a_group_that_commits_without_members_is_critical_only_once_the_commits_stop(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    """A job moves to `assign()`, as Flink uses it, and works through a backlog with a checkpoint every minute."""
-    group = WatchedGroup(
-        monkeypatch, lambda at: end_at(min(at, 1_800) // 60 * 60 - 3_000), lambda at: ("m",) if at < 100 else ()
-    )
-    critical = [at for at, problems in group.watch(2_400.0) for one in problems if one.severity is Severity.RED]
-    assert 2_100 <= critical[0] <= 2_140
-
-
 def test_lost_records_of_a_crashed_group_are_a_problem_of_their_own() -> None:
     problems = ProblemWatch().look(ClusterSnapshot(), view(empty(DAY_S, lost=50_000)), now=NOW)
     assert [(one.key, one.effect.lost) for one in problems.wrong] == [
@@ -122,42 +92,6 @@ def test_lost_records_count_if_the_log_shows_recent_activity() -> None:
 def test_old_offsets_of_a_group_without_members_are_no_loss(
     topic_idle_s: float, expected: list[Kind]
 ) -> None:
-    """A job that assigns partitions itself still commits on `orders`, but may have dropped `old`."""
-    now, old, orders = time.time(), ("old", 0), ("orders", 0)
-    store, offsets = GroupStore(), {old: Committed(5), orders: Committed(9)}
-    store.take_groups({"g": GroupTold(GroupSeen("g", "Empty", (), ""), offsets)}, now + 400)
-    for _ in range(2):
-        ends = dict.fromkeys(offsets, (9, time.monotonic()))
-        store.take_ends(store.committed(["g"]), offsets, ends, {old: 9, orders: 0})
-    commits = {
-        key: Commits(array("q", [round(1000 * at)]), array("q", [offsets[key].offset]))
-        for key, at in ((old, now - topic_idle_s), (orders, now))
-    }
-    at_once(store.habits_in_steps("g", Habits({}, last_active=last_active(GroupPast("g", commits)))))
-    store.take_records((), {})
-    assert [kind for kind, _ in kinds(store.view.details["g"])] == expected
-
-
-@pytest.mark.parametrize(("topic_idle_s", "expected"), [(5.0, [Kind.GROUP_LOSING_RECORDS]), (DAY_S, [])])
-def test_old_offsets_of_a_group_without_members_are_no_loss(topic_idle_s: float, expected: list[Kind]) -> None:
-    """A job that assigns partitions itself still commits on `orders`, but may have dropped `old`."""
-    now, old, orders = time.time(), ("old", 0), ("orders", 0)
-    store, offsets = GroupStore(), {old: Committed(5), orders: Committed(9)}
-    store.take_groups({"g": GroupTold(GroupSeen("g", "Empty", (), ""), offsets)}, now + 400)
-    for _ in range(2):
-        ends = dict.fromkeys(offsets, (9, time.monotonic()))
-        store.take_ends(store.committed(["g"]), offsets, ends, {old: 9, orders: 0})
-    commits = {
-        key: Commits(array("q", [round(1000 * at)]), array("q", [offsets[key].offset]))
-        for key, at in ((old, now - topic_idle_s), (orders, now))
-    }
-    at_once(store.habits_in_steps("g", Habits({}, last_active=last_active(GroupPast("g", commits)))))
-    store.take_records((), {})
-    assert [kind for kind, _ in kinds(store.view.details["g"])] == expected
-
-
-@pytest.mark.parametrize(("topic_idle_s", "expected"), [(5.0, [Kind.GROUP_LOSING_RECORDS]), (DAY_S, [])])
-def test_old_offsets_of_a_group_without_members_are_no_loss(topic_idle_s: float, expected: list[Kind]) -> None:
     """A job that assigns partitions itself still commits on `orders`, but may have dropped `old`."""
     now, old, orders = time.time(), ("old", 0), ("orders", 0)
     store, offsets = GroupStore(), {old: Committed(5), orders: Committed(9)}
@@ -199,22 +133,6 @@ def test_the_log_of_a_stopped_group_is_read_once_and_after_those_of_stuck_groups
         turns.offer([empty(None), detail("stuck", part())])
         order.append(turns.next())
     assert order == ["stuck", "g", None]
-
-
-def test_deleted_groups_make_room_for_other_stopped_groups() -> None:
-    turns = HabitTurns()
-    turns.offer(replace(empty(None), name=f"deleted-{number}") for number in range(MOST_STOPPED))
-    turns.keep_only({"g"})
-    turns.offer([empty(None)])
-    assert [turns.next(), turns.next()] == ["g", None]
-
-
-def test_deleted_groups_make_room_for_other_stopped_groups() -> None:
-    turns = HabitTurns()
-    turns.offer(replace(empty(None), name=f"deleted-{number}") for number in range(MOST_STOPPED))
-    turns.keep_only({"g"})
-    turns.offer([empty(None)])
-    assert [turns.next(), turns.next()] == ["g", None]
 
 
 def test_deleted_groups_make_room_for_other_stopped_groups() -> None:
