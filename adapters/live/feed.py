@@ -82,7 +82,8 @@ class Feed:
         if loop is None or task is None or thread is None:
             return
         if thread.is_alive():
-            self._call(task.cancel)
+            # A second cancellation would interrupt the closing of the connections.
+            self._call(lambda: task.cancelling() or task.cancel())
             if thread is not threading.current_thread():
                 thread.join(limit_s)
 

@@ -12,6 +12,7 @@ import threading
 from collections.abc import Mapping, MutableMapping
 from typing import Any, Final, NoReturn, Protocol
 
+from ktui.adapters.common.exit_hooks import run_exit_hooks
 from ktui.adapters.common.garbage import collect_in_short_steps
 
 HANGUP_CODE: Final = 129
@@ -116,8 +117,8 @@ def is_lost() -> bool:
 
 
 def abandon() -> NoReturn:
-    """End at once, without a word to a terminal that is not there any more."""
-    os._exit(HANGUP_CODE)
+    """End the process without writing to the terminal, which is gone."""
+    _exit(HANGUP_CODE)
 
 
 def end_at_latest(code: int, within_s: float = LATEST_S) -> None:
@@ -147,13 +148,14 @@ def end_now(code: int) -> NoReturn:
     if not is_lost():
         restore_mode()
         restore_screen()
-    os._exit(code)
+    _exit(code)
 
 
 def leave(code: int, feed: Stoppable | None = None) -> NoReturn:
     """End the process within about a second, whatever still hangs in other threads.
 
     The screen has been restored by then; a stuck name lookup or a stopped broker must not hold the process.
+    Only a response that a ZooKeeper-mode broker still owes is awaited a little longer.
     """
     if feed is not None:
         stopping = threading.Thread(target=feed.stop, args=(_LEAVE_S,), name="ktui-stop", daemon=True)
@@ -166,7 +168,14 @@ def leave(code: int, feed: Stoppable | None = None) -> NoReturn:
             stream.flush()
         except (OSError, ValueError):
             continue
-    os._exit(code)
+    _exit(code)
+
+
+def _exit(code: int) -> NoReturn:
+    try:
+        run_exit_hooks()
+    finally:
+        os._exit(code)
 
 
 def _is_terminal(descriptor: int) -> bool:

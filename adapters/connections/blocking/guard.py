@@ -14,7 +14,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, BadAnswer, ConnectionBroke, NoAnswer, RequestWithheld
 from ktui.adapters.connections.blocking.broker_view import BrokerView, fetch_view, is_migrating
 from ktui.adapters.connections.blocking.classify import may_block, topic_created_by, was_read_from_zookeeper
-from ktui.adapters.connections.blocking.slots import ClusterSlots, Slot, Unanswered
+from ktui.adapters.connections.blocking.slots import DRAIN_S, ClusterSlots, Slot, Unanswered
 from ktui.adapters.connections.connection import Connection
 from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.connections.request_frames import RawRequest
@@ -25,8 +25,6 @@ SESSION_S: Final = 20.0
 """A broker that loses ZooKeeper stays registered until its session expires, by default after 18 s."""
 OVERDUE_S: Final = 10.0
 """Other senders queue behind a request for this long, or for its own timeout if that is longer."""
-DRAIN_S: Final = 2.0
-"""How long closing waits for a response. Exiting without it leaves the slot occupied."""
 _LATE_RESPONSE_S: Final = 600.0
 """By default, brokers close a connection that has been idle for this long."""
 _ABORT_S: Final = 0.2

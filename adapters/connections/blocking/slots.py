@@ -18,8 +18,13 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final, NamedTuple
 
+from ktui.adapters.common.exit_hooks import before_exit
+
+DRAIN_S: Final = 2.0
+"""How long exiting waits for a response. Exiting without it leaves the slot occupied."""
 _ANY_BROKER: Final = "any"
 _LARGEST_RECORD: Final = 1 << 20
+_EXITING: Final = threading.Event()
 
 
 class Unanswered(NamedTuple):
@@ -47,6 +52,9 @@ class FileLock:
         """Take the lock if it is free. Never waits."""
         if not self._in_process.acquire(blocking=False):
             return False
+        if _EXITING.is_set():
+            self._in_process.release()
+            return False
         try:
             self._path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
             self.descriptor = os.open(self._path, os.O_RDWR | os.O_CREAT, 0o600)
@@ -62,6 +70,11 @@ class FileLock:
     def release(self) -> None:
         self._close()
         self._in_process.release()
+
+    def wait_for_release(self, timeout_s: float) -> None:
+        """Block until no thread of this process holds the lock, or the time is up."""
+        if self._in_process.acquire(timeout=max(timeout_s, 0)):
+            self._in_process.release()
 
     def _close(self) -> None:
         descriptor, self.descriptor = self.descriptor, None
@@ -126,6 +139,19 @@ def _parse(data: bytes, modified_at: float) -> Unanswered:
 
 _SLOTS: Final[dict[Path, dict[int | None, Slot]]] = {}
 """By directory and broker. All pools and threads of a process share them."""
+
+
+def _drain() -> None:
+    """Allow no further request, and wait for the responses that other threads of this process still expect."""
+    _EXITING.set()
+    deadline = time.monotonic() + DRAIN_S
+    for slots in list(_SLOTS.values()):
+        for slot in list(slots.values()):
+            if (request := slot.read()) is None or time.time() < request.overdue_at:
+                slot.lock.wait_for_release(deadline - time.monotonic())
+
+
+before_exit(_drain)
 
 
 class ClusterSlots:

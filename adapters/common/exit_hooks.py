@@ -1,0 +1,19 @@
+"""Work that must be done before the console ends its process. It ends with `os._exit`, which skips `atexit`."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final
+
+_HOOKS: Final[list[Callable[[], None]]] = []
+
+
+def before_exit(hook: Callable[[], None]) -> None:
+    """Register a hook. It may be called more than once and on any thread, and must return within seconds."""
+    _HOOKS.append(hook)
+
+
+def run_exit_hooks() -> None:
+    """Call all registered hooks."""
+    for hook in _HOOKS:
+        hook()
