@@ -101,7 +101,7 @@ def test_brokers_keep_serving(
         end = time.monotonic() + 60 * MINUTES
         while time.monotonic() < end or runs < LEAST_RUNS:
             console.press("r")
-            run(state, "broker", "may-stop", "1", *address)
+            assert run(state, "broker", "may-stop", "1", *address).returncode != 0
             runs += 1
             blocked = [blocked_handlers(sandbox, tmp_path / "cluster" / "logs", each) for each in BROKERS]
             assert max(blocked) <= 1, f"after {runs} runs of may-stop"
