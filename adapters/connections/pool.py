@@ -384,8 +384,9 @@ class AnyLink:
                 return await self._request_at(endpoint, call)
             except WithheldFromBroker as error:
                 withheld[endpoint.address] = error
-        for address, reason in withheld.items():
-            if reason.is_temporary:
+        # Advertised addresses come first: a request to any other address occupies every broker.
+        for address in sorted(withheld, key=lambda each: each not in self._pool.known().values()):
+            if withheld[address].is_temporary:
                 return await self._request_at(
                     self._pool.endpoint(address), replace(call, has_alternatives=False)
                 )

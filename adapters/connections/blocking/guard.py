@@ -188,7 +188,7 @@ class _Admission:
         self, view: BrokerView, slots: ClusterSlots, until: float, *, is_stale: bool
     ) -> Permit:
         while True:
-            if not _rivals(view, slots):
+            if not slots.occupied(_rivals(view)):
                 if is_stale:  # an outdated controller in the record would later pass for a new election
                     view = await self._from_broker(partial(fetch_view, topic=None))
                     await self._check_zookeeper(view, slots)
@@ -206,7 +206,7 @@ class _Admission:
             request = Unanswered(now, overdue_at, view.controller, view.brokers)
             # Write before checking the other slots: of two racing senders, at least one then sees the other.
             slot.write(request)
-            if _rivals(view, slots) == [slot]:
+            if slots.occupied(_rivals(view)) == [slot]:
                 return Permit(slot, request, view)
             slot.write(None)
         slot.lock.release()
@@ -214,9 +214,8 @@ class _Admission:
 
     async def _pause(self, view: BrokerView, slots: ClusterSlots, until: float) -> None:
         """Sleep briefly. Raises WithheldFromBroker if further waiting is pointless."""
-        stuck = slots.stuck()
-        if stuck.intersection(_rivals(view, slots)):
-            brokers = (slot.broker for slot in stuck if slot.broker in (None, view.broker, *view.brokers))
+        if slots.stuck(_rivals(view)):
+            brokers = (slot.broker for slot in slots.stuck((view.broker, *view.brokers)))
             raise self._withheld(
                 f"ZooKeeper may be down (no response from {name_brokers(brokers)}). "
                 "When it is up, run ktui doctor --retry-zookeeper (console: :retry-zookeeper)"
@@ -252,22 +251,26 @@ class _Admission:
     async def _clear_after_election(self, view: BrokerView, slots: ClusterSlots) -> None:
         """Clear the broker's abandoned request if its controller or live brokers changed: both need ZooKeeper.
 
-        Metadata has no controller epoch, so the ids stand in for it.
+        Metadata has no controller epoch, so the ids stand in for it. Brokers can disagree during an outage, so only
+        two views of the same broker are compared.
         """
+        if view.broker is None:
+            return
 
         def has_changed(slot: Slot, request: Unanswered) -> bool:
-            if not request.brokers or slot.broker not in (None, view.broker):
+            if not request.brokers or slot.broker != view.broker:
                 return False
             return (request.controller, request.brokers) != (view.controller, view.brokers)
 
-        before = {slot: request for slot, request in slots.abandoned() if has_changed(slot, request)}
+        own = (view.broker,)
+        before = {slot: request for slot, request in slots.abandoned(own) if has_changed(slot, request)}
         if not before:
             return
         view = await self._from_broker(partial(fetch_view, topic=None))  # the first may predate the record
         # While migrating, a broker names a random controller, and brokers register with the KRaft quorum.
         if view.controller is None or await self._from_broker(is_migrating):
             return
-        for slot, request in slots.abandoned():
+        for slot, request in slots.abandoned(own):
             if before.get(slot) == request and has_changed(slot, request):
                 slot.write(None)
 
@@ -284,10 +287,9 @@ class _Admission:
         return WithheldFromBroker(message, self._connection.address, is_temporary=is_temporary)
 
 
-def _rivals(view: BrokerView, slots: ClusterSlots) -> list[Slot]:
-    """Return the occupied slots whose request may be on this broker."""
-    brokers = view.brokers if view.broker is None else (view.broker,)
-    return [slot for slot in slots.occupied() if slot.broker is None or slot.broker in brokers]
+def _rivals(view: BrokerView) -> tuple[int | None, ...]:
+    """Return the ids of the slots whose request may be on this broker."""
+    return (None, *view.brokers) if view.broker is None else (None, view.broker)
 
 
 def name_brokers(brokers: Iterable[int | None]) -> str:

@@ -13,7 +13,7 @@ import json
 import os
 import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from contextlib import suppress
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -171,23 +171,27 @@ class ClusterSlots:
             self._slots.setdefault(broker, Slot(path, broker))
         return self._slots[broker]
 
-    def occupied(self) -> list[Slot]:
-        """Return the slots that hold a request."""
+    def occupied(self, among: Collection[int | None] | None = None) -> list[Slot]:
+        """Return the slots that hold a request. Each costs a file read, so `among` narrows them to some brokers."""
+        if among is not None:
+            return [slot for slot in map(self.of, among) if slot.read() is not None]
         with suppress(OSError):
             for path in self._directory.glob("*.json"):
                 if path.stem == _ANY_BROKER or path.stem.isdecimal():
                     self.of(None if path.stem == _ANY_BROKER else int(path.stem))
         return [slot for slot in list(self._slots.values()) if slot.read() is not None]
 
-    def stuck(self) -> set[Slot]:
+    def stuck(self, among: Collection[int | None] | None = None) -> set[Slot]:
         """Return the slots whose request is abandoned or overdue."""
         now = time.time()
-        overdue = {slot for slot in self.occupied() if (request := slot.read()) and request.overdue_at <= now}
-        return overdue.union(slot for slot, _ in self.abandoned())
+        overdue = {
+            slot for slot in self.occupied(among) if (request := slot.read()) and request.overdue_at <= now
+        }
+        return overdue.union(slot for slot, _ in self.abandoned(among))
 
-    def abandoned(self) -> Iterator[tuple[Slot, Unanswered]]:
+    def abandoned(self, among: Collection[int | None] | None = None) -> Iterator[tuple[Slot, Unanswered]]:
         """Yield the requests that no process waits for. Each slot is locked until the next one is requested."""
-        for slot in self.occupied():
+        for slot in self.occupied(among):
             if slot.lock.try_acquire():
                 try:
                     if (request := slot.read()) is not None:

@@ -16,6 +16,7 @@ import pytest
 from ktui.adapters.common.errors import AdapterError, ConnectionBroke, NoAnswer, RequestWithheld
 from ktui.adapters.connections.blocking import guard
 from ktui.adapters.connections.blocking.guard import Registrations, allow_retry, unanswered_brokers
+from ktui.adapters.connections.blocking.slots import Slot, Unanswered
 from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.connections.pool import BrokerPool
@@ -280,6 +281,54 @@ async def test_an_address_that_is_not_advertised_counts_against_every_broker() -
             await give_up_on(cluster, other.link(cluster.alias, Lane.BULK, timeout_s=PATIENCE_S))
         with pytest.raises(RequestWithheld, match="no response from a broker"):
             await describe(link_to(pool, 2))
+
+
+async def test_another_brokers_view_is_no_evidence_for_an_unknown_broker() -> None:
+    async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
+        async with pool_for(cluster) as other:
+            await give_up_on(cluster, other.link(cluster.alias, Lane.BULK, timeout_s=PATIENCE_S))
+        cluster.controller = 2  # a broker that lost ZooKeeper first disagrees with the others
+        with pytest.raises(RequestWithheld, match="no response from a broker"):
+            await describe(pool.link(2, Lane.BULK, timeout_s=5))
+
+
+async def test_a_request_queues_at_an_advertised_address_if_all_brokers_are_busy(
+    state_directory: Path,
+) -> None:
+    async with stub_cluster(2) as cluster, pool_for(cluster) as busy:
+        pool = BrokerPool([cluster.alias])
+        link = pool.bootstrap_link(Lane.BULK, timeout_s=PATIENCE_S)
+        await link.versions()
+        pool.learn(cluster.addresses)
+        for broker in cluster.addresses:
+            await give_up_on(cluster, link_to(busy, broker))
+        before = cluster.count(Api.METADATA)
+        request = asyncio.create_task(describe(link))
+        await until(lambda: cluster.count(Api.METADATA) >= before + 4)  # three addresses tried, then queued
+        cluster.zookeeper_up.set()
+        await request
+        await pool.close()
+    assert not await asyncio.to_thread(lambda: list(state_directory.rglob("any.json")))
+
+
+async def test_waiting_for_one_broker_does_not_poll_the_slots_of_others(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
+        await describe(link_to(pool, 2))
+        await give_up_on(cluster, link_to(pool))
+        read, brokers = Slot.read, list[int | None]()
+
+        def counting_read(slot: Slot) -> Unanswered | None:
+            brokers.append(slot.broker)
+            return read(slot)
+
+        monkeypatch.setattr(Slot, "read", counting_read)
+        request = asyncio.create_task(describe(link_to(pool)))
+        await until(lambda: brokers.count(1) > 20)
+        assert 2 not in brokers
+        cluster.zookeeper_up.set()
+        await request
 
 
 async def test_a_cluster_that_is_reached_only_through_an_alias_is_still_read() -> None:
