@@ -15,13 +15,6 @@ class Attendance(NamedTuple):
     manned_at: float | None
 
 
-class LastActive(NamedTuple):
-    """When a group last had members or committed, in seconds since the epoch, and its topics then, if known."""
-
-    at: float
-    topics: tuple[str, ...] | None
-
-
 def attendance(
     told: GroupTold, listed: GroupListed | None, before: GroupDetail | None, now: float
 ) -> Attendance:

@@ -13,7 +13,7 @@ from ktui import old_names_of
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.common.garbage import kept
 from ktui.adapters.common.steps import StepPace, Steps, at_once, in_full_steps, in_steps, portions
-from ktui.adapters.groups.attendance import LastActive, assigned_topics, attendance
+from ktui.adapters.groups.attendance import assigned_topics, attendance
 from ktui.adapters.groups.availability import FAULT, Availability
 from ktui.adapters.groups.ends import in_both
 from ktui.adapters.groups.group_lists import GroupLists
@@ -24,6 +24,7 @@ from ktui.adapters.groups.model import (
     GroupDetail,
     GroupListed,
     GroupPart,
+    LastActive,
     PartitionOffset,
     PartKey,
     TopicReaders,

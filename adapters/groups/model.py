@@ -142,6 +142,13 @@ class LagStatus(StrEnum):
     """The partition ends before the committed offset: auto.offset.reset decides where reading goes on."""
 
 
+class LastActive(NamedTuple):
+    """When a group last had members or committed, in seconds since the epoch, and its topics then, if known."""
+
+    at: float
+    topics: tuple[str, ...] | None
+
+
 class Pace(NamedTuple):
     """Records a second."""
 

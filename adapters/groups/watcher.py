@@ -11,7 +11,6 @@ from typing import Final
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.groups.attendance import LastActive
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.ends import (
@@ -26,7 +25,7 @@ from ktui.adapters.groups.ends import (
 from ktui.adapters.groups.group_lists import SETTLES_S
 from ktui.adapters.groups.jobs import CoordinatorJob, JobKind, Jobs
 from ktui.adapters.groups.judgement import is_late_since_ever, may_be_stuck
-from ktui.adapters.groups.model import GroupListed
+from ktui.adapters.groups.model import GroupListed, LastActive
 from ktui.adapters.groups.past.habits import HABITS_S, HabitTurns, ReadHabits
 from ktui.adapters.groups.readers import ReadersSoFar
 from ktui.adapters.groups.reading import AT_ONCE, GroupTold, batches, read_groups, readers_among

@@ -9,9 +9,9 @@ from math import inf
 from typing import Any, Final
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.groups.attendance import LastActive
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.judgement import ABANDONED_S
+from ktui.adapters.groups.model import LastActive
 from ktui.adapters.groups.view import GroupsView
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.watching.memory import Memory

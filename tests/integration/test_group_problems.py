@@ -92,7 +92,8 @@ def commit(servers: str, name: str, *offsets: int) -> None:
 def test_a_group_whose_consumers_are_gone_is_critical(
     cluster: Sandbox, picture: Callable[[], ClusterPicture], monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(problems, "LATE_S", QUICK_S)
+    for module in (judgement, problems):
+        monkeypatch.setattr(module, "LATE_S", QUICK_S)
     with SickGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic()
         groups.write(name, {0: 5})

@@ -11,10 +11,9 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.groups.attendance import LastActive
 from ktui.adapters.groups.judgement import LEFT_S, has_stopped_unseen, is_far_behind, is_quiet, lacks_habit
 from ktui.adapters.groups.lag import DENIED_AGAIN_S
-from ktui.adapters.groups.model import GroupDetail, PartKey
+from ktui.adapters.groups.model import GroupDetail, LastActive, PartKey
 from ktui.adapters.groups.past.commits import Commit, Commits
 from ktui.adapters.groups.past.model import GroupPast
 
