@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import time
 from typing import Final
 
 from ktui.adapters.cluster.model import CLUSTER_MISMATCH
@@ -10,6 +11,8 @@ from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
 RECHECK_PERIOD_S: Final = 5.0
+LEAST_WAIT_S: Final = 0.2
+"""The shortest time that the first round waits for the other bootstrap addresses."""
 
 
 class MismatchPoller(Poller):
@@ -26,11 +29,15 @@ class MismatchPoller(Poller):
         return RECHECK_PERIOD_S if self._has_mismatches else PERIOD_S
 
     async def ask(self) -> None:
+        started = time.monotonic()
         await self.state.is_oriented.wait()
         pool, reported = self.state.pool, self.state.troubled(self.what)
         due = [address for address in pool.mismatches(self.state.up) if str(address) in reported]
         await asyncio.gather(*(pool.recheck(address, timeout_s=QUICK_S) for address in due))
         if not self.first_round.is_set():
+            # Commands wait for the first round. A silent address gets only as long as the first broker needed.
+            wait_s = max(LEAST_WAIT_S, time.monotonic() - started)
+            asyncio.get_running_loop().call_later(wait_s, self.first_round.set)
             await pool.verify_addresses(timeout_s=QUICK_S)
         self.report()
 

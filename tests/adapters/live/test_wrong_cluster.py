@@ -13,18 +13,27 @@ import pytest
 from ktui.adapters.changes.spec import CreateTopic
 from ktui.adapters.common.errors import GuardRefused, WrongCluster
 from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.live import connect
 from ktui.adapters.live.checkup import Reached, check_up
 from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.live.problems import ProblemWatch
-from ktui.adapters.polling import mismatches
+from ktui.adapters.polling import brokers, mismatches
 from ktui.adapters.problems.model import Severity
-from tests.support.clusters.foreign import Foreign
+from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign
 from tests.support.live import Live, target
+from tests.support.network.strangers import black_hole
 from tests.support.network.switchable_forward import SwitchableForward
 from tests.support.patience import PATIENCE_S
 
 ID_REQUESTS = {Api.API_VERSIONS, Api.METADATA}
+
+
+@pytest.fixture(autouse=True)
+def patient_probes(monkeypatch: pytest.MonkeyPatch) -> None:
+    """On a busy machine, a probe that timed out would hide the mismatch."""
+    for module in (brokers, connect, mismatches):
+        monkeypatch.setattr(module, "QUICK_S", PATIENCE_S)
 
 
 @pytest.fixture
@@ -58,11 +67,24 @@ async def test_a_command_fails_if_one_broker_advertises_another_cluster(
 
 
 async def test_a_command_fails_if_bootstrap_addresses_are_of_two_clusters(
-    ours: Foreign, other: Foreign
+    ours: Foreign, other: Foreign, monkeypatch: pytest.MonkeyPatch
 ) -> None:
+    monkeypatch.setattr(mismatches, "LEAST_WAIT_S", PATIENCE_S)
     async with open_cluster(target(f"{ours.address},{other.address}")) as cluster:
         with pytest.raises(WrongCluster, match=r"belongs to cluster (B, not A|A, not B)"):
             await cluster.snapshot()
+
+
+@pytest.mark.parametrize("is_first", [True, False])
+async def test_a_command_does_not_wait_for_a_silent_bootstrap_address(
+    ours: Foreign, monkeypatch: pytest.MonkeyPatch, is_first: bool
+) -> None:
+    monkeypatch.setattr(mismatches, "QUICK_S", 3600)
+    ours.refusals = dict.fromkeys(OPTIONAL, MISSING)
+    with black_hole() as silent:
+        servers = f"{silent.address},{ours.address}" if is_first else f"{ours.address},{silent.address}"
+        async with open_cluster(target(servers)) as cluster:
+            assert not (await cluster.snapshot()).is_partial
 
 
 @pytest.mark.parametrize("is_advertised", [True, False])
