@@ -10,6 +10,7 @@ import asyncio
 import time
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
+from math import inf
 from typing import Final
 
 from ktui import old_names_of
@@ -26,6 +27,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.polling.configured import configured_controllers
+from ktui.adapters.polling.mismatches import RECHECK_PERIOD_S
 from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
 from ktui.adapters.requests.describe_cluster import cluster_of_controller
 from ktui.adapters.requests.describe_quorum import QuorumAnswer, describe_quorum
@@ -74,7 +76,8 @@ class ControllerPoller(Poller):
         self._configured: Sequence[Address] = ()
         """Controllers by the settings of a broker, looked up only while nobody tells of any."""
         self._looked_up_at = -LOOK_UP_AGAIN_S
-        self._checked: set[Address] = set()
+        self._check_at: dict[Address, float] = {}
+        """When the cluster id of each named controller is due to be checked again."""
         self.foreign: dict[Address, str] = {}
         """Controllers that the user named and that are another cluster's, with a sentence."""
         self._last: QuorumAnswer | None = None
@@ -130,12 +133,13 @@ class ControllerPoller(Poller):
             self._tell(ControllerChanged(stamp, Controller(controller_id, None, "metadata")))
 
     async def _check_named(self) -> None:
-        """Once: whether the controllers that the user named are of the brokers' cluster."""
-        expected = self.state.expected_cluster_id
-        named = [each for each in self.state.target.bootstrap_controllers if each not in self._checked]
+        """Check that the named controllers belong to the brokers' cluster. Repeat it only for those that do not."""
+        expected, now = self.state.expected_cluster_id, time.monotonic()
+        named = [
+            each for each in self.state.target.bootstrap_controllers if self._check_at.get(each, now) <= now
+        ]
         if expected is None or not named:
             return
-        self._checked.update(named)
         for address, found in zip(named, await asyncio.gather(*map(self._cluster_of, named)), strict=True):
             if found not in (None, expected):
                 sentence = (
@@ -143,6 +147,10 @@ class ControllerPoller(Poller):
                 )
                 self.foreign[address] = sentence
                 self.state.failed("controllers", str(address), sentence)
+            elif found == expected and address in self.foreign:
+                del self.foreign[address]
+                self.state.works("controllers", str(address))
+            self._check_at[address] = now + RECHECK_PERIOD_S if address in self.foreign else inf
 
     async def _cluster_of(self, address: Address) -> str | None:
         link = self.state.controllers.link(address, Lane.READ, timeout_s=DIRECT_S, is_urgent=True)
@@ -264,6 +272,7 @@ class ControllerPoller(Poller):
         self._prefer_direct(answer)
         leader = answer.quorum.leader_id
         endpoint = self._endpoints.get(leader)
+        self.state.forget(_ADDRESS_FAULT, [str(endpoint)])  # only the leader's address is tried again
         controller = Controller(
             leader, answer.quorum.leader_epoch, "quorum", str(endpoint) if endpoint else None
         )

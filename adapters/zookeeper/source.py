@@ -246,9 +246,8 @@ class ZooKeeperSource:
         was_wrong = False
         while True:
             is_wrong = self.wrong_cluster() is not None
-            if (
-                is_wrong and not was_wrong
-            ):  # The brokers may report their id after the followers have started.
+            # The brokers may report their id after the followers have started.
+            if is_wrong and not was_wrong:
                 for task in link.following:
                     task.cancel()
             was_wrong = is_wrong

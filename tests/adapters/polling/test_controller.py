@@ -10,6 +10,7 @@ from ktui.adapters.cluster.model import Quorum
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
+    ClusterMismatch,
     ConnectFailed,
     ConnectStep,
     NoAnswer,
@@ -263,3 +264,37 @@ async def test_controllers_of_another_cluster_are_told_and_not_believed(
     assert told.reasons("controllers") == [
         "this controller is of cluster theirs, not ours: check --bootstrap-controller"
     ]
+
+
+@pytest.mark.parametrize(("then", "is_foreign"), [("ours", False), ("theirs", True), (None, True)])
+async def test_a_controller_stays_foreign_until_it_reports_our_cluster_id(
+    voices: Voices, monkeypatch: pytest.MonkeyPatch, then: str | None, is_foreign: bool
+) -> None:
+    ids = iter(["theirs", then])
+
+    async def cluster_of(link: NowhereLink) -> str | None:
+        return next(ids)
+
+    monkeypatch.setattr(module, "cluster_of_controller", cluster_of)
+    monkeypatch.setattr(module, "RECHECK_PERIOD_S", 0.0)
+    room, _ = state(bootstrap_controllers=(HERE[101],))
+    room.cluster_id = "ours"
+    voices.says = {1: answer(102, 7)}
+    question = ControllerPoller(room)
+    await question.ask()
+    assert question.foreign
+    await question.ask()
+    assert bool(question.foreign) == bool(room.troubled("controllers")) == is_foreign
+
+
+async def test_the_mismatch_at_a_leader_address_ends_when_another_controller_leads(voices: Voices) -> None:
+    room, _ = state()
+    question = ControllerPoller(room)
+    voices.says = {1: answer(102, 7), HERE[102]: ClusterMismatch(str(HERE[102]), "theirs", "ours")}
+    await question.ask()
+    await until(lambda: bool(room.troubled("controller address")))
+    await question.ask()
+    assert room.troubled("controller address") == [str(HERE[102])]
+    voices.says[1] = answer(101, 8)
+    await question.ask()
+    assert not room.troubled("controller address")
