@@ -251,7 +251,8 @@ class View(Vertical):
     def _outlook(self) -> str:
         """What is waited for."""
         if self.state.snapshot.reaches_other_cluster and self.state.snapshot.brokers_loaded:
-            return f"Showing the last known state. {self.state.key('refresh')} switches clusters, if no id is expected."
+            key = self.state.key("refresh")
+            return f"Showing stale data. {key} switches clusters, unless --expect-cluster-id is set."
         wait_s = self.state.feed.login_wait_s()
         if not wait_s:
             return "It goes on trying."

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from dataclasses import replace
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
-from ktui.adapters.cluster.model import NO_BROKER, Fault
+from ktui.adapters.cluster.model import NO_BROKER, OTHER_CLUSTER, Fault
 from ktui.adapters.connections.blocking.guard import unanswered_brokers
 from ktui.adapters.connections.blocking.slots import ClusterSlots, Unanswered
 from tests.tui.builders import NOW, kraft, small, topic, without_broker_2, zookeeper
@@ -59,6 +60,18 @@ async def test_why_no_broker_answers_any_more_is_said() -> None:
         ui.feed.error = None
         await ui.give(small())
         assert "bastion" not in ui.text
+
+
+async def test_refresh_switches_clusters_only_while_another_cluster_responds() -> None:
+    cluster = Mock(switch_to_replacement=AsyncMock())
+    async with console(small(), cluster=cluster) as ui:
+        ui.feed.error = "b1:9092 belongs to cluster B, not A"
+        await ui.give(replace(small(), faults=(Fault(*OTHER_CLUSTER, ui.feed.error, NOW, blocks=True),)))
+        assert "unless --expect-cluster-id is set." in ui.text
+        await ui.press("r")
+        await ui.give(small())
+        await ui.press("r")
+        cluster.switch_to_replacement.assert_called_once()
 
 
 async def test_a_wide_window_is_drawn_before_the_first_broker_has_come() -> None:
