@@ -35,9 +35,9 @@ from ktui.adapters.sandbox.spec import HOST, Mode, SandboxSpec
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.little_letters import DLQ
 from tests.integration.lone_node import LoneNode, lone_node
-from tests.integration.test_administration_by_keyboard import go, has
+from tests.integration.test_administration_by_keyboard import ask, go, has
 from tests.support.clients.dead_letters import connect_headers
-from tests.support.clients.independent import Librdkafka, while_it_passes
+from tests.support.clients.independent import Librdkafka, wait_until, while_it_passes
 from tests.support.live import target
 from tests.support.network.switchable_forward import SwitchableForward
 from tests.support.patience import PATIENCE_S
@@ -218,6 +218,12 @@ def is_titled(title: str, lines: list[str]) -> bool:
     return title in lines[2].lower()
 
 
+def leave_overview(terminal: Terminal) -> None:
+    """Open the topics by their key: `go` would take the frames of the wide overview for an open dialog."""
+    terminal.press("3")
+    terminal.wait_for("others", PATIENCE_S)
+
+
 def audit_log() -> list[dict[str, Any]]:
     path = Path(os.environ["XDG_STATE_HOME"], "ktui", "audit.jsonl")
     return [json.loads(line) for line in path.read_text().splitlines()] if path.exists() else []
@@ -229,7 +235,9 @@ def test_every_change_is_refused(crossed: Clusters, operation: str) -> None:
     assert code == WRONG_CLUSTER, output
     assert crossed.is_named_in(output)
     if operation == "cancel-reassignment" and crossed.b.zookeeper:
-        return  # It failed while listing the reassignments at the controller, before there was a change to audit.
+        # It fails while listing the reassignments at the controller, before there is a change to audit.
+        assert audit_log() == []
+        return
     (line,) = audit_log()
     assert (line["phase"], line["cluster_id"]) == ("refused", crossed.ids[0])
     assert crossed.is_named_in(line["detail"])
@@ -276,13 +284,14 @@ def test_metadata_sources_of_the_other_cluster_are_refused(crossed: Clusters) ->
         assert ONLY_IN_B not in output
     with Terminal(ktui("-b", crossed.a.inner, *option.split()), columns=200, keeps_bytes=True) as terminal:
         terminal.wait_for(has(crossed.ids[1]), PATIENCE_S)
-        go(terminal, "topics", "others")
+        leave_overview(terminal)
     assert ONLY_IN_B.encode() not in terminal.raw
 
 
 def test_the_console_shows_the_mismatch_and_refuses_changes(crossed: Clusters) -> None:
     with Terminal(ktui("-b", crossed.servers), columns=200, rows=45, keeps_bytes=True) as terminal:
         terminal.wait_for(has(f"wrong cluster at {crossed.a.outer}", *crossed.ids), PATIENCE_S)
+        leave_overview(terminal)
         for screen in ("brokers", "topics", "groups", "acls", "users", "quotas"):
             go(terminal, screen, partial(is_titled, screen))
         for change in ("delete orders", "delete-group billing"):
@@ -293,11 +302,29 @@ def test_the_console_shows_the_mismatch_and_refuses_changes(crossed: Clusters) -
     assert [line["phase"] for line in audit_log()] == ["refused", "refused"]
 
 
+def test_forms_that_bypass_the_change_dialog_are_refused(crossed: Clusters) -> None:
+    with Terminal(ktui("-b", crossed.servers, "--topic", "orders"), columns=200, rows=45) as terminal:
+        terminal.wait_for(has("[partitions]", f"wrong cluster at {crossed.a.outer}"), PATIENCE_S)
+        terminal.press("P")
+        ask(terminal, "Produce a record", "k")
+        wait_until(lambda: len(audit_log()) == 1, PATIENCE_S, "the refusal of the record")
+    with Terminal(ktui("-b", crossed.servers), columns=200, rows=45) as terminal:
+        terminal.wait_for(f"wrong cluster at {crossed.a.outer}", PATIENCE_S)
+        leave_overview(terminal)
+        terminal.press("n")
+        ask(terminal, "Create a topic", *"fresh")
+        terminal.wait_for("fresh was not created", PATIENCE_S)
+    assert [(line["operation"], line["phase"]) for line in audit_log()] == [
+        ("produce", "refused"),
+        ("create-topic", "refused"),
+    ]
+
+
 def test_a_console_stays_with_its_cluster_when_the_port_forward_changes(crossed: Clusters) -> None:
     crossed.uncross()
     with Terminal(ktui("-b", crossed.a.outer), columns=200, rows=45, keeps_bytes=True) as terminal:
         terminal.wait_for("live", PATIENCE_S)
-        go(terminal, "topics", "others")
+        leave_overview(terminal)
         crossed.cross()
         terminal.wait_for(has(f"{crossed.a.outer} belongs to cluster {crossed.ids[1]}"), PATIENCE_S)
         go(terminal, "delete orders", has("(refused)", "Nothing was sent"))
