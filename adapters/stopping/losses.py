@@ -62,11 +62,9 @@ class Copies:
         if not left and is_in_sync:
             return Harm(ReasonKind.OFFLINE, total == 1, behind)
         if needed is None:
-            # Where all others are in sync there is nothing to wait for, whatever the minimum is.
-            is_only_one = len(stopped) == 1 and not behind
-            if is_only_one and not is_in_sync:
-                return None
-            return Harm(ReasonKind.UNKNOWN, is_only_one, behind)
+            # With a full ISR, every min ISR allows stopping one replica: at worst it adds a warning.
+            out_of_sync = self.replicas - self.in_sync
+            return Harm(ReasonKind.UNKNOWN, len(stopped) == 1 and not out_of_sync, behind or out_of_sync)
         if len(left) < needed:
             if is_in_sync:
                 helps = behind if len(others) >= min(needed, total - 1) else _NOBODY

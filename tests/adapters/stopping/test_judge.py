@@ -64,7 +64,7 @@ def said(found: Verdict) -> tuple[str, ...]:
         ((1, 2, 3), 3, (1, 2), ("block refuses-writes 3",)),
         ((2, 3), 2, (2,), YES),
         ((1, 2, 3), None, (1, 2, 3), ("warning unknown",)),
-        ((1, 2, 3), None, (2, 3), YES),
+        ((1, 2, 3), None, (2, 3), ("block unknown 1",)),
         ((1, 2, 3), None, (1, 2), ("block unknown 3",)),
         ((1, 2, 3, 4, 5), 3, (1, 2, 3), ("block refuses-writes 4 5",)),
     ],

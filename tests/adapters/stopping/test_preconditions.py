@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection
 from dataclasses import replace
+from itertools import combinations, product
 
 import pytest
 
@@ -112,3 +113,20 @@ def test_reassignments_must_be_known_only_for_a_broker_with_an_out_of_sync_repli
     assert not verdict(snapshot).may_stop
     assert verdict(snapshot).unverified == ("reassignments",)
     assert verdict(snapshot, 2).may_stop
+
+
+@pytest.mark.parametrize("nodes", [(1,), (1, 2)])
+@pytest.mark.parametrize("factor", [1, 2, 3, 4])
+def test_a_yes_without_min_isr_holds_for_every_min_isr(factor: int, nodes: tuple[int, ...]) -> None:
+    """Any partition that the real value would put in a warning must be in a warning too."""
+    replicas, brokers = range(1, factor + 1), tuple(map(broker, range(1, 5)))
+    isrs = [isr for size in replicas for isr in combinations(replicas, size)]
+    for isr, min_isr, is_strict, margin in product(isrs, range(1, 6), (False, True), (0, 1)):
+        unread, read = (
+            kraft([orders(replicas, isr, value, strict=is_strict)], brokers=brokers)
+            for value in (None, min_isr)
+        )
+        blind, informed = (verdict(each, nodes=nodes, margin=margin) for each in (unread, read))
+        if blind.may_stop:
+            assert informed.may_stop, (isr, min_isr)
+            assert blind.warnings or not informed.warnings, (isr, min_isr)
