@@ -108,8 +108,11 @@ async def _judged(
             _check_exist(cluster.newest(), ids)
             if any(reason.is_permanent for reason in found.blocks) or not wait.goes_on(waiting(found)):
                 return found
-        elif not (snapshot := await cluster.snapshot()).is_partial:
-            return found
+            continue
+        was_partial, snapshot = snapshot.is_partial, await cluster.snapshot()
+        if not snapshot.is_partial:
+            if not was_partial:  # otherwise the yes may predate what was read last
+                return found
         elif not wait.goes_on("not all of the cluster could be read"):
             tell_faults(snapshot.faults)
             return with_blocks(found, unverified(Unseen.METADATA))

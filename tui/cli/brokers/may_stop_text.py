@@ -92,7 +92,7 @@ def _name(verdict: Verdict) -> str:
 
 
 def _answer(verdict: Verdict) -> str:
-    if verdict.is_away:
+    if verdict.may_stop and verdict.is_away:
         return "yes, it is away already"
     if verdict.may_stop and verdict.is_active and verdict.role is Role.BROKER:
         return "yes, but last: it is the active controller"

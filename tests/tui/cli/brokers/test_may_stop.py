@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD, ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD, BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.common.errors import (
     AdapterError,
     BadSettings,
@@ -26,7 +26,7 @@ from ktui.adapters.stopping import ask
 from ktui.tui.cli.brokers import may_stop as command
 from tests.adapters.requests.metadata.answers import P, T
 from tests.adapters.stopping.living_brokers import LivingBrokers
-from tests.tui.builders import NOW, kraft, partition, topic
+from tests.tui.builders import NOW, broker, kraft, partition, topic
 
 AUDIT = T("audit", (P(0, 3, replicas=(3,), isr=(3,)),), id=None)
 WELL = (T("orders", (P(0), P(1)), id=None), AUDIT)
@@ -201,6 +201,32 @@ async def test_who_could_not_look_says_neither_yes_nor_no(
 
     monkeypatch.setattr(cluster, "snapshot", refused)
     assert await may_stop() == 2
+
+
+async def test_a_yes_from_incomplete_metadata_is_checked_again(
+    cluster: Cluster, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The list of reassignments arrives only after the first two checks."""
+    cluster.brokers.topics = dict.fromkeys((1, 2, 3), SHORT)
+    early = [replace(cluster.known, is_partial=True)]
+
+    async def snapshot() -> ClusterSnapshot:
+        if early:
+            return early.pop()
+        cluster.known = kraft([topic("orders", 2, id=None, moving=(0,))])
+        return cluster.known
+
+    monkeypatch.setattr(cluster, "snapshot", snapshot)
+    assert await may_stop(3) == 1
+
+
+async def test_a_missing_broker_gets_no_yes_from_incomplete_metadata(
+    cluster: Cluster, capsys: pytest.CaptureFixture[str]
+) -> None:
+    brokers = (broker(1, BrokerState.MISSING), broker(2), broker(3))
+    cluster.known = replace(cluster.known, brokers=brokers, is_partial=True)
+    assert await may_stop(1) == 2
+    assert capsys.readouterr().out.startswith("broker 1: unknown\n")
 
 
 @pytest.mark.parametrize("place", [HIDDEN, NONE_TOLD])
