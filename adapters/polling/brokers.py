@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import random
+import time
 from collections.abc import Callable, Collection
 from functools import partial
 from typing import Final
@@ -30,6 +31,8 @@ ASKED_AT_ONCE: Final = 8
 """Brokers that are asked together when the one that was asked did not answer."""
 PROBE_S: Final = 0.8
 """Time in which a fenced broker must answer not to be called missing."""
+FENCED_WITHIN_S: Final = 30.0
+"""A restored quorum fences a dead broker within this time (`broker.session.timeout.ms` is 9 s by default)."""
 
 
 class BrokersPoller(Poller):
@@ -45,6 +48,7 @@ class BrokersPoller(Poller):
         self._answering: dict[int, bool] = {}
         self._dead: frozenset[int] = frozenset()
         """Brokers that refuse connections but are still listed as active, because no controller can fence them."""
+        self._no_quorum_at = 0.0
         self._is_in_doubt = False
         """Whether the broker that was asked last did not answer."""
         self.last_error: AdapterError | None = None
@@ -84,8 +88,13 @@ class BrokersPoller(Poller):
         """Probe the active brokers while the quorum is lost. With combined nodes, a dead broker is the usual cause.
 
         After the quorum is back, a dead broker stays listed until its session expires, so it is probed further.
+        One that is still listed after that is alive, and only unreachable from here.
         """
         has_no_quorum = self.state.has_no_quorum and self.state.mode is Mode.KRAFT
+        if has_no_quorum:
+            self._no_quorum_at = time.monotonic()
+        elif time.monotonic() - self._no_quorum_at > FENCED_WITHIN_S:
+            return frozenset()
         suspects = list(active if has_no_quorum else self._dead.intersection(active))
         errors = await asyncio.gather(*map(self._probe, suspects))
         if has_no_quorum and None not in errors:

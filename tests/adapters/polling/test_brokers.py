@@ -112,3 +112,26 @@ async def test_a_broker_that_refuses_connections_is_missing_when_no_controller_c
     is_restarted = True
     await poller.ask()
     assert shared.up == [1, 2, 3]
+
+
+async def test_a_broker_that_the_restored_quorum_does_not_fence_is_up_again(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """Broker 2 is alive, but its advertised address refuses our connections, as with a missing port-forward."""
+
+    async def describe(_: NowhereLink) -> ClusterDescription:
+        return ClusterDescription("c", THREE, tells_fenced=True)
+
+    async def versions(link: NowhereLink) -> None:
+        if link.node == 2:
+            raise ConnectFailed("host2:9092", ConnectStep.CONNECT, "connection refused")
+
+    monkeypatch.setattr(module, "describe_cluster", describe)
+    monkeypatch.setattr(module, "api_versions", versions)
+    monkeypatch.setattr(module, "FENCED_WITHIN_S", -1)
+    shared, _ = state()
+    poller = BrokersPoller(shared, lambda were_known: None)
+    for has_no_quorum, up in ((True, [1, 3]), (False, [1, 2, 3])):
+        shared.has_no_quorum = has_no_quorum
+        await poller.ask()
+        assert shared.up == up
