@@ -148,7 +148,7 @@ async def _check_topic_configs(link: Link, names: Sequence[str]) -> Blocks:
         if configs:
             return VERIFIED
         failure = next(iter(refusals.values()), None)
-    detail = f"topic configs could not be read ({failure or 'empty response'}); {_USE_ZOOKEEPER}"
+    detail = f"{failure or 'DescribeConfigs returned no topic'}; {_USE_ZOOKEEPER}"
     return unverified(Unseen.ZOOKEEPER, detail, is_permanent=isinstance(failure, _PERMANENT))
 
 

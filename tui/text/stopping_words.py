@@ -105,7 +105,7 @@ def _unknown(reason: Reason) -> str:
 
 _UNVERIFIED: Final = {
     Unseen.TOPICS: "there may be topics that you cannot describe",
-    Unseen.ZOOKEEPER: "ZooKeeper may be down",
+    Unseen.ZOOKEEPER: "ZooKeeper could not be checked",
     Unseen.REPLICAS: "replicas and ISRs are unknown",
     Unseen.REASSIGNMENTS: "a reassignment to this broker may be in progress",
     Unseen.METADATA: "not all of the cluster could be read",
