@@ -233,7 +233,7 @@ def word_unit(arguments: list[str]) -> None:
 
 
 def word_test_all(arguments: list[str]) -> None:
-    """all tests, also those on many versions and variants of servers"""
+    """all tests, on many versions and variants of servers too; --shard NAME runs one part"""
     become_module("pytest", *TWO_AT_A_TIME, "-m", "not bench", *arguments)
 
 

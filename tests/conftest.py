@@ -16,10 +16,11 @@ import pytest
 from xdist.scheduler import LoadScopeScheduling
 
 from ktui.adapters.common.garbage import collect_in_short_steps
+from tests.support import patience
 from tests.support.parsed_styles import parse_styles_once
 from tests.support.quiet_loop import look_instead_of_sleeping
 
-pytest_plugins = ["pytester", "tests.support.figures", "tests.support.thorough"]
+pytest_plugins = ["pytester", "tests.support.figures", "tests.support.shards", "tests.support.thorough"]
 
 REAL_SERVERS = ("integration", "matrix", "bench")
 REAL_SERVERS_TIMEOUT_S = 1800
@@ -88,6 +89,12 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
         if needs_servers(item) and not item.get_closest_marker("timeout"):
             item.add_marker(pytest.mark.timeout(REAL_SERVERS_TIMEOUT_S))
     items.sort(key=lambda item: ROUNDS.index(round_of(item)))
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_setup(item: pytest.Item) -> None:
+    """Choose how long waits may take, before fixtures of any scope start servers."""
+    patience.uses_servers = needs_servers(item)
 
 
 @pytest.hookimpl(wrapper=True)

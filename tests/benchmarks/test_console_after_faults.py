@@ -12,7 +12,7 @@ from tests.benchmarks.process_costs import resident_mb
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.big_cluster import FIRST_MADE_UP, BigCluster
 from tests.support.figures import Report
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = [pytest.mark.bench, pytest.mark.kraft, pytest.mark.timeout(3600)]
@@ -58,9 +58,9 @@ def test_dead_connections_leave_nothing(report: Report, tmp_path: Path) -> None:
             terminal.wait_for("● OK")
             for number in range(1, KILLED + 1):
                 sandbox.fault(Fault.KILL, "broker-3")
-                wait_until(lambda: len(client.brokers()) == 2, PATIENCE_S, "it is gone")
+                wait_until(lambda: len(client.brokers()) == 2, SERVER_PATIENCE_S, "it is gone")
                 sandbox.fault(Fault.RESTART, "broker-3")
-                wait_until(lambda: len(client.brokers()) == 3, PATIENCE_S, "it is back")
+                wait_until(lambda: len(client.brokers()) == 3, SERVER_PATIENCE_S, "it is back")
                 if number % (KILLED // 3) == 0:
                     held_mb.append(resident_mb(terminal.pid))
                     report(f"resident after a real broker was killed {number} times", f"{held_mb[-1]:.0f} MB")
@@ -73,6 +73,6 @@ def _fault(cluster: BigCluster, client: Librdkafka, first: int) -> None:
     """Some brokers are silent until the cluster has done without them, and come back."""
     assert cluster.made_up is not None
     cluster.made_up.silent = {FIRST_MADE_UP + (first + number) % BROKERS for number in range(AT_ONCE)}
-    wait_until(lambda: len(client.brokers()) <= 1 + BROKERS - AT_ONCE, PATIENCE_S, "they are fenced")
+    wait_until(lambda: len(client.brokers()) <= 1 + BROKERS - AT_ONCE, SERVER_PATIENCE_S, "they are fenced")
     cluster.made_up.silent = set()
-    wait_until(lambda: len(client.brokers()) == 1 + BROKERS, PATIENCE_S, "they are back")
+    wait_until(lambda: len(client.brokers()) == 1 + BROKERS, SERVER_PATIENCE_S, "they are back")

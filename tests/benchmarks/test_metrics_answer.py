@@ -29,7 +29,7 @@ from tests.integration.test_watch_metrics import commit
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.writers import fill
 from tests.support.figures import Report
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.watch_process import HOST, WatchProcess, fetch
 from tests.tui.builders import large
 from tests.tui.made_up_groups import detail, listed, part, view
@@ -87,7 +87,7 @@ def crowded(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sandbox]:
                 [ConsumerGroupTopicPartitions(f"group-{first + number}", places)] for number in range(100)
             )
             for done in [done for one in some for done in admin.alter_consumer_group_offsets(one).values()]:
-                done.result(PATIENCE_S)
+                done.result(SERVER_PATIENCE_S)
         yield sandbox
     finally:
         sandbox.down(deletes_data=True)
@@ -105,7 +105,7 @@ def test_groups_of_a_real_broker(crowded: Sandbox, tmp_path: Path, report: Repor
             counts = page.count(f'topic="orders"}} {3 * PARTITIONS}\n'), page.count("_max_lag_seconds{")
             return counts == ((2 if each else 4) * GROUPS, GROUPS)
 
-        report(f"{what}: all are there", f"{wait_until(are_all_there, 5 * PATIENCE_S, what):.0f} s")
+        report(f"{what}: all are there", f"{wait_until(are_all_there, 5 * SERVER_PATIENCE_S, what):.0f} s")
         share = core_share(watch.pid, 2 * ANSWERS * PAUSE_S)
         report(f"{what}: the watcher", f"{share:.0f} % of a core, {resident_mb(watch.pid):.0f} MB")
         measure(watch.port, what, report, PAUSE_S)

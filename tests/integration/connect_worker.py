@@ -16,7 +16,7 @@ from ktui.adapters.sandbox.connect.practice import TOPIC
 from ktui.adapters.sandbox.spec import Mode, SandboxSpec
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 
 @dataclass
@@ -54,7 +54,7 @@ class WithConnect:
         return [status["connector"]["state"], *(task["state"] for task in status["tasks"])]
 
     def wait_for(self, name: str, *states: str) -> None:
-        wait_until(lambda: self.states(name) == list(states), PATIENCE_S, f"{name} is {states}")
+        wait_until(lambda: self.states(name) == list(states), SERVER_PATIENCE_S, f"{name} is {states}")
 
     def fail_connector(self, name: str) -> None:
         """One whose configuration has become wrong since it was checked: it fails itself, not only its tasks."""
@@ -90,4 +90,4 @@ class WithConnect:
             told = self.ask("/connectors?expand=status").values()
             return {task["worker_id"] for each in told for task in each["status"]["tasks"]}
 
-        wait_until(lambda: len(workers()) > 1, PATIENCE_S, "two workers share the tasks")
+        wait_until(lambda: len(workers()) > 1, SERVER_PATIENCE_S, "two workers share the tasks")

@@ -22,10 +22,10 @@ from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka, wait_until, while_it_passes
 from tests.support.live import target
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 ROOT: Final = Path(__file__).resolve().parents[2]
-WITHIN_S: Final = PATIENCE_S
+WITHIN_S: Final = SERVER_PATIENCE_S
 
 
 @dataclass
@@ -52,7 +52,7 @@ class Real:
             input=typed,
             capture_output=True,
             text=True,
-            timeout=2 * PATIENCE_S,
+            timeout=2 * SERVER_PATIENCE_S,
             check=False,
         )
 
@@ -75,7 +75,7 @@ class Real:
         return [json.loads(line) for line in path.read_text().splitlines()]
 
     @asynccontextmanager
-    async def operator(self, *, wait_s: float = PATIENCE_S, **given: Any) -> AsyncIterator[Operator]:
+    async def operator(self, *, wait_s: float = SERVER_PATIENCE_S, **given: Any) -> AsyncIterator[Operator]:
         """In this process, with what the target says besides."""
         of = replace(target(self.cluster.bootstrap_servers), **given)
         async with open_cluster(of) as cluster:
@@ -97,7 +97,7 @@ class Real:
         for _ in range(records):
             producer.produce(topic, b"x" * size, partition=partition)
             producer.poll(0)
-        assert producer.flush(PATIENCE_S) == 0
+        assert producer.flush(SERVER_PATIENCE_S) == 0
 
     @contextmanager
     def consumer(self) -> Iterator[Consumer]:
@@ -112,7 +112,7 @@ class Real:
         """First and end offset."""
         with self.consumer() as consumer:
             found: tuple[int, int] = consumer.get_watermark_offsets(
-                TopicPartition(topic, partition), PATIENCE_S
+                TopicPartition(topic, partition), SERVER_PATIENCE_S
             )
             return found
 

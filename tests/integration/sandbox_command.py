@@ -9,9 +9,9 @@ import time
 from collections.abc import Callable
 from typing import Final
 
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
-WAIT_S: Final = PATIENCE_S
+WAIT_S: Final = SERVER_PATIENCE_S
 
 
 def environment(**changed: str) -> dict[str, str]:

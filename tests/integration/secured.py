@@ -21,7 +21,7 @@ from ktui.adapters.sandbox.spec import Mode, SandboxSpec, Security
 from ktui.adapters.sandbox.state import SandboxState, load_state
 from tests.integration.real import ROOT
 from tests.support.clients.independent import Librdkafka
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 PLAINTEXT: Final = "PLAINTEXT"
 
@@ -102,7 +102,7 @@ class Secured:
             input=typed,
             capture_output=True,
             text=True,
-            timeout=PATIENCE_S,
+            timeout=SERVER_PATIENCE_S,
             check=False,
         )
 

@@ -12,7 +12,7 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.groups.judgement import PATIENCE_S as STANDS_S
+from ktui.adapters.groups.judgement import SERVER_PATIENCE_S as STANDS_S
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until
@@ -20,7 +20,7 @@ from tests.support.clients.readers import KINDS, Habit
 from tests.support.clients.sick_groups import SickGroups
 from tests.support.figures import Report
 from tests.support.network.strangers import closed_port
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.tui.clusters.test_known import TYPED_PASSWORD, profile
 
@@ -114,7 +114,7 @@ def test_three_incidents_are_told_in_their_order_without_a_key(
         for count in (10, 20):
             groups.fill(group, {0: 10})
             wait_until(
-                lambda count=count: groups.committed(group, 0) == count, PATIENCE_S, "it has committed"
+                lambda count=count: groups.committed(group, 0) == count, SERVER_PATIENCE_S, "it has committed"
             )
         terminals = [stack.enter_context(Terminal(ktui(), columns=w, rows=h, env=env)) for w, h in SIZES]
 

@@ -16,7 +16,7 @@ from ktui.adapters.sandbox.spec import Mode
 from tests.integration.rights import PRINCIPAL
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 TOPIC, OTHER, GROUP, TRANSACTIONS = "sales", "salaries", "reports", "till"
@@ -49,17 +49,17 @@ def refusal(secured: Secured, topic: str) -> int | None:
 
     producer = Producer(login(secured))
     producer.produce(topic, b"by nobody", partition=0, on_delivery=delivered)
-    assert producer.flush(PATIENCE_S) == 0
+    assert producer.flush(SERVER_PATIENCE_S) == 0
     (error,) = told
     return None if error is None else error.code()
 
 
 def write(secured: Secured, value: bytes) -> None:
     producer = Producer({**login(secured), "transactional.id": TRANSACTIONS})
-    producer.init_transactions(PATIENCE_S)
+    producer.init_transactions(SERVER_PATIENCE_S)
     producer.begin_transaction()
     producer.produce(TOPIC, value)
-    producer.commit_transaction(PATIENCE_S)
+    producer.commit_transaction(SERVER_PATIENCE_S)
 
 
 def read(secured: Secured) -> bytes:
@@ -67,7 +67,7 @@ def read(secured: Secured) -> bytes:
     consumer = Consumer({**login(secured), **settings})
     try:
         consumer.subscribe([TOPIC])
-        message = consumer.poll(PATIENCE_S)
+        message = consumer.poll(SERVER_PATIENCE_S)
         assert message is not None
         if (error := message.error()) is not None:
             raise KafkaException(error)
@@ -91,7 +91,7 @@ def test_it_reads_and_writes_and_does_nothing_else(secured: Secured) -> None:
     assert (
         secured.done(PLAINTEXT, None, "acl", "delete", *RULES, "--confirm", PRINCIPAL) == "Deleted 7 rules.\n"
     )
-    wait_until(lambda: refusal(secured, TOPIC) == denied, PATIENCE_S, "it may not write any more")
+    wait_until(lambda: refusal(secured, TOPIC) == denied, SERVER_PATIENCE_S, "it may not write any more")
 
 
 @pytest.mark.parametrize(
@@ -121,4 +121,4 @@ def test_acl_check_agrees_with_the_broker_on_cidr_hosts(
     operations = json.loads(secured.done(PLAINTEXT, None, *check))["operations"]
     assert next(each["allowed"] for each in operations if each["operation"] == "Write") is expected
     wanted = None if expected else KafkaError.TOPIC_AUTHORIZATION_FAILED
-    wait_until(lambda: refusal(secured, topic) == wanted, PATIENCE_S, "the broker agrees")
+    wait_until(lambda: refusal(secured, topic) == wanted, SERVER_PATIENCE_S, "the broker agrees")

@@ -43,7 +43,7 @@ from tests.support.clients.independent import (
     quorum_leader,
     wait_until,
 )
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 TIMEOUT_S = 30.0
 PAUSE_S = 0.05
@@ -97,7 +97,7 @@ async def named(link: Link, *names: str, operations: bool = False) -> NamedMetad
 
 
 async def until_there(link: Link, name: str) -> TopicState:
-    async with asyncio.timeout(PATIENCE_S):
+    async with asyncio.timeout(SERVER_PATIENCE_S):
         while True:
             told = await named(link, name)
             if told.topics and all(row.leader >= 0 for row in partitions(told.topics[0].table)):
@@ -107,7 +107,7 @@ async def until_there(link: Link, name: str) -> TopicState:
 
 async def until_equal(ask: Callable[[], Awaitable[T]], witness: Callable[[], T]) -> None:
     """What happens to a cluster by itself reaches one of the two a moment later."""
-    until = time.monotonic() + PATIENCE_S
+    until = time.monotonic() + SERVER_PATIENCE_S
     while (told := await ask()) != (seen := witness()) and time.monotonic() < until:
         pass
     assert told == seen
@@ -116,7 +116,7 @@ async def until_equal(ask: Callable[[], Awaitable[T]], witness: Callable[[], T])
 async def until_told(pool: BrokerPool, decoder: MetadataDecoder, name: str) -> set[str]:
     """What whole answers tell as changed or removed until this topic is among it."""
     told: set[str] = set()
-    async with asyncio.timeout(PATIENCE_S):
+    async with asyncio.timeout(SERVER_PATIENCE_S):
         while name not in told:
             answer = await whole(pool, decoder)
             told |= {state.name for state in answer.changed} | set(answer.removed)
@@ -161,7 +161,7 @@ async def test_repeated_answers_tell_only_what_changed(
 ) -> None:
     decoder, other = MetadataDecoder(), f"{topic}-2"
     assert topic in {state.name for state in (await whole(pool, decoder)).changed}
-    async with asyncio.timeout(PATIENCE_S):
+    async with asyncio.timeout(SERVER_PATIENCE_S):
         while (await whole(pool, decoder)).changed:
             pass
     client = Librdkafka(cluster.bootstrap_servers)
@@ -320,7 +320,7 @@ async def test_creation_and_deletion(cluster: Sandbox, pool: BrokerPool) -> None
     assert wide[f"{name}-2"].message
     (gone,) = (await delete_topics(link, [OldTopic(name, made.topic_id)], timeout_s=TIMEOUT_S)).values()
     assert gone.code == 0
-    wait_until(lambda: not client.topic(name), PATIENCE_S, f"{name} is gone")
+    wait_until(lambda: not client.topic(name), SERVER_PATIENCE_S, f"{name} is gone")
     (twice,) = (await delete_topics(link, [OldTopic(name, made.topic_id)], timeout_s=TIMEOUT_S)).values()
     assert twice.code_name in ("UNKNOWN_TOPIC_ID", "UNKNOWN_TOPIC_OR_PARTITION")
 

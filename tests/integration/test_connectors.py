@@ -15,7 +15,7 @@ from ktui.adapters.sandbox.connect.practice import FAILING_SINK, SINK, SOURCE, T
 from ktui.adapters.sandbox.spec import Fault
 from tests.integration.connect_worker import WithConnect
 from tests.support.figures import Report
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.watch import Watch
 
@@ -85,7 +85,7 @@ def test_a_state_is_on_the_screen_soon_after_the_worker_tells_it(
     for action, state in (("pause", "paused"), ("resume", "running")) * 3:
         with Watch({"worker": lambda: connect.states(SINK)}) as watch:
             connect.ask(f"/connectors/{SINK}/{action}", method="PUT")
-            told = watch.first(lambda states, state=state: states[:1] == [state.upper()], PATIENCE_S)
+            told = watch.first(lambda states, state=state: states[:1] == [state.upper()], SERVER_PATIENCE_S)
             took.append(console.wait_for(row(SINK, state), since=told.at))
     shown = ", ".join(f"{each:.2f} s" for each in took)
     report("a connector's state on the screen, after the worker's own answer", shown, f"under {SHOWN_S} s")

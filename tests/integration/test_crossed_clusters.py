@@ -40,7 +40,7 @@ from tests.support.clients.dead_letters import connect_headers
 from tests.support.clients.independent import Librdkafka, wait_until, while_it_passes
 from tests.support.live import target
 from tests.support.network.switchable_forward import SwitchableForward
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
@@ -131,9 +131,9 @@ def fill(servers: str, value: str, *more: str) -> None:
         for number in range(8):
             headers = connect_headers("orders", 0, number, "DataException", value)
             producer.produce(topic, value.encode(), headers=list(headers))
-    assert producer.flush(PATIENCE_S) == 0
+    assert producer.flush(SERVER_PATIENCE_S) == 0
     Producer({"bootstrap.servers": servers, "transactional.id": "starts-the-coordinator"}).init_transactions(
-        PATIENCE_S
+        SERVER_PATIENCE_S
     )
     for group in ("billing", *more):
         with contextlib.closing(Consumer({"bootstrap.servers": servers, "group.id": group})) as consumer:
@@ -144,10 +144,10 @@ def fill(servers: str, value: str, *more: str) -> None:
 def contents(servers: str) -> Mapping[str, object]:
     """Read a cluster with librdkafka, which has no request for quotas."""
     admin, client = admin_of(servers), Librdkafka(servers)
-    topics = sorted(admin.list_topics(timeout=PATIENCE_S).topics)
+    topics = sorted(admin.list_topics(timeout=SERVER_PATIENCE_S).topics)
     with contextlib.closing(Consumer({"bootstrap.servers": servers, "group.id": "witness"})) as consumer:
         own = [name for name in topics if not name.startswith("__")]
-        ends = [consumer.get_watermark_offsets(TopicPartition(name, 0), PATIENCE_S) for name in own]
+        ends = [consumer.get_watermark_offsets(TopicPartition(name, 0), SERVER_PATIENCE_S) for name in own]
     offsets = admin.list_consumer_group_offsets([ConsumerGroupTopicPartitions("billing")])["billing"].result()
     every_acl = AclBindingFilter(
         ResourceType.ANY, None, Pattern.ANY, None, None, AclOperation.ANY, AclPermissionType.ANY
@@ -186,7 +186,8 @@ def clusters(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFa
         fill(a.inner, "in-a")
         fill(b.bootstrap_servers, ONLY_IN_B, ONLY_IN_B)
         id_a, id_b = (
-            admin_of(at).list_topics(timeout=PATIENCE_S).cluster_id for at in (a.inner, b.bootstrap_servers)
+            admin_of(at).list_topics(timeout=SERVER_PATIENCE_S).cluster_id
+            for at in (a.inner, b.bootstrap_servers)
         )
         yield Clusters(a, b, forward, (str(id_a), str(id_b)))
 
@@ -209,7 +210,7 @@ def crossed(clusters: Clusters, tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
 def run(command: str) -> tuple[int, str]:
     words = ktui(*shlex.split(command))
     done = subprocess.run(
-        words, input="record\n", capture_output=True, text=True, timeout=PATIENCE_S, check=False
+        words, input="record\n", capture_output=True, text=True, timeout=SERVER_PATIENCE_S, check=False
     )
     return done.returncode, done.stdout + done.stderr
 
@@ -221,7 +222,7 @@ def is_titled(title: str, lines: list[str]) -> bool:
 def leave_overview(terminal: Terminal) -> None:
     """Open the topics by their key: `go` would take the frames of the wide overview for an open dialog."""
     terminal.press("3")
-    terminal.wait_for("others", PATIENCE_S)
+    terminal.wait_for("others", SERVER_PATIENCE_S)
 
 
 def audit_log() -> list[dict[str, Any]]:
@@ -283,14 +284,14 @@ def test_metadata_sources_of_the_other_cluster_are_refused(crossed: Clusters) ->
         assert all(cluster_id in output for cluster_id in crossed.ids), output
         assert ONLY_IN_B not in output
     with Terminal(ktui("-b", crossed.a.inner, *option.split()), columns=200, keeps_bytes=True) as terminal:
-        terminal.wait_for(has(crossed.ids[1]), PATIENCE_S)
+        terminal.wait_for(has(crossed.ids[1]), SERVER_PATIENCE_S)
         leave_overview(terminal)
     assert ONLY_IN_B.encode() not in terminal.raw
 
 
 def test_the_console_shows_the_mismatch_and_refuses_changes(crossed: Clusters) -> None:
     with Terminal(ktui("-b", crossed.servers), columns=200, rows=45, keeps_bytes=True) as terminal:
-        terminal.wait_for(has(f"wrong cluster at {crossed.a.outer}", *crossed.ids), PATIENCE_S)
+        terminal.wait_for(has(f"wrong cluster at {crossed.a.outer}", *crossed.ids), SERVER_PATIENCE_S)
         leave_overview(terminal)
         for screen in ("brokers", "topics", "groups", "acls", "users", "quotas"):
             go(terminal, screen, partial(is_titled, screen))
@@ -304,16 +305,16 @@ def test_the_console_shows_the_mismatch_and_refuses_changes(crossed: Clusters) -
 
 def test_forms_that_bypass_the_change_dialog_are_refused(crossed: Clusters) -> None:
     with Terminal(ktui("-b", crossed.servers, "--topic", "orders"), columns=200, rows=45) as terminal:
-        terminal.wait_for(has("[partitions]", f"wrong cluster at {crossed.a.outer}"), PATIENCE_S)
+        terminal.wait_for(has("[partitions]", f"wrong cluster at {crossed.a.outer}"), SERVER_PATIENCE_S)
         terminal.press("P")
         ask(terminal, "Produce a record", "k")
-        wait_until(lambda: len(audit_log()) == 1, PATIENCE_S, "the refusal of the record")
+        wait_until(lambda: len(audit_log()) == 1, SERVER_PATIENCE_S, "the refusal of the record")
     with Terminal(ktui("-b", crossed.servers), columns=200, rows=45) as terminal:
-        terminal.wait_for(f"wrong cluster at {crossed.a.outer}", PATIENCE_S)
+        terminal.wait_for(f"wrong cluster at {crossed.a.outer}", SERVER_PATIENCE_S)
         leave_overview(terminal)
         terminal.press("n")
         ask(terminal, "Create a topic", *"fresh")
-        terminal.wait_for("fresh was not created", PATIENCE_S)
+        terminal.wait_for("fresh was not created", SERVER_PATIENCE_S)
     assert [(line["operation"], line["phase"]) for line in audit_log()] == [
         ("produce", "refused"),
         ("create-topic", "refused"),
@@ -323,14 +324,14 @@ def test_forms_that_bypass_the_change_dialog_are_refused(crossed: Clusters) -> N
 def test_a_console_stays_with_its_cluster_when_the_port_forward_changes(crossed: Clusters) -> None:
     crossed.uncross()
     with Terminal(ktui("-b", crossed.a.outer), columns=200, rows=45, keeps_bytes=True) as terminal:
-        terminal.wait_for("live", PATIENCE_S)
+        terminal.wait_for("live", SERVER_PATIENCE_S)
         leave_overview(terminal)
         crossed.cross()
-        terminal.wait_for(has(f"{crossed.a.outer} belongs to cluster {crossed.ids[1]}"), PATIENCE_S)
+        terminal.wait_for(has(f"{crossed.a.outer} belongs to cluster {crossed.ids[1]}"), SERVER_PATIENCE_S)
         go(terminal, "delete orders", has("(refused)", "Nothing was sent"))
         terminal.press("escape")
         crossed.uncross()
-        terminal.wait_gone(crossed.ids[1], PATIENCE_S)
+        terminal.wait_gone(crossed.ids[1], SERVER_PATIENCE_S)
     assert ONLY_IN_B.encode() not in terminal.raw
 
 

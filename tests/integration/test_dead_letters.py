@@ -28,7 +28,7 @@ from tests.support.clients.dead_letters import (
     write,
 )
 from tests.support.clients.independent import wait_until, while_it_passes
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.killed_in_batch import STEPS
 from tests.support.programs.terminal import Terminal, ktui
 
@@ -134,11 +134,13 @@ def test_killed_at_each_step_of_a_batch_every_letter_is_seen_once(real: Real, ne
             servers,
         ]
         ran = subprocess.run(
-            program, env=real.env, cwd=ROOT, capture_output=True, timeout=PATIENCE_S, check=False
+            program, env=real.env, cwd=ROOT, capture_output=True, timeout=SERVER_PATIENCE_S, check=False
         )
         assert ran.returncode == -signal.SIGKILL, ran.stderr
     assert "Sent 700 dead letters" in real.done(*words)
-    wait_until(lambda: len(read_all(servers, target)) >= len(due), PATIENCE_S, "the last commit is seen")
+    wait_until(
+        lambda: len(read_all(servers, target)) >= len(due), SERVER_PATIENCE_S, "the last commit is seen"
+    )
     assert Counter(read_all(servers, target)) == Counter(due)
     assert len(read_all(servers, target, "read_uncommitted")) == len(due) + 2 * 200
 
@@ -157,13 +159,15 @@ def test_ten_thousand_are_sent_back_once_with_five_kills_in_between(real: Real, 
     for goal in range(1_000, 8_000, 1_500):
         with subprocess.Popen([sys.executable, "-m", "ktui", *words, "-b", servers], env=real.env) as sender:
             try:
-                wait_until(lambda goal=goal: noted() >= goal, PATIENCE_S, f"{goal} are sent")
+                wait_until(lambda goal=goal: noted() >= goal, SERVER_PATIENCE_S, f"{goal} are sent")
                 time.sleep(chance.uniform(0, 0.25))  # anywhere in the next batch
             finally:
                 sender.kill()
         assert sender.returncode == -signal.SIGKILL
     real.done(*words)
-    wait_until(lambda: len(read_all(servers, target)) >= len(due), PATIENCE_S, "the last commit is seen")
+    wait_until(
+        lambda: len(read_all(servers, target)) >= len(due), SERVER_PATIENCE_S, "the last commit is seen"
+    )
     assert Counter(read_all(servers, target)) == Counter(due)
     assert "all 10,000 were sent back before" in real.refused(0, *words)
     causes = json.loads(real.done("dlq", "causes", dlq, "--json"))["causes"]
@@ -185,7 +189,7 @@ def test_in_a_topic_that_has_grown_the_key_decides(real: Real, new_topic: NewTop
     real.done("topic", "alter", target, "--partitions", "5")
     ran = real.ktui("dlq", "send-back", dlq, "--wait", "0", "--execute")
     assert f"{target} has 5 partitions now" in ran.stderr
-    wait_until(lambda: len(read_all(servers, target)) == 80, PATIENCE_S, "the commit is seen")
+    wait_until(lambda: len(read_all(servers, target)) == 80, SERVER_PATIENCE_S, "the commit is seen")
     again = {one.key: one.partition for one in read_all(servers, target) if one.value == b"again"}
     assert again == {one.key: one.partition for one in read_all(servers, like)}
 
@@ -204,22 +208,24 @@ def test_by_keyboard_from_the_topic_to_sent_back_and_stopped(real: Real, new_top
         (one._replace(topic=dlq, headers=headers) for one, headers in zip(records, told, strict=True)),
     )
     with Terminal(ktui("-b", servers, "--topic", dlq), columns=110, rows=34, env=real.env) as terminal:
-        terminal.wait_for("dead letters, written by Spring Kafka", PATIENCE_S)
+        terminal.wait_for("dead letters, written by Spring Kafka", SERVER_PATIENCE_S)
         terminal.press("Q")
         for words in ("3,000 dead letters of 1 cause", "no customer #", f"Original  {target}-0 at 2,999"):
-            terminal.wait_for(words, PATIENCE_S)
-        terminal.wait_for(lambda lines: any(line.count('"order": 2999') == 2 for line in lines), PATIENCE_S)
+            terminal.wait_for(words, SERVER_PATIENCE_S)
+        terminal.wait_for(
+            lambda lines: any(line.count('"order": 2999') == 2 for line in lines), SERVER_PATIENCE_S
+        )
         terminal.press("K")
-        terminal.wait_for("How many", PATIENCE_S)
+        terminal.wait_for("How many", SERVER_PATIENCE_S)
         terminal.press("ctrl+s")
-        terminal.wait_for("Sends 3,000 dead letters", PATIENCE_S)
+        terminal.wait_for("Sends 3,000 dead letters", SERVER_PATIENCE_S)
         terminal.type("yes")
         terminal.press("enter")
-        terminal.wait_for("of 3,000.", PATIENCE_S)
+        terminal.wait_for("of 3,000.", SERVER_PATIENCE_S)
         terminal.press("escape")
-        terminal.wait_for("stopped", PATIENCE_S)
-        wait_until(lambda: len(real.audit()) == 2, PATIENCE_S, "it has ended")
+        terminal.wait_for("stopped", SERVER_PATIENCE_S)
+        wait_until(lambda: len(real.audit()) == 2, SERVER_PATIENCE_S, "it has ended")
         sent = len(read_all(servers, target, "read_uncommitted")) - len(records)
         assert 0 < sent < len(records)
-        terminal.wait_for(f"{sent:,} sent back", PATIENCE_S)
+        terminal.wait_for(f"{sent:,} sent back", SERVER_PATIENCE_S)
     real.client.delete(dlq)

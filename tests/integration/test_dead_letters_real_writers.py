@@ -27,7 +27,7 @@ from tests.integration.test_newer_groups import id_of, port
 from tests.support.clients.dead_letters import Written, read_all, spring_headers, write
 from tests.support.clients.independent import wait_until
 from tests.support.clients.newer_members import ShareMember
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 TRACE: Final = ("traceparent", b"00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
@@ -45,7 +45,9 @@ def causes(real: Real, topic: str) -> list[dict[str, Any]]:
 
 def wait_for_records(real: Real, topic: str, count: int) -> list[Written]:
     servers = real.cluster.bootstrap_servers
-    wait_until(lambda: len(read_all(servers, topic)) >= count, PATIENCE_S, f"{topic} has {count} records")
+    wait_until(
+        lambda: len(read_all(servers, topic)) >= count, SERVER_PATIENCE_S, f"{topic} has {count} records"
+    )
     return read_all(servers, topic)
 
 
@@ -87,7 +89,7 @@ def test_a_connect_sink_its_causes_and_a_record_that_comes_back_twice(connect: W
     ]
 
     connect.ask("/connectors/orders-sink", method="DELETE")
-    wait_until(lambda: not connect.states("orders-sink"), PATIENCE_S, "it is gone")
+    wait_until(lambda: not connect.states("orders-sink"), SERVER_PATIENCE_S, "it is gone")
     sink(connect, "orders", "storage.StringConverter")
     assert "Sent 6 dead letters" in real.done("dlq", "send-back", "orders-dlq", "--execute")
     back = [one for one in wait_for_records(real, "orders", 18) if ("ktui-sent-back", b"1") in one.headers]
@@ -99,7 +101,7 @@ def set_group(servers: str, group: str, settings: dict[str, str]) -> None:
     entries = [ConfigEntry(k, v, incremental_operation=AlterConfigOpType.SET) for k, v in settings.items()]
     admin = AdminClient({"bootstrap.servers": servers})
     resource = ConfigResource(ResourceType.GROUP, group, incremental_configs=entries)
-    admin.incremental_alter_configs([resource])[resource].result(PATIENCE_S)
+    admin.incremental_alter_configs([resource])[resource].result(SERVER_PATIENCE_S)
 
 
 def reject(member: ShareMember, topic_id: bytes, offsets: range) -> None:
@@ -114,7 +116,7 @@ def reject(member: ShareMember, topic_id: bytes, offsets: range) -> None:
                 waiting.discard(offset)
         return not waiting
 
-    wait_until(has_all, PATIENCE_S, f"{offsets} are rejected")
+    wait_until(has_all, SERVER_PATIENCE_S, f"{offsets} are rejected")
 
 
 @pytest.mark.parametrize("copies", [False, True], ids=["no copy", "with a copy"])
@@ -130,7 +132,7 @@ def test_a_share_group_of_kafka_4_4(connect: WithConnect, *, copies: bool) -> No
     jobs = [Written(topic, 0, b"j%d" % n, b"\xfe%d" % n, (TRACE,)) for n in range(4)]
     write(servers, jobs)
     topic_id, member = id_of(real, topic), ShareMember(port(real), group, topic)
-    wait_until(lambda: member.assigned() == {topic_id: [0]}, PATIENCE_S, "it has the partition")
+    wait_until(lambda: member.assigned() == {topic_id: [0]}, SERVER_PATIENCE_S, "it has the partition")
     reject(member, topic_id, range(4))
     letters = wait_for_records(real, dlq, 4)
     assert [one.value for one in letters] == [one.value if copies else None for one in jobs]
@@ -196,11 +198,11 @@ def test_without_the_right_to_transactional_ids_it_is_said_beforehand(secured: S
     Real(secured.sandbox, secured.state, secured.client).ktui_at(
         servers, "acl", "create", *rule
     ).check_returncode()
-    wait_until(lambda: as_guest()["transactions"], PATIENCE_S, "the right is seen")
+    wait_until(lambda: as_guest()["transactions"], SERVER_PATIENCE_S, "the right is seen")
     assert (
         "__transaction_state"
-        not in AdminClient({"bootstrap.servers": servers}).list_topics(timeout=PATIENCE_S).topics
+        not in AdminClient({"bootstrap.servers": servers}).list_topics(timeout=SERVER_PATIENCE_S).topics
     )
     assert as_guest("--execute")["sent"] == 30
-    wait_until(lambda: len(read_all(servers, "orders")) >= 60, PATIENCE_S, "the commit is seen")
+    wait_until(lambda: len(read_all(servers, "orders")) >= 60, SERVER_PATIENCE_S, "the commit is seen")
     assert [one.value for one in read_all(servers, "orders")] == [b"%d" % n for n in range(60)]

@@ -15,11 +15,11 @@ from confluent_kafka.admin import AdminClient, NewPartitions, NewTopic
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault
 from tests.support.clients.independent import at_the_controller, becomes_so, wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.line_reader import Document, LineReader
 from tests.support.programs.terminal import ktui
 
-WITHIN_S = PATIENCE_S
+WITHIN_S = SERVER_PATIENCE_S
 AWAY = {"broker-left", "broker-fenced"}
 BROKER = 2
 

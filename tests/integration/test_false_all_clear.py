@@ -15,7 +15,7 @@ from ktui.adapters.connections.target import Target
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.sandbox.spec import HOST, Mode
 from tests.integration.lone_node import LoneNode, lone_node
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.tui.cli.test_root import ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
@@ -44,9 +44,9 @@ def test_commands_say_why_no_group_can_start(node: LoneNode, command: str) -> No
 
 
 async def test_a_transactional_producer_says_why_there_is_no_coordinator(node: LoneNode) -> None:
-    target = Target(bootstrap_servers=parse_addresses(node.inner, "-b"), timeout_s=PATIENCE_S)
+    target = Target(bootstrap_servers=parse_addresses(node.inner, "-b"), timeout_s=SERVER_PATIENCE_S)
     async with open_cluster(target) as cluster:
         await cluster.reached()
-        context = ApplyContext(cluster.operator.admin, Patience(), PATIENCE_S, lambda _: None)
+        context = ApplyContext(cluster.operator.admin, Patience(), SERVER_PATIENCE_S, lambda _: None)
         with pytest.raises(Refused, match=r"transaction\.state\.log\.replication\.factor is 3"):
             await BatchWriter(context, {}, "ktui-test").start()

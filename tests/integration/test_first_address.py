@@ -15,7 +15,7 @@ from ktui.tui.connect.app import ConnectApp
 from ktui.tui.connect.choices import Choice, UseTarget
 from ktui.tui.profiles.config import read_config
 from tests.integration.secured import PLAINTEXT, Secured
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
@@ -32,14 +32,14 @@ def text(app: ConnectApp) -> str:
 
 
 async def wait_for(app: ConnectApp, pilot: Pilot[Choice], part: str) -> None:
-    until = time.monotonic() + PATIENCE_S
+    until = time.monotonic() + SERVER_PATIENCE_S
     while part not in text(app):
         assert time.monotonic() < until, text(app)
         await pilot.pause(0.05)
 
 
 async def connected(app: ConnectApp, pilot: Pilot[Choice]) -> UseTarget:
-    until = time.monotonic() + PATIENCE_S
+    until = time.monotonic() + SERVER_PATIENCE_S
     while app.return_value is None:
         assert time.monotonic() < until, text(app)
         await pilot.pause(0.05)

@@ -18,7 +18,7 @@ from ktui.adapters.problems.model import Act, Kind, Problem
 from tests.integration.real import ROOT
 from tests.support.figures import Report
 from tests.support.live import Live, is_whole, target
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
 
@@ -88,7 +88,7 @@ def test_a_disk_fills_up_and_is_emptied(disk: SmallDisk, brokers: str, report: R
                 lambda _: (
                     [*map(str, (one.severity for one in live.feed.picture.problems.wrong))] == [*severities]
                 ),
-                PATIENCE_S,
+                SERVER_PATIENCE_S,
             )
             report(what, f"{time.monotonic() - began:.1f} s")
             return live.feed.picture.problems.wrong

@@ -26,7 +26,7 @@ from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.readers import KINDS, Kind
 from tests.support.clients.sick_groups import AT_ONCE, Sick, SickGroups, healthy
 from tests.support.live import target
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = pytest.mark.integration
 
@@ -46,7 +46,7 @@ async def inspected(
 
     `ready_at`: not before this `time.monotonic()`.
     """
-    async with open_cluster(replace(target(servers), timeout_s=PATIENCE_S)) as cluster:
+    async with open_cluster(replace(target(servers), timeout_s=SERVER_PATIENCE_S)) as cluster:
         await cluster.snapshot()
         room = asyncio.Semaphore(AT_ONCE_LOOKED_AT)
         found: dict[str, GroupFacts] = {}
@@ -100,7 +100,7 @@ def lose_broker_3(cluster: Sandbox, sick: Sick) -> None:
     cluster.fault(Fault.KILL, "broker-3")
     client = Librdkafka(cluster.bootstrap_servers)
     wait_until(
-        lambda: client.topic(sick.group)[sick.partition or 0].leader < 0, PATIENCE_S, "nobody leads it"
+        lambda: client.topic(sick.group)[sick.partition or 0].leader < 0, SERVER_PATIENCE_S, "nobody leads it"
     )
 
 

@@ -19,7 +19,7 @@ from tests.support.clients.independent import wait_until
 from tests.support.clients.readers import KINDS, Habit
 from tests.support.clients.sick_groups import SickGroups
 from tests.support.live import target
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = pytest.mark.integration
 
@@ -46,20 +46,22 @@ def test_a_stuck_group_is_wrong_until_it_gets_on(cluster: Sandbox) -> None:
         name = groups.topic(2)
         groups.fill(name, {0: 20, 1: 20})
         leave = groups.join(KINDS[0], name, Habit(stuck_at=(1, 7)))
-        wait_until(lambda: groups.committed(name, 1) == 7, PATIENCE_S, f"{name} stands at the record")
+        wait_until(lambda: groups.committed(name, 1) == 7, SERVER_PATIENCE_S, f"{name} stands at the record")
         key = f"group-stuck:{name}"
         feed = Feed(target(cluster.bootstrap_servers))
         feed.start(pictures.append)
         try:
             wait_until(
-                lambda: bool(pictures) and key in pictures[-1].problems.by_key, PATIENCE_S, "it is stuck"
+                lambda: bool(pictures) and key in pictures[-1].problems.by_key,
+                SERVER_PATIENCE_S,
+                "it is stuck",
             )
             problem = pictures[-1].problems.by_key[key]
             assert problem.severity is Severity.RED
             assert (problem.effect.records or 0) >= 13
             leave()
             groups.join(KINDS[0], name)
-            wait_until(lambda: key not in pictures[-1].problems.by_key, PATIENCE_S, "it is well")
+            wait_until(lambda: key not in pictures[-1].problems.by_key, SERVER_PATIENCE_S, "it is well")
         finally:
             feed.stop()
 
@@ -107,11 +109,11 @@ def test_a_group_whose_consumers_are_gone_is_critical(
             problem = picture().problems.by_key.get(f"group-behind:{name}")
             return problem is not None and (problem.severity, problem.effect.members) == (Severity.RED, 0)
 
-        wait_until(is_read, PATIENCE_S, "it is seen with a member")
+        wait_until(is_read, SERVER_PATIENCE_S, "it is seen with a member")
         leave()
-        wait_until(is_critical, PATIENCE_S, "it has no consumers")
+        wait_until(is_critical, SERVER_PATIENCE_S, "it has no consumers")
         groups.join(KINDS[0], name)
-        wait_until(lambda: not is_critical(), PATIENCE_S, "its consumer is back")
+        wait_until(lambda: not is_critical(), SERVER_PATIENCE_S, "its consumer is back")
 
 
 @pytest.mark.matrix
@@ -123,15 +125,15 @@ def test_records_dated_in_the_future_are_as_old_as_they_were_seen_waiting(
         producer = Producer({"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0})
         for _ in range(4):
             producer.produce(name, b"v", timestamp=round(1000 * (time.time() + 1_800)))
-        assert producer.flush(PATIENCE_S) == 0
-        wait_until(lambda: groups.committed(name, 0) is not None, PATIENCE_S, "it has a coordinator")
+        assert producer.flush(SERVER_PATIENCE_S) == 0
+        wait_until(lambda: groups.committed(name, 0) is not None, SERVER_PATIENCE_S, "it has a coordinator")
         commit(cluster.bootstrap_servers, name, 1)
 
         def has_age() -> bool:
             detail = picture().groups.details.get(name)
             return detail is not None and detail.behind_s is not None
 
-        wait_until(has_age, PATIENCE_S, "the time lag is known")
+        wait_until(has_age, SERVER_PATIENCE_S, "the time lag is known")
         detail = picture().groups.details[name]
         assert (detail.lag, detail.status, detail.is_behind_at_least) == (3, LagStatus.STOPPED, True)
 
@@ -144,7 +146,7 @@ def test_commits_that_stop_before_the_last_record_of_each_partition_are_a_note(
     with SickGroups(cluster.bootstrap_servers) as groups:
         name = groups.topic(2)
         groups.fill(name, {0: 5, 1: 5})
-        wait_until(lambda: groups.committed(name, 0) is not None, PATIENCE_S, "it has a coordinator")
+        wait_until(lambda: groups.committed(name, 0) is not None, SERVER_PATIENCE_S, "it has a coordinator")
         commit(cluster.bootstrap_servers, name, 2, 2)
         feed.look_at_groups(Wanted(has_list=True, groups=frozenset({name})))
 
@@ -152,8 +154,10 @@ def test_commits_that_stop_before_the_last_record_of_each_partition_are_a_note(
             detail = picture().groups.details.get(name)
             return detail is not None and detail.lag == 6
 
-        wait_until(is_watched, PATIENCE_S, "it is watched")
+        wait_until(is_watched, SERVER_PATIENCE_S, "it is watched")
         commit(cluster.bootstrap_servers, name, 4, 4)
-        wait_until(lambda: f"group-off-by-one:{name}" in picture().problems.by_key, PATIENCE_S, "it is noted")
+        wait_until(
+            lambda: f"group-off-by-one:{name}" in picture().problems.by_key, SERVER_PATIENCE_S, "it is noted"
+        )
         detail = picture().groups.details[name]
         assert (detail.lag, detail.status) == (2, LagStatus.OK)

@@ -15,11 +15,11 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = pytest.mark.integration
-WITHIN_S = PATIENCE_S
+WITHIN_S = SERVER_PATIENCE_S
 RECORDS = 30
 
 
@@ -47,7 +47,7 @@ def topic(cluster: Sandbox) -> Iterator[str]:
     producer = Producer({"bootstrap.servers": cluster.bootstrap_servers})
     for number in range(RECORDS):
         producer.produce(name, b"x", partition=number % 3)
-    assert producer.flush(PATIENCE_S) == 0
+    assert producer.flush(SERVER_PATIENCE_S) == 0
     yield name
     client.delete(name)
 

@@ -22,7 +22,7 @@ from ktui.adapters.sandbox.spec import Fault
 from tests.integration.connect_worker import WithConnect
 from tests.support.figures import Report
 from tests.support.live import Live, target
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
 
@@ -50,7 +50,7 @@ class Console:
         """Until these are wrong and nothing else is."""
         began = time.monotonic()
         try:
-            self._live.wait(lambda _: {*self._wrong} == {*rows}, PATIENCE_S)
+            self._live.wait(lambda _: {*self._wrong} == {*rows}, SERVER_PATIENCE_S)
         except AssertionError:
             raise AssertionError(f"{what}: {[*self._wrong]}") from None
         self._report(what, f"{time.monotonic() - began:.1f} s")

@@ -27,7 +27,7 @@ from tests.support.clients.readers import KINDS, Habit, Kind
 from tests.support.clients.sick_groups import SickGroups
 from tests.support.figures import Report
 from tests.support.live import Live, is_whole, target
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
@@ -67,7 +67,7 @@ class GroupsIll:
         name, heal = self._stands_at(READER, 7)
         since = time.time()
         for done in self._admin.delete_records([TopicPartition(name, 1, 12)]).values():
-            done.result(PATIENCE_S)
+            done.result(SERVER_PATIENCE_S)
         return Ill((f"red group-stuck:{name}", f"red group-losing-records:{name}"), since, heal)
 
     def _stands_at(self, kind: Kind, offset: int) -> tuple[str, Callable[[], None]]:
@@ -75,7 +75,9 @@ class GroupsIll:
         name = groups.topic(2)
         groups.fill(name, {0: 20, 1: 20})
         leave = groups.join(kind, name, Habit(stuck_at=(1, offset)))
-        wait_until(lambda: groups.committed(name, 1) == offset, PATIENCE_S, f"{name} stands at the record")
+        wait_until(
+            lambda: groups.committed(name, 1) == offset, SERVER_PATIENCE_S, f"{name} stands at the record"
+        )
         return name, lambda: self._replace(leave, name)
 
     def _replace(self, leave: Callable[[], None], name: str) -> None:
@@ -131,7 +133,7 @@ class GroupsIll:
         producer = Producer({"bootstrap.servers": self._groups.servers, "log_level": 0})
         for _ in range(count):
             producer.produce(topic, b"v", partition=0, timestamp=round(1_000 * at))
-        assert producer.flush(PATIENCE_S) == 0
+        assert producer.flush(SERVER_PATIENCE_S) == 0
 
 
 def _ignore(leave: Callable[[], None]) -> None:
@@ -157,7 +159,7 @@ class Console:
             return fact(rows)
 
         try:
-            self._live.wait(is_so, 2 * PATIENCE_S)
+            self._live.wait(is_so, 2 * SERVER_PATIENCE_S)
         except AssertionError:
             raise AssertionError(f"{what}: {[*self.rows]}") from None
         return self.rows
@@ -218,7 +220,7 @@ def test_groups_go_wrong_and_get_well(
             report("they are well", f"{time.monotonic() - began:.1f} s")
         finally:
             is_over.set()
-        report("deployments of a busy group meanwhile", str(deployments.result(PATIENCE_S)))
+        report("deployments of a busy group meanwhile", str(deployments.result(SERVER_PATIENCE_S)))
         assert not [row for row in _about_groups(console.said) if busy in row]
         moments = {row: datetime.fromisoformat(by_row[row]["since"]).timestamp() for row in wanted}
         assert moments == pytest.approx({row: rows[row].since for row in wanted}, abs=SLACK_S)

@@ -21,7 +21,7 @@ from ktui.adapters.sandbox.spec import Fault
 from tests.integration.watching import Watcher, watching, watching_brokers
 from tests.support.figures import Report
 from tests.support.live import target
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
@@ -80,7 +80,7 @@ def fill(watcher: Watcher, *topics: str) -> None:
         for _ in range(MUCH):
             producer.produce(topic, b"x" * 900_000)
             producer.poll(0)
-    assert producer.flush(PATIENCE_S) == 0
+    assert producer.flush(SERVER_PATIENCE_S) == 0
 
 
 @pytest.mark.usefixtures("spread")

@@ -15,7 +15,7 @@ from confluent_kafka.admin import AdminClient
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.test_groups import described
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = pytest.mark.integration
 
@@ -39,7 +39,7 @@ def write(cluster: Sandbox, topic: str, partition: int, count: int = RECORDS, **
     first_ms = round(1_000 * (time.time() - AGE_S))
     for number in range(count):
         producer.produce(topic, b"x" * 100, partition=partition, timestamp=first_ms + 1_000 * number)
-    assert producer.flush(PATIENCE_S) == 0
+    assert producer.flush(SERVER_PATIENCE_S) == 0
 
 
 def consumer(cluster: Sandbox, group: str, **settings: Any) -> Consumer:
@@ -61,7 +61,7 @@ def read_on(cluster: Sandbox, group: str, topic: str, partitions: int) -> dict[i
     ended: set[int] = set()
     one = consumer(cluster, group)
     one.subscribe([topic])
-    until = time.monotonic() + PATIENCE_S
+    until = time.monotonic() + SERVER_PATIENCE_S
     while len(ended) < partitions and time.monotonic() < until:
         message = one.poll(0.5)
         if message is None:
@@ -88,7 +88,7 @@ def test_lag_and_loss_are_what_a_consumer_meets_after_retention_was_quicker(
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap_servers})
     deleted_to = 12
     for done in admin.delete_records([TopicPartition(topic, 0, deleted_to)]).values():
-        done.result(PATIENCE_S)
+        done.result(SERVER_PATIENCE_S)
 
     told = described(cluster, group)
     now = time.time()
@@ -109,22 +109,24 @@ def test_lag_and_loss_are_what_a_consumer_meets_after_retention_was_quicker(
 def test_ends_of_transactions_are_no_lag_and_open_ones_are_told(cluster: Sandbox, topic: str) -> None:
     group = f"tx-{topic}"
     producer = Producer({"bootstrap.servers": cluster.bootstrap_servers, "transactional.id": topic})
-    producer.init_transactions(PATIENCE_S)
+    producer.init_transactions(SERVER_PATIENCE_S)
     producer.begin_transaction()
     producer.produce(topic, b"x", partition=0)
-    producer.commit_transaction(PATIENCE_S)
+    producer.commit_transaction(SERVER_PATIENCE_S)
     commit(cluster, group, TopicPartition(topic, 0, 1))
-    wait_until(lambda: described(cluster, group)["partitions"][0]["end"] == 2, PATIENCE_S, "it is ended")
+    wait_until(
+        lambda: described(cluster, group)["partitions"][0]["end"] == 2, SERVER_PATIENCE_S, "it is ended"
+    )
     assert (described(cluster, group)["lag"], described(cluster, group)["behind_s"]) == (0, 0)
 
     producer.begin_transaction()
     old_ms = round(1_000 * (time.time() - AGE_S))
     producer.produce(topic, b"x", partition=0, timestamp=old_ms)
-    producer.flush(PATIENCE_S)
+    producer.flush(SERVER_PATIENCE_S)
     write(cluster, topic, 0, 3)
     told = described(cluster, group)["partitions"][0]
     assert (told["lag"], told["status"]) == (5, "OPEN TRANSACTION")
-    producer.abort_transaction(PATIENCE_S)
+    producer.abort_transaction(SERVER_PATIENCE_S)
 
 
 def test_a_topic_made_anew(cluster: Sandbox, topic: str) -> None:

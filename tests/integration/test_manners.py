@@ -18,7 +18,7 @@ from ktui.adapters.sandbox.spec import Fault
 from tests.support.clients.independent import wait_until
 from tests.support.network import strangers
 from tests.support.network.strangers import Forwarder, Stranger
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal, ktui
 
 pytestmark = pytest.mark.integration
@@ -94,7 +94,7 @@ def test_wrong_servers_are_told_in_a_sentence_and_tried_again(
             terminal.wait_for(sentence)
             terminal.wait_for("NOT CONNECTED")
             tried = len(server.connected_at)
-            wait_until(lambda: len(server.connected_at) > tried, PATIENCE_S, "it is tried again")
+            wait_until(lambda: len(server.connected_at) > tried, SERVER_PATIENCE_S, "it is tried again")
             leave(terminal)
 
 
@@ -222,7 +222,7 @@ def test_without_a_terminal_it_is_refused() -> None:
         stdin=subprocess.DEVNULL,
         capture_output=True,
         text=True,
-        timeout=PATIENCE_S,
+        timeout=SERVER_PATIENCE_S,
         check=False,
         env={**os.environ, "PYTHONPATH": str(ROOT / "src")},
     )

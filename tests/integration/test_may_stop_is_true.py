@@ -18,7 +18,7 @@ from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
 from tests.support.clients.suffering import suffering
 from tests.support.figures import Report
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
@@ -117,7 +117,9 @@ def leave_behind(real: Real, topics: Collection[Drawn]) -> None:
     for broker in LATE:
         real.done("config", "set", "--broker", str(broker), "follower.replication.throttled.rate=1")
         real.cluster.fault(Fault.STOP, f"broker-{broker}")
-    wait_until(lambda: LATE.isdisjoint(real.client.brokers()), PATIENCE_S, "the late brokers are missed")
+    wait_until(
+        lambda: LATE.isdisjoint(real.client.brokers()), SERVER_PATIENCE_S, "the late brokers are missed"
+    )
     producer = Producer(
         {"bootstrap.servers": real.cluster.bootstrap_servers, "batch.num.messages": 1, "log_level": 0}
     )
@@ -125,7 +127,7 @@ def leave_behind(real: Real, topics: Collection[Drawn]) -> None:
         for index in {index for index, _ in topic.held_back}:
             for _ in range(LACKING):
                 producer.produce(topic.name, b"x" * BATCH_BYTES, partition=index)
-    assert producer.flush(PATIENCE_S) == 0
+    assert producer.flush(SERVER_PATIENCE_S) == 0
     real.cluster.up()
 
 
@@ -144,14 +146,16 @@ def test_each_broker_is_killed_once(five: Real, report: Report) -> None:
     make(five, topics)
     blocks: set[str] = set()
     warnings: set[str] = set()
-    wait_until(lambda: is_settled(five, topics), 2 * PATIENCE_S, "all but the late copies are in sync")
+    wait_until(lambda: is_settled(five, topics), 2 * SERVER_PATIENCE_S, "all but the late copies are in sync")
     before = suffering(servers)
     assert not before.offline
     for broker in BROKERS:
-        wait_until(lambda: is_settled(five, topics), 2 * PATIENCE_S, "all but the late copies are in sync")
+        wait_until(
+            lambda: is_settled(five, topics), 2 * SERVER_PATIENCE_S, "all but the late copies are in sync"
+        )
         node = told(five, str(broker))[broker]
         five.cluster.fault(Fault.KILL, f"broker-{broker}")
-        wait_until(lambda: broker not in five.client.brokers(), PATIENCE_S, f"{broker} is missed")  # noqa: B023
+        wait_until(lambda: broker not in five.client.brokers(), SERVER_PATIENCE_S, f"{broker} is missed")  # noqa: B023
         after = suffering(servers)
         its_own = {
             f"{topic.name}-{index}"
@@ -213,5 +217,5 @@ def active_one(real: Real, killed: Collection[int]) -> int:
         ]
         return bool(found)
 
-    wait_until(is_elected, PATIENCE_S, "a controller is elected")
+    wait_until(is_elected, SERVER_PATIENCE_S, "a controller is elected")
     return found[0]

@@ -18,7 +18,7 @@ from tests.integration.real import Real
 from tests.integration.test_may_stop_is_true import PATIENT, told
 from tests.support.clients.independent import wait_until
 from tests.support.live import target
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
@@ -43,7 +43,7 @@ async def test_combined_nodes_that_take_the_quorum_with_them_are_missing(tmp_pat
             for name in ("broker-1", "broker-2"):
                 real.cluster.fault(Fault.KILL, name)
             expected = [BrokerState.MISSING, BrokerState.MISSING, BrokerState.UP]
-            async with asyncio.timeout(PATIENCE_S):
+            async with asyncio.timeout(SERVER_PATIENCE_S):
                 while [broker.state for broker in cluster.newest().brokers] != expected:  # noqa: ASYNC110
                     await asyncio.sleep(0.1)
         assert told(real, "3")[3]["answer"] == "no"
@@ -61,7 +61,7 @@ def test_a_migration_needs_the_quorum(tmp_path: Path) -> None:
         def is_migrating() -> bool:
             return bool(json.loads(real.ktui("status", "--json", *direct).stdout)["mode"] == "migrating")
 
-        wait_until(is_migrating, PATIENCE_S, "the KRaft controller has taken over")
+        wait_until(is_migrating, SERVER_PATIENCE_S, "the KRaft controller has taken over")
         assert told(real, "1", "--wait", "2m", *direct)[1]["answer"] == "yes"
         real.cluster.fault(Fault.KILL, "controller-101")
         for options in ((), direct):

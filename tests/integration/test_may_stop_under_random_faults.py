@@ -27,7 +27,7 @@ from tests.integration.test_may_stop_is_true import PATIENT, named
 from tests.support.clients import independent
 from tests.support.clients.independent import Librdkafka, becomes_so, wait_until
 from tests.support.figures import Report
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix, pytest.mark.timeout(3_600)]
 
@@ -165,10 +165,10 @@ def unwritable(servers: str, partitions: Collection[Partition]) -> set[str]:
         producer = Producer({"bootstrap.servers": servers, "log_level": 0, **settings})
         for each in list(left.values()):
             producer.produce(each.topic, b"x", partition=each.number, on_delivery=note)
-        producer.flush(PATIENCE_S)
+        producer.flush(SERVER_PATIENCE_S)
         return not left
 
-    becomes_so(write, PATIENCE_S)
+    becomes_so(write, SERVER_PATIENCE_S)
     return set(left)
 
 
@@ -178,7 +178,7 @@ def running(sandbox: Sandbox, *roles: Role) -> list[NodeStatus]:
 
 def heal(sandbox: Sandbox) -> None:
     """Bring every node back, wait for full ISRs, and delete the round's topics."""
-    until = time.monotonic() + PATIENCE_S
+    until = time.monotonic() + SERVER_PATIENCE_S
     while True:
         try:
             sandbox.up()
@@ -194,6 +194,6 @@ def heal(sandbox: Sandbox) -> None:
         seen = client.look().partitions.values()
         return all(each.leader >= 0 and each.isr == set(each.replicas) for each in seen)
 
-    wait_until(is_in_sync, 2 * PATIENCE_S, "every replica is in sync again")
+    wait_until(is_in_sync, 2 * SERVER_PATIENCE_S, "every replica is in sync again")
     for topic in client.look().topics:
         client.delete(topic)

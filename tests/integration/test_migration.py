@@ -17,7 +17,7 @@ from ktui.adapters.sandbox.spec import Mode, SandboxSpec
 from tests.integration.conftest import SharedSandboxes
 from tests.support.clients.independent import Librdkafka, PlainZooKeeper
 from tests.support.clients.raw_quorum import RawQuorum
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = [pytest.mark.matrix, pytest.mark.zookeeper]
@@ -42,7 +42,7 @@ def status(*arguments: str) -> dict[str, Any]:
         [*ktui(*arguments), "status", "--json"],
         capture_output=True,
         text=True,
-        timeout=PATIENCE_S,
+        timeout=SERVER_PATIENCE_S,
         check=False,
     )
     found: dict[str, Any] = json.loads(done.stdout)

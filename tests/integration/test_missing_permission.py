@@ -29,7 +29,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Mode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clusters.made_up_brokers import ControllerSocket
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = pytest.mark.integration
@@ -78,9 +78,9 @@ def deny(sandbox: Sandbox, kind: ResourceType, name: str, *operations: AclOperat
         for permission, what in judged
     ]
     for done in admin.create_acls(entries).values():
-        done.result(PATIENCE_S)
+        done.result(SERVER_PATIENCE_S)
     wanted = {("User:*", permission.name, what.name, name, "*") for permission, what in judged}
-    wait_until(lambda: wanted <= rules(sandbox), PATIENCE_S, "the broker judges by them")
+    wait_until(lambda: wanted <= rules(sandbox), SERVER_PATIENCE_S, "the broker judges by them")
 
 
 def run(sandbox: Sandbox, *words: str) -> subprocess.CompletedProcess[str]:
@@ -90,7 +90,12 @@ def run(sandbox: Sandbox, *words: str) -> subprocess.CompletedProcess[str]:
 def shell(sandbox: Sandbox, *words: str) -> subprocess.CompletedProcess[str]:
     command = ktui(*words, "-b", sandbox.bootstrap_servers)
     return subprocess.run(
-        command, capture_output=True, text=True, timeout=PATIENCE_S, stdin=subprocess.DEVNULL, check=False
+        command,
+        capture_output=True,
+        text=True,
+        timeout=SERVER_PATIENCE_S,
+        stdin=subprocess.DEVNULL,
+        check=False,
     )
 
 
@@ -129,7 +134,7 @@ def rules(sandbox: Sandbox) -> set[tuple[str, str, str, str, str]]:
     )
     return {
         (found.principal, found.permission_type.name, found.operation.name, found.name, found.host)
-        for found in admin.describe_acls(wanted).result(PATIENCE_S)
+        for found in admin.describe_acls(wanted).result(SERVER_PATIENCE_S)
     }
 
 
@@ -168,14 +173,14 @@ def test_rules_are_made_and_deleted_through_the_gate(guarded: Sandbox) -> None:
     assert (made.returncode, made.stdout) == (0, "Made 2 rules.\n"), made.stderr
     assert "It is the first rule about every Topic that begins with team-" in made.stderr
     asked = {("User:alice", "ALLOW", operation, "team-", "*") for operation in ("READ", "DESCRIBE_CONFIGS")}
-    wait_until(lambda: rules(guarded) - before == asked, PATIENCE_S, "the rules are there")
+    wait_until(lambda: rules(guarded) - before == asked, SERVER_PATIENCE_S, "the rules are there")
     again = shell(guarded, "acl", "create", *words)
     assert (again.returncode, "has these rules already" in again.stderr) == (0, True)
     assert shell(guarded, "acl", "delete", *words, "--confirm", "User:bob").returncode == 3
     assert shell(guarded, "acl", "delete", *words, "--read-only", "--confirm", "User:alice").returncode == 3
     gone = shell(guarded, "acl", "delete", *words, "--confirm", "User:alice")
     assert (gone.returncode, gone.stdout) == (0, "Deleted 2 rules.\n"), gone.stderr
-    wait_until(lambda: rules(guarded) == before, PATIENCE_S, "the rules are gone")
+    wait_until(lambda: rules(guarded) == before, SERVER_PATIENCE_S, "the rules are gone")
 
 
 def test_users_and_quotas(guarded: Sandbox) -> None:
@@ -183,7 +188,7 @@ def test_users_and_quotas(guarded: Sandbox) -> None:
     secret = ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 8192)
     change = UserScramCredentialUpsertion("ann", secret, b"secret-of-ann", b"salt-of-ann")
     for done in admin.alter_user_scram_credentials([change]).values():
-        done.result(PATIENCE_S)
+        done.result(SERVER_PATIENCE_S)
     ann = {"name": "ann", "mechanisms": [{"name": "SCRAM-SHA-256", "iterations": 8192}]}
     wait_until(lambda: document(guarded, "user", "list")["users"] == [ann], 30, "the user is there")
     assert "secret" not in shell(guarded, "user", "list").stdout
@@ -232,7 +237,7 @@ def test_rules_by_keyboard(guarded: Sandbox) -> None:
         terminal.press("ctrl+s")
         change(terminal, "+ Allow User:bob Read on Topic orders", "yes", "Made 1 rule")
         made = {("User:bob", "ALLOW", "READ", "orders", "*")}
-        wait_until(lambda: rules(guarded) - before == made, PATIENCE_S, "the rule is there")
+        wait_until(lambda: rules(guarded) - before == made, SERVER_PATIENCE_S, "the rule is there")
 
         terminal.press("/")
         terminal.type("User:bob")
@@ -240,7 +245,7 @@ def test_rules_by_keyboard(guarded: Sandbox) -> None:
         terminal.wait_for("1 of ", 20)
         terminal.press("ctrl+d")
         change(terminal, "- Allow User:bob Read on Topic orders", "User:bob", "Deleted 1 rule")
-        wait_until(lambda: rules(guarded) == before, PATIENCE_S, "the rule is gone")
+        wait_until(lambda: rules(guarded) == before, SERVER_PATIENCE_S, "the rule is gone")
 
 
 def change(terminal: Terminal, plan: str, typed: str, end: str) -> None:
@@ -261,5 +266,7 @@ def test_the_past_of_a_group_names_the_right_that_it_needs(guarded: Sandbox) -> 
     deny(guarded, ResourceType.TOPIC, "__consumer_offsets", AclOperation.READ)
     refused = "There is no past of group reader: needs Read on topic __consumer_offsets."
     wait_until(
-        lambda: refused in shell(guarded, "group", "history", "reader").stderr, PATIENCE_S, "it is refused"
+        lambda: refused in shell(guarded, "group", "history", "reader").stderr,
+        SERVER_PATIENCE_S,
+        "it is refused",
     )

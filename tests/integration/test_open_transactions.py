@@ -23,7 +23,7 @@ from ktui.adapters.sandbox.spec import Mode
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
 from tests.support.clients.sick_groups import Transaction
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
@@ -44,7 +44,7 @@ def broker(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFact
     try:
         made.sandbox.up()
         settings = {"bootstrap.servers": made.at(PLAINTEXT), "transactional.id": "first", "log_level": 0}
-        Producer(settings).init_transactions(PATIENCE_S)  # Creates __transaction_state.
+        Producer(settings).init_transactions(SERVER_PATIENCE_S)  # Creates __transaction_state.
         yield made
     finally:
         made.sandbox.down(deletes_data=True)
@@ -58,7 +58,9 @@ def topic(broker: Secured) -> Iterator[str]:
     with closing(Consumer({"bootstrap.servers": broker.at(PLAINTEXT), "group.id": name})) as consumer:
         consumer.commit(offsets=[TopicPartition(name, 0, 0)], asynchronous=False)
         consumer.subscribe([name])
-        wait_until(lambda: consumer.poll(0.1) or consumer.assignment(), PATIENCE_S, "the consumer has joined")
+        wait_until(
+            lambda: consumer.poll(0.1) or consumer.assignment(), SERVER_PATIENCE_S, "the consumer has joined"
+        )
         yield name
 
 
@@ -66,7 +68,7 @@ async def hang(broker: Secured, topic: str, *, is_known: bool, is_busy: bool = F
     """Write to partition 0 without AddPartitionsToTxn. A busy producer then starts a transaction on partition 1."""
     async with open_cluster(broker.target(PLAINTEXT, None)) as cluster:
         await cluster.snapshot()
-        link = cluster.pool.link(1, Lane.ADMIN, timeout_s=PATIENCE_S)
+        link = cluster.pool.link(1, Lane.ADMIN, timeout_s=SERVER_PATIENCE_S)
         producer = await new_producer(link, topic, TIMEOUT) if is_known else ProducerId(UNISSUED_ID, 0)
         batch = batch_bytes([NewRecord(b"v")], producer, 0, round(time.time() * 1000), is_transactional=True)
         await produce(link, topic, (topic, 0), batch, TIMEOUT)
@@ -126,7 +128,7 @@ def test_an_unknown_producer_is_hanging_only_if_no_id_can_be_hidden(broker: Secu
             reasons = " ".join(fault["reason"] for fault in told["faults"])
             return told["producers"][0]["partitions"][0]["transaction_status"] == status and reason in reasons
 
-        wait_until(is_reported, PATIENCE_S, f"the guest sees {status} {reason}")
+        wait_until(is_reported, SERVER_PATIENCE_S, f"the guest sees {status} {reason}")
 
     asyncio.run(hang(broker, topic, is_known=False))
     assert statuses(broker, topic) == ["hanging"]

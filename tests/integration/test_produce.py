@@ -20,7 +20,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = pytest.mark.integration
 ROOT: Final = Path(__file__).resolve().parents[2]
@@ -66,11 +66,11 @@ def read_topic(servers: str, topic: str) -> list[Stored]:
         "auto.offset.reset": "earliest", "allow.auto.create.topics": False, "log_level": 0,
     })  # fmt: skip
     try:
-        partitions = consumer.list_topics(timeout=PATIENCE_S).topics[topic].partitions
+        partitions = consumer.list_topics(timeout=SERVER_PATIENCE_S).topics[topic].partitions
         consumer.assign([TopicPartition(topic, index, 0) for index in partitions])
         found: list[Stored] = []
         ended: set[int] = set()
-        until = time.monotonic() + PATIENCE_S
+        until = time.monotonic() + SERVER_PATIENCE_S
         while len(ended) < len(partitions) and time.monotonic() < until:
             message = consumer.poll(1.0)
             if message is None:
@@ -139,7 +139,7 @@ def test_keys_land_where_javas_producer_puts_them(own_topic: OwnTopic) -> None:
     })  # fmt: skip
     for key in keys:
         producer.produce(theirs, b"v", key)
-    assert producer.flush(PATIENCE_S) == 0
+    assert producer.flush(SERVER_PATIENCE_S) == 0
     assert {s.key: s.partition for s in read_topic(own_topic.cluster.bootstrap_servers, theirs)} == mine
 
 
@@ -212,7 +212,7 @@ def test_each_line_is_written_when_it_comes(own_topic: OwnTopic) -> None:
             running.stdin.flush()
             wait_until(lambda count=count: len(own_topic.read()) == count, 30, "the line is stored")  # type: ignore[misc]
         running.stdin.close()
-        assert running.wait(PATIENCE_S) == 0
+        assert running.wait(SERVER_PATIENCE_S) == 0
 
 
 @pytest.mark.thorough
@@ -227,7 +227,7 @@ def test_what_was_written_is_told_however_it_ends(own_topic: OwnTopic) -> None:
         running.stdin.flush()
         wait_until(lambda: len(own_topic.read()) == 2, 30, "both are stored")
         running.send_signal(signal.SIGINT)
-        said, complaint = running.communicate(timeout=PATIENCE_S)
+        said, complaint = running.communicate(timeout=SERVER_PATIENCE_S)
     assert running.returncode == 130
     assert json.loads(said)["records"] == 2
     assert f"Interrupted. Wrote 2 records to {own_topic.topic}." in complaint

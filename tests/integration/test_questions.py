@@ -11,7 +11,7 @@ from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.live import Live, is_whole, target
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 IDLE_S = 8.0
 MOST_REQUESTS_A_SECOND = 9.0
@@ -35,7 +35,7 @@ def test_an_idle_second_is_a_few_small_questions(cluster: Sandbox) -> None:
     with Live(target(cluster.bootstrap_servers)) as live:
         live.wait(lambda snapshot: len(snapshot.topics) > 0 and is_whole(snapshot))
         rates = live.feed.cluster.poll.rates
-        wait_until(lambda: rates.knows_what_moves, PATIENCE_S, "the first questions are over")
+        wait_until(lambda: rates.knows_what_moves, SERVER_PATIENCE_S, "the first questions are over")
         requests, size, at = _moved(live)
         time.sleep(IDLE_S)
         more_requests, more_bytes, later = _moved(live)

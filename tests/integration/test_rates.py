@@ -27,7 +27,7 @@ from tests.integration.test_produce import read_topic
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.steady_producer import Acknowledged, SteadyProducers
 from tests.support.live import Live, is_whole, target
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 RATES: Final = {"slow": 10.0, "medium": 1_000.0, "fast": 20_000.0}
 SECONDS: Final = 13.0
@@ -323,32 +323,34 @@ def _is_created(client: Librdkafka, name: str) -> bool:
 def _write_in_transactions(servers: str, name: str, count: int) -> None:
     """Transactions of a hundred records, every other one aborted."""
     producer = Producer({"bootstrap.servers": servers, "transactional.id": uuid4().hex, "log_level": 0})
-    producer.init_transactions(PATIENCE_S)
+    producer.init_transactions(SERVER_PATIENCE_S)
     for number in range(count):
         producer.begin_transaction()
         for record in range(100):
             producer.produce(name, key=str(record % 7).encode(), value=b"x" * 50, partition=record % 2)
-        producer.flush(PATIENCE_S)
+        producer.flush(SERVER_PATIENCE_S)
         if number % 2:
-            producer.abort_transaction(PATIENCE_S)
+            producer.abort_transaction(SERVER_PATIENCE_S)
         else:
-            producer.commit_transaction(PATIENCE_S)
+            producer.commit_transaction(SERVER_PATIENCE_S)
         time.sleep(0.3)
 
 
 def _delete_records(servers: str, name: str) -> None:
     admin = AdminClient({"bootstrap.servers": servers, "log_level": 0})
     for future in admin.delete_records([TopicPartition(name, index, DELETED) for index in (0, 1)]).values():
-        future.result(PATIENCE_S)
+        future.result(SERVER_PATIENCE_S)
 
 
 def _more_partitions(servers: str, name: str, total: int) -> None:
     admin = AdminClient({"bootstrap.servers": servers, "log_level": 0})
     for future in admin.create_partitions([NewPartitions(name, total)]).values():
-        future.result(PATIENCE_S)
+        future.result(SERVER_PATIENCE_S)
 
 
 def _first_offset(servers: str, name: str) -> int:
     admin = AdminClient({"bootstrap.servers": servers, "log_level": 0})
     partition = TopicPartition(name, 0)
-    return int(admin.list_offsets({partition: OffsetSpec.earliest()})[partition].result(PATIENCE_S).offset)
+    return int(
+        admin.list_offsets({partition: OffsetSpec.earliest()})[partition].result(SERVER_PATIENCE_S).offset
+    )

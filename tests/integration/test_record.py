@@ -46,7 +46,7 @@ from tests.adapters.connectors.stub_worker import StubWorker
 from tests.support.clients.readers import KINDS, Habit
 from tests.support.clients.sick_groups import SickGroups
 from tests.support.live import Live, is_whole, target
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.recorder import Recorder, end_of, recording
 
 pytestmark = pytest.mark.integration
@@ -75,7 +75,7 @@ class Lived(Live):
         super()._take(picture)
 
 
-def until(fact: Callable[[], bool], within_s: float = PATIENCE_S) -> None:
+def until(fact: Callable[[], bool], within_s: float = SERVER_PATIENCE_S) -> None:
     limit = time.monotonic() + within_s
     while not fact():
         assert time.monotonic() < limit, "what was waited for did not come"
@@ -114,13 +114,13 @@ def plant(sandbox: Sandbox, folder: Path) -> Path:
     admin = AdminClient({"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0})
     wanted = NewTopic("planted-topic", 3, 3, config={"retention.ms": "123456789"})
     for done in admin.create_topics([wanted]).values():
-        done.result(PATIENCE_S)
+        done.result(SERVER_PATIENCE_S)
     if sandbox.zookeeper is None:
         set_secrets(sandbox)
     producer = Producer({"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0})
     for number in range(200):
         producer.produce("planted-topic", f"{PLANTED}-value-{number}", key=f"{PLANTED}-key")
-    producer.flush(PATIENCE_S)
+    producer.flush(SERVER_PATIENCE_S)
     client = folder / "client.properties"
     client.write_text(
         "security.protocol=PLAINTEXT\nsasl.mechanism=PLAIN\nssl.key.password="
@@ -138,12 +138,12 @@ def set_secrets(sandbox: Sandbox, mark: str = "") -> None:
         "planted-user", ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096), password
     )
     for user in admin.alter_user_scram_credentials([scram]).values():
-        user.result(PATIENCE_S)
+        user.result(SERVER_PATIENCE_S)
     value = f"{PLANTED}-setting{mark}"
     entry = ConfigEntry("plugin.password", value, incremental_operation=AlterConfigOpType.SET)
     broker = ConfigResource(ResourceType.BROKER, "1", incremental_configs=[entry])
     for altered in admin.incremental_alter_configs([broker]).values():
-        altered.result(PATIENCE_S)
+        altered.result(SERVER_PATIENCE_S)
 
 
 def unpacked(path: Path) -> bytes:
@@ -174,13 +174,13 @@ def test_a_killed_recorder_leaves_everything_and_no_secret(healed: Sandbox, tmp_
         return any(broker.id == 2 and broker.state is BrokerState.MISSING for broker in snapshot.brokers)
 
     with Lived(target_of(healed, live_log=not healed.zookeeper)) as live:
-        live.wait(is_whole, PATIENCE_S)
+        live.wait(is_whole, SERVER_PATIENCE_S)
         with recording(healed, path, *more) as recorder:
             until(lambda: recorder.has(is_whole))
             if healed.zookeeper is None:
                 set_secrets(healed, "-again")
             healed.fault(Fault.KILL, "broker-2")
-            live.wait(lambda s: is_missing(s) and s.topics.health.under_replicated > 0, PATIENCE_S)
+            live.wait(lambda s: is_missing(s) and s.topics.health.under_replicated > 0, SERVER_PATIENCE_S)
             until_same(recorder, live, is_missing)
             ended_at = Recording(path).ends_at
             recorder.end(signal.SIGKILL)
@@ -249,7 +249,7 @@ def test_a_running_feed_records_groups_and_connectors_into_a_folder(cluster: San
 def test_the_clusters_own_log_tells_its_state(cluster: Sandbox) -> None:
     """Of a controller and of a broker, while they write to it; only what happens meanwhile may be ahead of it."""
     with Live(target_of(cluster)) as live:
-        live.wait(is_whole, PATIENCE_S)
+        live.wait(is_whole, SERVER_PATIENCE_S)
         for node in ("controller-101", "broker-1"):
             folder = cluster.status().data_dir / "data" / node
 
@@ -271,7 +271,7 @@ def test_the_clusters_own_log_tells_its_state(cluster: Sandbox) -> None:
 def test_two_minutes_of_harm_are_in_the_recording(healed: Sandbox, from_the_start: Recorder) -> None:
     """What other tests did to the cluster counts; only where they did not last long enough more is done."""
     with Lived(target_of(healed)) as live:
-        live.wait(is_whole, PATIENCE_S)
+        live.wait(is_whole, SERVER_PATIENCE_S)
         until(lambda: from_the_start.has(is_whole))
         harm_for(CI_S - seconds_of(from_the_start.path), healed, live, from_the_start)
         until(lambda: seconds_of(from_the_start.path) >= CI_S)
@@ -292,8 +292,8 @@ def harm_for(seconds: float, sandbox: Sandbox, live: Live, recorder: Recorder) -
             sandbox.fault(fault, node)
             time.sleep(rng.uniform(1, 12))
         for done in admin.create_topics([NewTopic(f"long-{number}", 3, 3)]).values():
-            done.exception(PATIENCE_S)
-        live.wait(lambda s: is_whole(s) and not s.topics.health.under_replicated, 2 * PATIENCE_S)
+            done.exception(SERVER_PATIENCE_S)
+        live.wait(lambda s: is_whole(s) and not s.topics.health.under_replicated, 2 * SERVER_PATIENCE_S)
         until_same(recorder, live)
 
 

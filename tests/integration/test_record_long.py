@@ -32,7 +32,7 @@ from tests.integration.real import Real
 from tests.integration.test_record import PLANTED, essence, target_of, unpacked
 from tests.support.figures import Report
 from tests.support.live import Live, is_whole
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.recorder import Recorder, end_of, recording
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
@@ -66,7 +66,7 @@ def busy(request: pytest.FixtureRequest, tmp_path: Path) -> Iterator[WithConnect
 
 
 def until(fact: Callable[[], object], what: str) -> None:
-    limit = time.monotonic() + 3 * PATIENCE_S
+    limit = time.monotonic() + 3 * SERVER_PATIENCE_S
     while not fact():
         assert time.monotonic() < limit, what
         time.sleep(LOOK_S)
@@ -134,8 +134,8 @@ class Run:
         with suppress(OSError):  # the worker may be rebalancing
             self.busy.ask(f"/connectors/{FAILING_SINK}/restart?includeTasks=true", method="POST")
         for done in self._admin.create_topics([NewTopic(f"long-{self.faults}", 3, 3)]).values():
-            done.exception(PATIENCE_S)
-        self.live.wait(lambda s: is_whole(s) and not s.topics.health.under_replicated, 3 * PATIENCE_S)
+            done.exception(SERVER_PATIENCE_S)
+        self.live.wait(lambda s: is_whole(s) and not s.topics.health.under_replicated, 3 * SERVER_PATIENCE_S)
         self.until_same_as_live()
         time.sleep(QUIET_S)
 

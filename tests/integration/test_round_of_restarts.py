@@ -19,7 +19,7 @@ from tests.integration.test_may_stop_is_true import PATIENT, named, told
 from tests.support.clients.independent import wait_until
 from tests.support.clients.round_of_restarts import AtWork
 from tests.support.figures import Report
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
@@ -86,7 +86,7 @@ def test_the_loop_of_the_guide_refuses_no_write_and_the_naive_one_does(five: Rea
     figures = f"{len(clients.written)} writes taken, none refused, not tried again: {dict(clients.failed)}"
     report("a round of 5 brokers and 3 controllers", figures)
 
-    wait_until(lambda: all_in_sync(five), PATIENCE_S, "all copies are in sync")
+    wait_until(lambda: all_in_sync(five), SERVER_PATIENCE_S, "all copies are in sync")
     with AtWork(servers, "orders", PARTITIONS, record_bytes=RECORD_BYTES) as clients:
         assert run(five, NAIVE, (1, 2, 3)).returncode == 0
     report("3 of these brokers without asking", f"{clients.refused} writes refused")

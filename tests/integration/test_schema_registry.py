@@ -14,7 +14,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from tests.adapters.records.decoding.test_decoder import avro, framed
 from tests.integration.apicurio import Apicurio, apicurio
 from tests.integration.test_tail_command import run
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ktui
 from tests.support.tails import Pen
 
@@ -83,7 +83,7 @@ def test_avro_protobuf_and_json_schema(
 
 def schema(registry: Apicurio, *words: str) -> subprocess.CompletedProcess[str]:
     command = ktui("schema", *words, "--schema-registry", registry.url)
-    return subprocess.run(command, capture_output=True, text=True, check=False, timeout=PATIENCE_S)
+    return subprocess.run(command, capture_output=True, text=True, check=False, timeout=SERVER_PATIENCE_S)
 
 
 def set_rule(registry: Apicurio, rule: str) -> None:

@@ -14,7 +14,7 @@ import pytest
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.test_produce import read_topic
 from tests.integration.test_tail_command import begin, run
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.tails import Pen
 
@@ -75,7 +75,7 @@ def test_it_follows_until_it_is_interrupted(cluster: Sandbox, steps: list[str]) 
             pen.flush()
             assert json.loads(process.stdout.readline())["value"] == "late"
             process.send_signal(signal.SIGINT)
-            summary = json.loads(process.communicate(timeout=PATIENCE_S)[1])
+            summary = json.loads(process.communicate(timeout=SERVER_PATIENCE_S)[1])
         finally:
             process.kill()
     assert (process.returncode, summary["stopped"], summary["matched"], summary["no_match_in"]) == (
@@ -102,7 +102,7 @@ def test_a_long_search_is_announced_and_keeps_what_it_has(
             assert process.stderr is not None
             assert "up to 3,001 records (about 2.9 MiB) to read in 2 partitions" in process.stderr.readline()
             process.send_signal(signal.SIGINT)
-            printed, said = process.communicate(timeout=PATIENCE_S)
+            printed, said = process.communicate(timeout=SERVER_PATIENCE_S)
         finally:
             process.kill()
     assert printed.endswith("wanted\n")
@@ -115,17 +115,17 @@ def test_from_the_search_to_the_record_that_is_sent_again(
     first, gap, _ = steps
     command = ktui("-b", cluster.bootstrap_servers)
     with Terminal(command, columns=120, rows=30, env={"XDG_STATE_HOME": str(tmp_path)}) as terminal:
-        terminal.wait_for("brokers", PATIENCE_S)
+        terminal.wait_for("brokers", SERVER_PATIENCE_S)
         terminal.type(f":tail {','.join(steps)} c42")
         terminal.press("enter")
-        terminal.wait_for(f"Found in 2 of 3 topics; not in {gap}.", PATIENCE_S)
+        terminal.wait_for(f"Found in 2 of 3 topics; not in {gap}.", SERVER_PATIENCE_S)
         terminal.press("P")
-        terminal.wait_for("Its partition has no newer record of this key.", PATIENCE_S)
+        terminal.wait_for("Its partition has no newer record of this key.", SERVER_PATIENCE_S)
         terminal.press("down", "0")
-        terminal.wait_for("~ amount: 194 → 1940", PATIENCE_S)
+        terminal.wait_for("~ amount: 194 → 1940", SERVER_PATIENCE_S)
         terminal.press("ctrl+s")
-        terminal.wait_for(f"Written to {first}", PATIENCE_S)
-        terminal.wait_for('"amount":1940', PATIENCE_S)
+        terminal.wait_for(f"Written to {first}", SERVER_PATIENCE_S)
+        terminal.wait_for('"amount":1940', SERVER_PATIENCE_S)
     old, new = (one for one in read_topic(cluster.bootstrap_servers, first) if one.key == b"c42")
     assert (new.partition, new.headers, new.value) == (
         old.partition,

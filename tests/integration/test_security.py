@@ -25,7 +25,7 @@ from ktui.adapters.sandbox.locked_jars import RELEASES
 from ktui.adapters.sandbox.nodes.ports import claim_ports
 from ktui.adapters.sandbox.properties import properties_text
 from ktui.adapters.sandbox.spec import HOST, Mode
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft]
 
@@ -196,7 +196,7 @@ async def test_a_login_that_ends_is_renewed_unnoticed(node: Node) -> None:
     """KIP-368, in all lanes: asked at any time while several sessions come and go, nothing fails."""
     pool = node.pool("SASL_PLAINTEXT", ALICE)
     try:
-        async with asyncio.timeout(PATIENCE_S):
+        async with asyncio.timeout(SERVER_PATIENCE_S):
             while pool.traffic()[Lane.ADMIN].connections < 3:
                 for lane in (Lane.READ, Lane.ADMIN):
                     await fetch_metadata(pool.bootstrap_link(lane, timeout_s=30), ())

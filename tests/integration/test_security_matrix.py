@@ -23,7 +23,7 @@ from ktui.adapters.sandbox.security.secured_files import unsecured_token
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
 from tests.support.live import Live
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = pytest.mark.integration
@@ -291,7 +291,7 @@ def test_everything_goes_on_across_the_end_of_a_login(
         assert seen == [f"record {number:02}" for number in range(RECORDS)]
     finally:
         tail.terminate()
-        _, told = tail.communicate(timeout=PATIENCE_S)
+        _, told = tail.communicate(timeout=SERVER_PATIENCE_S)
         if writer.ident is not None:
             writer.join()
     assert [line for line in told.splitlines() if not line.startswith("{")] == []

@@ -12,7 +12,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.apicurio import Apicurio, apicurio
 from tests.integration.test_other_serializers import CONTENT, ORDER, Serdes, register
 from tests.integration.test_produce import read_topic
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.tails import Pen
 
@@ -40,13 +40,13 @@ def test_a_changed_value_is_written_by_its_schema(
         command = ktui("-b", cluster.bootstrap_servers, "--screen", "tail", "--topic", topic)
         env = {"XDG_STATE_HOME": str(tmp_path), "KTUI_SCHEMA_REGISTRY": registry.url}
         with Terminal(command, columns=100, rows=40, env=env) as terminal:
-            terminal.wait_for("für alle", PATIENCE_S)
+            terminal.wait_for("für alle", SERVER_PATIENCE_S)
             terminal.press("P")
-            terminal.wait_for("Its partition has no newer record", PATIENCE_S)
+            terminal.wait_for("Its partition has no newer record", SERVER_PATIENCE_S)
             terminal.press("1")
-            terminal.wait_for("~ id: 7 → 71", PATIENCE_S)
+            terminal.wait_for("~ id: 7 → 71", SERVER_PATIENCE_S)
             terminal.press("ctrl+s")
-            terminal.wait_for(f"Written to {topic}: partition 0, offset 1.", PATIENCE_S)
+            terminal.wait_for(f"Written to {topic}: partition 0, offset 1.", SERVER_PATIENCE_S)
         old, new = (one.value or b"" for one in read_topic(cluster.bootstrap_servers, topic))
         assert new[:5] == old[:5]
         assert serdes.read(new, serdes.context) == {**CONTENT, "id": 71}

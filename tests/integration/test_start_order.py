@@ -10,7 +10,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
@@ -22,7 +22,9 @@ def test_the_replica_that_stopped_last_is_started_first(healed: Sandbox, tmp_pat
         for stopped, leader in ((2, 3), (3, -1)):
             healed.fault(Fault.KILL, f"broker-{stopped}")
             wait_until(
-                lambda to=leader: real.client.topic(name)[0].leader == to, PATIENCE_S, "the leader changes"
+                lambda to=leader: real.client.topic(name)[0].leader == to,
+                SERVER_PATIENCE_S,
+                "the leader changes",
             )
         lines = real.ktui("status").stdout.splitlines()
         stale = next(line for line in lines if "broker 2 is missing" in line or "broker 2 is fenced" in line)

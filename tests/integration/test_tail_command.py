@@ -22,7 +22,7 @@ from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.records.decoding.test_decoder import avro, framed
 from tests.integration.test_tail import write_of_every_kind
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.tails import Pen, Sent, as_sent, assert_same, read, whole
 
 pytestmark = pytest.mark.integration
@@ -108,7 +108,7 @@ def test_how_it_ends(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
         following.send_signal(signal.SIGINT)
         # `communicate` would pass over lines that came together with the third one.
         rest, errors = following.stdout.read(), following.stderr.read()
-        following.wait(PATIENCE_S)
+        following.wait(SERVER_PATIENCE_S)
     done.set()
     writing.join()
     pen.flush()
@@ -120,7 +120,7 @@ def test_how_it_ends(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
         assert following.stdout is not None
         following.stdout.readline()
         Librdkafka(cluster.bootstrap_servers).delete(name)
-        _, errors = following.communicate(timeout=PATIENCE_S)
+        _, errors = following.communicate(timeout=SERVER_PATIENCE_S)
     assert following.returncode == 1
     assert f"The topic {name} was deleted." in errors
     absent = run(cluster, name)

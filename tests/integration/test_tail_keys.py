@@ -18,7 +18,7 @@ from ktui.adapters.records.tail_start import EARLIEST
 from ktui.adapters.records.tail_view import TailState
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import Librdkafka
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.tails import Pen, Sent, Watched, as_sent, assert_same, read, whole
 
 KEYS = 500
@@ -183,5 +183,5 @@ def test_another_key_and_all_partitions_while_it_runs(
 
 def expand(cluster: Sandbox, name: str, count: int) -> None:
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0})
-    admin.create_partitions([NewPartitions(name, count)])[name].result(PATIENCE_S)
+    admin.create_partitions([NewPartitions(name, count)])[name].result(SERVER_PATIENCE_S)
     Librdkafka(cluster.bootstrap_servers).wait_for_leaders(name, count)

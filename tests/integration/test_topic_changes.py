@@ -25,11 +25,11 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.live import target
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = pytest.mark.integration
 ROOT = Path(__file__).resolve().parents[2]
-WITHIN_S = PATIENCE_S
+WITHIN_S = SERVER_PATIENCE_S
 
 
 @dataclass
@@ -51,7 +51,7 @@ class Real:
             stdin=subprocess.DEVNULL,
             capture_output=True,
             text=True,
-            timeout=2 * PATIENCE_S,
+            timeout=2 * SERVER_PATIENCE_S,
             check=False,
         )
 

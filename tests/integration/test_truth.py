@@ -22,7 +22,7 @@ from tests.support.clients.independent import (
     wait_until,
 )
 from tests.support.live import Live, is_whole, target
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 Partitions = dict[tuple[str, int], PartitionSeen]
 
@@ -142,15 +142,17 @@ def test_kraft_controller_is_the_quorum_leader_before_and_after_it_is_killed(hea
             leader, shown = quorum_leader(asked), live.snapshot.controller
             return shown is not None and (shown.id, shown.epoch) == (leader.id, leader.epoch)
 
-        wait_until(agrees, PATIENCE_S, "the leader of the quorum is shown")
+        wait_until(agrees, SERVER_PATIENCE_S, "the leader of the quorum is shown")
         before = live.snapshot.controller
         assert before is not None
         healed.fault(Fault.KILL, f"controller-{before.id}")
         live.wait(lambda s: s.controller is not None and s.controller.id != before.id)
-        wait_until(agrees, PATIENCE_S, "the new leader of the quorum is shown")
+        wait_until(agrees, SERVER_PATIENCE_S, "the new leader of the quorum is shown")
         assert live.snapshot.controller is not None
         assert live.snapshot.controller.source == "quorum"
-        live.wait(lambda s: [one.about.controller for one in controllers(s)] == [before.id], PATIENCE_S)
+        live.wait(
+            lambda s: [one.about.controller for one in controllers(s)] == [before.id], SERVER_PATIENCE_S
+        )
 
 
 @pytest.mark.zookeeper

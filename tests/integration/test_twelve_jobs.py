@@ -25,7 +25,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec, Security
 from tests.integration.real import Real
 from tests.support.clients.independent import wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Seen, Terminal, ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.kraft, pytest.mark.matrix]
@@ -54,26 +54,26 @@ class Hands:
         for key in keys:
             self.terminal.press(key)
         self.keys[self.job] += len(keys)
-        self.terminal.wait_for(until, PATIENCE_S)
+        self.terminal.wait_for(until, SERVER_PATIENCE_S)
 
     def type(self, text: str, until: Seen = "") -> None:
         self.terminal.type(text)
         self.keys[self.job] += len(text)
-        self.terminal.wait_for(until or text, PATIENCE_S)
+        self.terminal.wait_for(until or text, SERVER_PATIENCE_S)
 
     def name(self, name: str) -> None:
         self.terminal.type(name)
-        self.terminal.wait_for(name, PATIENCE_S)
+        self.terminal.wait_for(name, SERVER_PATIENCE_S)
 
     def confirm(self, plan: str, done: str) -> None:
-        self.terminal.wait_for(plan, PATIENCE_S)
+        self.terminal.wait_for(plan, SERVER_PATIENCE_S)
         self.type("yes", "> yes")
         self.press("enter", until=done)
 
     def home(self) -> None:
         """Back to the overview; no job begins elsewhere."""
         self.terminal.press("1")
-        self.terminal.wait_for("Messages a second", PATIENCE_S)
+        self.terminal.wait_for("Messages a second", SERVER_PATIENCE_S)
 
 
 @pytest.fixture
@@ -99,7 +99,7 @@ def fill(real: Real) -> None:
     for number in range(300):
         value = json.dumps({"id": number, "customer": f"C-{number % 50}"})
         producer.produce("payments", value, key=f"pay-{number}")
-    producer.flush(PATIENCE_S)
+    producer.flush(SERVER_PATIENCE_S)
     group = Consumer({"bootstrap.servers": servers, "group.id": "mailer"})
     group.commit(offsets=[TopicPartition("payments", index, 1) for index in range(3)], asynchronous=False)
     group.close()
@@ -109,7 +109,7 @@ def fill(real: Real) -> None:
     )  # fmt: skip
     admin = AdminClient({"bootstrap.servers": servers})
     for made in admin.create_acls([rule]).values():
-        made.result(PATIENCE_S)
+        made.result(SERVER_PATIENCE_S)
 
 
 def test_the_twelve_jobs_take_fewer_keys_than_before(
@@ -119,7 +119,7 @@ def test_the_twelve_jobs_take_fewer_keys_than_before(
     env = {**real.env, "XDG_CONFIG_HOME": str(tmp_path)}
     command = ktui("-b", real.cluster.bootstrap_servers)
     with Terminal(command, columns=120, rows=40, env=env) as terminal:
-        terminal.wait_for("● OK", PATIENCE_S)
+        terminal.wait_for("● OK", SERVER_PATIENCE_S)
         hands = Hands(terminal)
         look_around(hands, real)
         change_topics(hands, real)
@@ -140,7 +140,7 @@ def test_the_twelve_jobs_take_fewer_keys_than_before(
         hands.press("down", until="Connect to a cluster")
         hands.press("enter", until="Address *")
         terminal.press("escape")
-        terminal.wait_gone("Address *", PATIENCE_S)
+        terminal.wait_gone("Address *", SERVER_PATIENCE_S)
         hands.begin("leave")
         hands.press("q", until=lambda _: not terminal.emulator.is_alternate)
     assert hands.keys.keys() == BEFORE.keys()
@@ -214,7 +214,7 @@ def change_topics(hands: Hands, real: Real) -> None:
     hands.press("ctrl+d", until="Its definition will be saved")
     hands.name("fresh")
     hands.press("enter", until="Deleted fresh")
-    wait_until(lambda: not real.client.topic("fresh"), PATIENCE_S, "it is gone")
+    wait_until(lambda: not real.client.topic("fresh"), SERVER_PATIENCE_S, "it is gone")
     hands.home()
 
 
@@ -247,4 +247,4 @@ def writing(real: Real) -> Iterator[None]:
     finally:
         ends.set()
         thread.join()
-        producer.flush(PATIENCE_S)
+        producer.flush(SERVER_PATIENCE_S)

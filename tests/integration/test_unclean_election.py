@@ -20,7 +20,7 @@ from ktui.tui.cells.partition_cells import BrokerStates, blame
 from tests.integration.real import Real
 from tests.integration.watching import row
 from tests.support.live import Live, is_whole, target
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.tui.views.topic.test_history_order import history
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
@@ -41,7 +41,7 @@ def wait_for_isr(consoles: list[Live], *isr: int) -> None:
         return all(one is not None and sorted(one.isr) == list(isr) for one in partitions)
 
     for console in consoles:
-        console.wait(has_isr, PATIENCE_S)
+        console.wait(has_isr, SERVER_PATIENCE_S)
 
 
 def needs_broker_2(snapshot: ClusterSnapshot) -> bool:
@@ -81,16 +81,16 @@ def test_every_source_reports_an_unclean_election(healed: Sandbox, tmp_path: Pat
         assert real.bounds(LOSSY) == (0, 40)
         healed.fault(Fault.KILL, "broker-2")
         for console in consoles:
-            console.wait(lambda snapshot: snapshot.topics.health.offline >= 2, PATIENCE_S)
+            console.wait(lambda snapshot: snapshot.topics.health.offline >= 2, SERVER_PATIENCE_S)
         healed.fault(Fault.RESTART, "broker-3")
         consoles.append(stack.enter_context(Live(polled)))  # has not seen the last ISR
         for console in consoles:
-            console.wait(needs_broker_2, PATIENCE_S)
+            console.wait(needs_broker_2, SERVER_PATIENCE_S)
 
         admin = AdminClient({"bootstrap.servers": healed.bootstrap_servers, "log_level": 0})
-        admin.elect_leaders(ElectionType.UNCLEAN, [TopicPartition(LOSSY, 0)]).result(PATIENCE_S)
+        admin.elect_leaders(ElectionType.UNCLEAN, [TopicPartition(LOSSY, 0)]).result(SERVER_PATIENCE_S)
         for console in consoles:
-            console.wait(lambda snapshot: LOSSY in snapshot.unclean_elections, PATIENCE_S)
+            console.wait(lambda snapshot: LOSSY in snapshot.unclean_elections, SERVER_PATIENCE_S)
         healed.fault(Fault.RESTART, "broker-2")
         wait_for_isr(consoles, 2, 3)
         assert real.bounds(LOSSY) == (0, 10)
@@ -100,4 +100,4 @@ def test_every_source_reports_an_unclean_election(healed: Sandbox, tmp_path: Pat
         for name in (LOSSY, SAFE):
             real.client.delete(name)
         for console in consoles:
-            console.wait(lambda snapshot: not snapshot.unclean_elections, PATIENCE_S)
+            console.wait(lambda snapshot: not snapshot.unclean_elections, SERVER_PATIENCE_S)

@@ -14,7 +14,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.real import Real
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = pytest.mark.integration
 NAME = "carol, of =1"
@@ -33,7 +33,7 @@ def logs_in(secured: Secured, password: str) -> bool:
         "log_level": 0,
         "error_cb": said.append,
     })  # fmt: skip
-    until = time.monotonic() + PATIENCE_S
+    until = time.monotonic() + SERVER_PATIENCE_S
     while time.monotonic() < until:
         try:
             client.list_topics(timeout=1)
@@ -70,21 +70,21 @@ def test_a_new_password_is_taken_and_the_old_one_is_not(secured: Secured, tmp_pa
         return secured.done(PLAINTEXT, None, "user", "set", NAME, "--password-file", str(file), *words)
 
     assert set_password("fïrst one") == f"Made user {NAME}.\n"
-    wait_until(lambda: logs_in(secured, "fïrst one"), PATIENCE_S, "the password works")
+    wait_until(lambda: logs_in(secured, "fïrst one"), SERVER_PATIENCE_S, "the password works")
     both = ("--mechanism", "SCRAM-SHA-256", "--mechanism", "SCRAM-SHA-512", "--iterations", "8192")
     assert set_password("second", *both) == f"Set the password of {NAME}.\n"
     assert users(secured)[NAME] == [("SCRAM-SHA-256", 8192), ("SCRAM-SHA-512", 8192)]
-    wait_until(lambda: logs_in(secured, "second"), PATIENCE_S, "the new password works")
+    wait_until(lambda: logs_in(secured, "second"), SERVER_PATIENCE_S, "the new password works")
     assert not logs_in(secured, "fïrst one")
     assert set_password("third") == f"Set the password of {NAME}.\n"
-    wait_until(lambda: logs_in(secured, "third"), PATIENCE_S, "the third password works")
+    wait_until(lambda: logs_in(secured, "third"), SERVER_PATIENCE_S, "the third password works")
     assert not logs_in(secured, "second")
 
     one = ("user", "delete", NAME, "--mechanism", "SCRAM-SHA-256", "--confirm", NAME)
     assert secured.done(PLAINTEXT, None, *one) == f"{NAME} has SCRAM-SHA-512 only now.\n"
     secured.done(PLAINTEXT, None, "user", "delete", NAME, "--confirm", NAME)
     assert NAME not in users(secured)
-    wait_until(lambda: not logs_in(secured, "third"), PATIENCE_S, "nobody logs in any more")
+    wait_until(lambda: not logs_in(secured, "third"), SERVER_PATIENCE_S, "nobody logs in any more")
     assert "there is no SCRAM user of this name" in secured.refused(
         1, PLAINTEXT, None, "user", "delete", NAME, "--confirm", NAME
     )

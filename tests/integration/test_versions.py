@@ -20,7 +20,7 @@ from ktui.adapters.sandbox.spec import Fault, SandboxSpec
 from tests.integration.real import WITHIN_S, Real
 from tests.integration.test_missing_permission import AUTHORIZERS
 from tests.support.clients.independent import wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
@@ -93,7 +93,7 @@ def test_records_are_written_and_found_by_key_and_time(real: Real, topic: str) -
     hour_ago_ms = int(time.time() - 3600) * 1000
     for number in range(20):
         producer.produce(topic, f"old-{number}", f"key-{number}", timestamp=hour_ago_ms)
-    assert producer.flush(PATIENCE_S) == 0
+    assert producer.flush(SERVER_PATIENCE_S) == 0
     real.done("produce", topic, "--key-separator", ":", typed="key-7:new-7\nkey-8:new-8\n")
     assert tailed(real, topic, "--key", "key-7") == {"old-7", "new-7"}
     assert tailed(real, topic, "--from", "-30m") == {"new-7", "new-8"}
@@ -123,7 +123,7 @@ def test_who_writes_is_told_or_why_not(real: Real, topic: str) -> None:
     real.client.create(topic)
     producer = Producer({"bootstrap.servers": real.cluster.bootstrap_servers, "enable.idempotence": True})
     producer.produce(topic, "x")
-    assert producer.flush(PATIENCE_S) == 0
+    assert producer.flush(SERVER_PATIENCE_S) == 0
     told = real.ktui("topic", "producers", topic, "--json")
     if str(real.cluster.status().kafka_version).startswith("2.4"):
         assert (told.returncode, told.stderr) == (

@@ -32,7 +32,7 @@ from tests.support.network import far_network, sshd
 from tests.support.network.far_network import FarNetwork
 from tests.support.network.proxies import RELAY, Socks
 from tests.support.network.sshd import NAMES, Sshd
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal, ktui
 from tests.support.tails import Pen
 
@@ -99,7 +99,7 @@ class Far:
     def run(self, *words: str, typed: str = "") -> str:
         done = subprocess.run(
             self.command(*words),
-            env=self.env, input=typed, capture_output=True, text=True, timeout=PATIENCE_S, check=False,
+            env=self.env, input=typed, capture_output=True, text=True, timeout=SERVER_PATIENCE_S, check=False,
         )  # fmt: skip
         assert done.returncode == 0, done.stdout + done.stderr
         return done.stdout
@@ -199,7 +199,7 @@ def test_records(far: Far, request: pytest.FixtureRequest) -> None:
         for number in range(RECORDS):
             pen.write(b"%d" % number, b"x" * 500)
         pen.flush()
-        out, _ = tail.communicate(timeout=PATIENCE_S)
+        out, _ = tail.communicate(timeout=SERVER_PATIENCE_S)
     records = [json.loads(line) for line in out.splitlines()]
     assert {record["value"] for record in records if record["key"] is None} == {"one", "two"}
     assert {record["key"] for record in records} - {None} == set(map(str, range(RECORDS)))
@@ -224,7 +224,9 @@ def test_a_gate_that_is_away_for_a_while(by_ssh: Far) -> None:
         children = psutil.Process(console.pid).children(recursive=True)
         assert [child for child in children if "-M" in child.cmdline()]
         console.signal(signal.SIGKILL)
-        wait_until(lambda: not any(child.is_running() for child in children), PATIENCE_S, "all have ended")
+        wait_until(
+            lambda: not any(child.is_running() for child in children), SERVER_PATIENCE_S, "all have ended"
+        )
 
 
 @pytest.mark.zookeeper

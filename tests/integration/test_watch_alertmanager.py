@@ -17,7 +17,7 @@ from ktui.adapters.alerts.receivers import WebReceiver
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.problems.model import Severity
 from tests.support.clients.independent import wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.prometheus import alertmanager_with
 from tests.support.programs.watch_process import ROOT, Webhook, free_port
 
@@ -50,7 +50,7 @@ class Outage:
 
 
 def wait_for(pager: Webhook, status: str, key: str) -> None:
-    wait_until(lambda: (status, key) in pager.told, PATIENCE_S, f"the pager gets {status} {key}")
+    wait_until(lambda: (status, key) in pager.told, SERVER_PATIENCE_S, f"the pager gets {status} {key}")
 
 
 async def test_a_second_missing_broker_is_a_page_of_its_own(tmp_path: Path) -> None:

@@ -29,7 +29,7 @@ from tests.integration.test_kinds_of_group_problems import GroupsIll
 from tests.support.clients.independent import becomes_so, quorum_leader, wait_until
 from tests.support.clients.sick_groups import SickGroups
 from tests.support.figures import Report
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.prometheus import alertmanager
 from tests.support.programs.watch_process import WatchProcess, Webhook, fetch
 
@@ -67,7 +67,7 @@ class Pager:
         def have_heard() -> bool:
             return all((status, key) in hook.told for key in keys for hook in self.hooks.values())
 
-        heard = becomes_so(have_heard, LATE_S + 2 * PATIENCE_S)
+        heard = becomes_so(have_heard, LATE_S + 2 * SERVER_PATIENCE_S)
         assert heard, (status, keys, [hook.told for hook in self.hooks.values()])
 
     def check(self, report: Report) -> None:
@@ -113,7 +113,7 @@ def kill_and_start(watch: WatchProcess) -> None:
             count for series, count in watch.samples().items() if series.startswith("ktui_alerts_waiting")
         )
 
-    wait_until(lambda: not waiting(), PATIENCE_S, "all is delivered")
+    wait_until(lambda: not waiting(), SERVER_PATIENCE_S, "all is delivered")
     watch.end(signal.SIGKILL)
     watch.start()
 
@@ -134,7 +134,9 @@ def groups_and_connectors(
         ill.append(make())
         keys.append(pager.broke(ill[-1].rows[0].split()[1]))
         if len(ill) == 1:
-            wait_until(lambda: f'key="{keys[0]}"' in fetch(watch.port, "/metrics"), PATIENCE_S, "it is found")
+            wait_until(
+                lambda: f'key="{keys[0]}"' in fetch(watch.port, "/metrics"), SERVER_PATIENCE_S, "it is found"
+            )
             pager.broke(
                 keys[0]
             )  # its records were made old beforehand: it is late from when that can be known
@@ -230,16 +232,18 @@ def test_a_refused_login_is_not_begun_anew_by_a_restart(tmp_path: Path) -> None:
         file.write_text(right.replace(passwords_of(secured.folder, secured.saved)[ADMIN], "wrong"))
         words = ("-b", way.bootstrap_servers, "-c", str(file))
         with Webhook() as hook, WatchProcess(tmp_path / "home", *words, "--alert", hook.url) as watch:
-            wait_until(lambda: hook.told and refusals() >= 2, PATIENCE_S, "it says that it is blind")
+            wait_until(lambda: hook.told and refusals() >= 2, SERVER_PATIENCE_S, "it says that it is blind")
             for _ in range(RESTARTS):
                 said = watch.printed.count("tried again later")
                 kill_and_start(watch)
                 wait_until(
-                    lambda said=said: watch.printed.count("tried again later") > said, PATIENCE_S, "it waits"
+                    lambda said=said: watch.printed.count("tried again later") > said,
+                    SERVER_PATIENCE_S,
+                    "it waits",
                 )
             assert refusals() == 2
             file.write_text(right)
-            wait_until(lambda: len(hook.told) > 1, 2 * PATIENCE_S, "the corrected file is taken")
+            wait_until(lambda: len(hook.told) > 1, 2 * SERVER_PATIENCE_S, "the corrected file is taken")
             assert hook.told == [("firing", BLIND), ("resolved", BLIND)]
             assert watch.end(signal.SIGTERM) == 128 + signal.SIGTERM
     finally:

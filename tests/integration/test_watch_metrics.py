@@ -30,7 +30,7 @@ from tests.support.clients.independent import wait_until, while_it_passes
 from tests.support.clients.readers import KINDS, Habit
 from tests.support.clients.sick_groups import SickGroups
 from tests.support.figures import Report
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.prometheus import Prometheus, prometheus, promtool_complaints
 from tests.support.programs.watch_process import WatchProcess, fetch
 
@@ -53,12 +53,12 @@ def commit(cluster: Sandbox, group: str, topic: str, offsets: Mapping[int, int])
             return not any(one.error for one in consumer.commit(offsets=places, asynchronous=False))
         return False
 
-    wait_until(is_taken, PATIENCE_S, f"{group} has committed")
+    wait_until(is_taken, SERVER_PATIENCE_S, f"{group} has committed")
 
 
 def delete_group(cluster: Sandbox, name: str) -> None:
     admin = AdminClient({"bootstrap.servers": cluster.bootstrap_servers, "log_level": 0})
-    while_it_passes(lambda: admin.delete_consumer_groups([name])[name].result(PATIENCE_S))
+    while_it_passes(lambda: admin.delete_consumer_groups([name])[name].result(SERVER_PATIENCE_S))
 
 
 @contextmanager
@@ -114,7 +114,7 @@ class KafkasTools:
             env={**server_environment(), "LC_ALL": "C.UTF-8"},
             capture_output=True,
             text=True,
-            timeout=2 * PATIENCE_S,
+            timeout=2 * SERVER_PATIENCE_S,
             check=True,
         ).stdout
 
@@ -127,7 +127,7 @@ class KafkasTools:
         said = self._run(
             "kafka.admin.ConsumerGroupCommand",
             "--describe",
-            f"--timeout={PATIENCE_S * 1000:.0f}",
+            f"--timeout={SERVER_PATIENCE_S * 1000:.0f}",
             *(f"--group={name}" for name in names),
         )
         rows = re.findall(r"(?m)^(\S.*?) +(group-\w+) +(\d+) +(\d+) +\d+ +(\d+) ", said)
@@ -151,7 +151,7 @@ class KafkasTools:
 
 def becomes(server: Prometheus, query: str, by: str, wanted: object) -> None:
     try:
-        wait_until(lambda: server.values(query, *by.split()) == wanted, PATIENCE_S, query)
+        wait_until(lambda: server.values(query, *by.split()) == wanted, SERVER_PATIENCE_S, query)
     except AssertionError:
         assert server.values(query, *by.split()) == wanted, query
 
@@ -226,11 +226,13 @@ def test_a_real_prometheus_has_what_kafkas_tools_say(healed: Sandbox, tmp_path: 
         groups.join(KINDS[1], read, Habit(stuck_at=(1, 7)))
         groups.wait_for(read, 20)
         groups.fill(read, {1: 20})
-        wait_until(lambda: [groups.committed(read, n) for n in (0, 1)] == [20, 7], PATIENCE_S, "it stands")
+        wait_until(
+            lambda: [groups.committed(read, n) for n in (0, 1)] == [20, 7], SERVER_PATIENCE_S, "it stands"
+        )
         commit(healed, left, left, {0: 4, 1: 3})
         commit(healed, ODD, read, {0: 13})
         for done in admin.delete_records([TopicPartition(left, 0, 100)]).values():
-            done.result(PATIENCE_S)
+            done.result(SERVER_PATIENCE_S)
         partitions_are_as_told(server, tools, f"{read}|{left}", 4)
         offsets_are_as_told(server, tools, read, left)
         dashboards_and_rules_are_right(server, watch.port, read, left, busy)
@@ -240,7 +242,7 @@ def test_a_real_prometheus_has_what_kafkas_tools_say(healed: Sandbox, tmp_path: 
 
         delete_group(healed, ODD)
         took_s = wait_until(
-            lambda: " ü" not in fetch(watch.port, "/metrics"), PATIENCE_S, "the group is gone"
+            lambda: " ü" not in fetch(watch.port, "/metrics"), SERVER_PATIENCE_S, "the group is gone"
         )
         report("a deleted group is gone from the metrics", f"{took_s:.1f} s")
         healed.fault(Fault.HANG, "broker-3")

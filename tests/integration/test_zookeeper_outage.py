@@ -18,7 +18,7 @@ from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
 from tests.integration.sandbox_command import environment
 from tests.support.clients.independent import Librdkafka, wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 from tests.support.programs.watch_process import WatchProcess
 
@@ -53,7 +53,9 @@ def blocked_handlers(sandbox: Sandbox, logs: Path, broker: int) -> int:
     start = log.stat().st_size
     os.kill(pid, signal.SIGQUIT)
     wait_until(
-        lambda: b"JNI global ref" in log.read_bytes()[start:], PATIENCE_S, "the thread dump is complete"
+        lambda: b"JNI global ref" in log.read_bytes()[start:],
+        SERVER_PATIENCE_S,
+        "the thread dump is complete",
     )
     handlers = _HANDLER.findall(log.read_bytes()[start:].decode(errors="replace"))
     assert len(handlers) == 2
@@ -66,7 +68,7 @@ def assert_brokers_serve(sandbox: Sandbox) -> None:
     errors: list[KafkaError | None] = []
     for partition in range(len(BROKERS)):
         producer.produce(TOPIC, b"x", partition=partition, on_delivery=lambda error, _: errors.append(error))
-    producer.flush(PATIENCE_S)
+    producer.flush(SERVER_PATIENCE_S)
     assert errors == [None] * len(BROKERS)
 
 
@@ -76,7 +78,7 @@ def run(state: dict[str, str], *words: str) -> subprocess.CompletedProcess[str]:
         capture_output=True,
         text=True,
         env=environment(**state),
-        timeout=PATIENCE_S,
+        timeout=SERVER_PATIENCE_S,
         check=False,
     )
 
@@ -95,7 +97,7 @@ def test_brokers_keep_serving(
     read_configs = ("config", "get", "--topic", TOPIC, *address)
     most_seen = runs = 0
     with WatchProcess(tmp_path, *address), Terminal(ktui(*address), env=state) as console:
-        console.wait_for("2/2 brokers", PATIENCE_S)
+        console.wait_for("2/2 brokers", SERVER_PATIENCE_S)
         assert run(state, *read_configs).returncode == 0
         sandbox.fault(Fault.KILL, "zookeeper-1")
         end = time.monotonic() + 60 * MINUTES
@@ -120,4 +122,6 @@ def test_brokers_keep_serving(
         sandbox.fault(Fault.RESTART, "zookeeper-1")
         if not has_zookeeper_address:
             assert run(state, "doctor", "--retry-zookeeper", *address).returncode == 0
-        wait_until(lambda: run(state, *read_configs).returncode == 0, PATIENCE_S, "configs can be read again")
+        wait_until(
+            lambda: run(state, *read_configs).returncode == 0, SERVER_PATIENCE_S, "configs can be read again"
+        )

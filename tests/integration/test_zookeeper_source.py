@@ -30,7 +30,7 @@ from ktui.adapters.zookeeper.cluster_lookup import look_up
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
 from ktui.adapters.zookeeper.source import ZooKeeperSource
 from tests.support.clients.independent import Librdkafka, PartitionSeen, PlainZooKeeper, wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import ktui
 
 pytestmark = pytest.mark.zookeeper
@@ -103,7 +103,7 @@ class Told:
 
     async def until(self, fact: Callable[[], object]) -> None:
         """Wait for a fact."""
-        until = time.monotonic() + PATIENCE_S
+        until = time.monotonic() + SERVER_PATIENCE_S
         while not fact():
             assert time.monotonic() < until, f"faults {self.faults}, controller {self.controller}"
             await asyncio.sleep(0.02)
@@ -240,7 +240,7 @@ def test_a_process_that_lost_its_zookeeper_ends(healed: Sandbox, harm: Fault) ->
         try:
             process.stdin.write("leave\n")
             process.stdin.flush()
-            assert process.wait(PATIENCE_S) == 0
+            assert process.wait(SERVER_PATIENCE_S) == 0
         finally:
             process.kill()
             healed.fault(Fault.RESUME if harm is Fault.HANG else Fault.RESTART, ZOOKEEPER)

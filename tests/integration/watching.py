@@ -18,7 +18,7 @@ from ktui.widgets.text.cells import Tone
 from tests.integration.real import Real
 from tests.support.figures import Report
 from tests.support.live import Live, is_whole, target
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 SLACK_S: Final = 2.0
 """Servers date to the second, some of them when they notice."""
@@ -49,7 +49,7 @@ class Watcher:
             return bool(fact(self.view))
 
         try:
-            self.live.wait(is_so, 1.5 * PATIENCE_S)
+            self.live.wait(is_so, 1.5 * SERVER_PATIENCE_S)
         except AssertionError as error:
             way = " → ".join(rows or "nothing" for rows in passed)
             raise AssertionError(f"{what}: {way}, {[*map(row, self.view.problems)]}, {error}") from None

@@ -1,12 +1,28 @@
-"""How long tests wait for what must come: waiting costs nothing once it is there, and machines may be slow and busy."""
+"""How long tests wait for a condition before they fail.
+
+A wait ends as soon as its condition holds, so these limits cost time only when a test fails. They are short where
+nothing slow is involved, so that a failure shows up quickly. On a slow or busy machine, multiply them all with
+`KTUI_TEST_PATIENCE_FACTOR=3`.
+"""
 
 from __future__ import annotations
 
+import os
 from typing import Final
 
-PATIENCE_S: Final = 120.0
+_FACTOR: Final = float(os.environ.get("KTUI_TEST_PATIENCE_FACTOR", "1"))
+
+PATIENCE_S: Final = 10.0 * _FACTOR
+"""For anything that happens inside the test's own process."""
+PROCESS_PATIENCE_S: Final = 30.0 * _FACTOR
+"""For a child process, which has to start Python and may have to run into ktui's own timeouts."""
+SERVER_PATIENCE_S: Final = 120.0 * _FACTOR
+"""For real servers, which may have to elect a leader or recover their logs first."""
+
+uses_servers = False
+"""Whether the running test uses real servers. `tests/conftest.py` sets this before each test."""
 
 
-def patient(within_s: float) -> float:
-    """What a caller thinks enough, and never less than that."""
-    return max(within_s, PATIENCE_S)
+def patient(within_s: float = 0.0) -> float:
+    """Return the limit for a wait in a helper that tests with and without servers share: at least `within_s`."""
+    return max(within_s, SERVER_PATIENCE_S if uses_servers else PATIENCE_S)

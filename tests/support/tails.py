@@ -19,7 +19,7 @@ from ktui.adapters.records.tail_start import EARLIEST
 from ktui.adapters.records.tail_view import TailSnapshot
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.live import target
-from tests.support.patience import PATIENCE_S, patient
+from tests.support.patience import SERVER_PATIENCE_S, patient
 
 CODECS: Final = ("none", "gzip", "snappy", "lz4", "zstd")
 
@@ -70,7 +70,7 @@ class Pen:
         self.producer.poll(0)
 
     def flush(self) -> None:
-        assert self.producer.flush(PATIENCE_S) == 0
+        assert self.producer.flush(SERVER_PATIENCE_S) == 0
         assert not self.failed
 
 
@@ -89,7 +89,7 @@ class Watched:
         begun: Future[LiveTail] = self._feed.submit(
             lambda cluster: start_tail(cluster, self._spec, self._take)
         )
-        self.tail = begun.result(PATIENCE_S)
+        self.tail = begun.result(SERVER_PATIENCE_S)
         return self
 
     def __exit__(
@@ -104,7 +104,9 @@ class Watched:
             self.views += 1
             self._came.notify_all()
 
-    def wait(self, fact: Callable[[TailSnapshot], object], within_s: float = PATIENCE_S) -> TailSnapshot:
+    def wait(
+        self, fact: Callable[[TailSnapshot], object], within_s: float = SERVER_PATIENCE_S
+    ) -> TailSnapshot:
         within_s = patient(within_s)
         until = time.monotonic() + within_s
         with self._came:

@@ -16,7 +16,7 @@ from ktui.adapters.rates.view import RatesView
 from ktui.tui.application.app import KtuiApp
 from ktui.tui.console.settings import ConsoleSettings
 from ktui.widgets.text.cells import SELECTED_MARK
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import patient
 from tests.tui.scripted_feed import Clocks, ScriptedFeed
 
 SMALL = (80, 24)
@@ -83,7 +83,7 @@ class Console:
 
     async def until(self, condition: Callable[[], bool]) -> None:
         """Wait for a fact."""
-        async with asyncio.timeout(PATIENCE_S):
+        async with asyncio.timeout(patient()):
             while not condition():
                 await asyncio.sleep(0.005)
                 await self.settle()

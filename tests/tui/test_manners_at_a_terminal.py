@@ -15,7 +15,7 @@ from typing import Final
 import pytest
 
 from tests.support.clients.independent import wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal
 
 CONSOLE: Final = (sys.executable, "-m", "tests.tui.moving_console", "topics")
@@ -48,7 +48,7 @@ def test_a_storm_of_resizes_then_suspended_and_resumed_then_lost(console: Termin
     console.wait_for(lambda lines: is_whole(101, 31, lines), 20)
 
     console.press("ctrl+z")
-    wait_until(lambda: is_stopped(console.pid), PATIENCE_S, "it is stopped")
+    wait_until(lambda: is_stopped(console.pid), PROCESS_PATIENCE_S, "it is stopped")
     console.wait_for(lambda _: not console.emulator.is_alternate)
     assert console.emulator.is_cursor_shown
     console.signal(signal.SIGCONT)
@@ -76,7 +76,7 @@ def test_within_tmux(tmp_path: Path) -> None:
     run = {"env": {**env, "PYTHONPATH": PATHS, "LC_ALL": "C.UTF-8"}, "capture_output": True, "text": True}
     subprocess.run([*tmux, "start-server", ";", *settings, *size, " ".join(CONSOLE)], check=True, **run)  # type: ignore[call-overload]
     try:
-        lines, until = [""], time.monotonic() + PATIENCE_S
+        lines, until = [""], time.monotonic() + PROCESS_PATIENCE_S
         while not (is_whole(80, 24, lines) and any(TITLE in line for line in lines)):
             assert time.monotonic() < until, "\n".join(lines)
             shown = subprocess.run([*tmux, "capture-pane", "-p"], check=False, **run)  # type: ignore[call-overload]

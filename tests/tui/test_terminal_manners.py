@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from ktui.tui.tty import terminal
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 
 ROOT = Path(__file__).resolve().parents[2]
 
@@ -62,7 +62,7 @@ def test_leaving_waits_for_a_stuck_feed_for_a_second_only() -> None:
     done = subprocess.run(
         [sys.executable, "-c", program],
         env={"PYTHONPATH": str(ROOT / "src")},
-        timeout=PATIENCE_S,
+        timeout=PROCESS_PATIENCE_S,
         check=False,
     )
     assert done.returncode == 3
@@ -81,7 +81,7 @@ def test_a_process_that_ought_to_end_is_ended() -> None:
     done = subprocess.run(
         [sys.executable, "-c", program],
         env={"PYTHONPATH": str(ROOT / "src")},
-        timeout=PATIENCE_S,
+        timeout=PROCESS_PATIENCE_S,
         check=False,
     )
     assert done.returncode == 7

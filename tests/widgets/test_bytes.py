@@ -7,7 +7,7 @@ import sys
 from pathlib import Path
 
 from tests.support.clients.independent import wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal
 
 FRAME_START = b"\x1b[?2026h"
@@ -16,7 +16,9 @@ APP = "tests.widgets.swapping_app"
 
 
 def wait_for_notes(notes: Path, expected: str) -> None:
-    wait_until(lambda: notes.exists() and notes.read_text() == expected, PATIENCE_S, f"{expected} was noted")
+    wait_until(
+        lambda: notes.exists() and notes.read_text() == expected, PROCESS_PATIENCE_S, f"{expected} was noted"
+    )
 
 
 def test_equal_rows_send_nothing_and_a_changed_row_sends_its_line(tmp_path: Path) -> None:

@@ -28,7 +28,7 @@ from ktui.adapters.common.login_tries import LoginTries
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.problems.model import Severity
 from tests.support.network.strangers import closed_port
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.watch_process import Webhook
 
 BEGIN = 1_700_000_000
@@ -251,7 +251,7 @@ class Picky(Receiver):
 
     def send(self, alerts: Sequence[Alert]) -> None:
         self.has_begun.set()
-        self.may_end.wait(PATIENCE_S)
+        self.may_end.wait(PROCESS_PATIENCE_S)
         if alerts[0].key.startswith("bad"):
             raise self._error("no")
         self.taken.append(alerts[0].key)
@@ -281,11 +281,11 @@ async def test_more_refused_alerts_than_fit_in_a_round_hold_up_no_other(error: t
 async def test_what_is_on_its_way_when_the_watcher_ends_is_not_told_again(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(courier, "LAST_S", PATIENCE_S)
+    monkeypatch.setattr(courier, "LAST_S", PROCESS_PATIENCE_S)
     course, receiver = Course(), Picky()
     course.wrong("a")
     sending = asyncio.create_task(course.deliver(receiver))
-    await asyncio.to_thread(receiver.has_begun.wait, PATIENCE_S)
+    await asyncio.to_thread(receiver.has_begun.wait, PROCESS_PATIENCE_S)
     sending.cancel()
     receiver.may_end.set()
     await asyncio.wait([sending])

@@ -26,7 +26,7 @@ from ktui.adapters.connections.request_frames import API_VERSIONS, RawRequest
 from ktui.adapters.connections.resolve import Resolver
 from tests.adapters.connections.stub import METADATA, Asked, Stub, running, speaking, versions_body
 from tests.support.network.strangers import closed_port
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 
 REQUEST = RawRequest(METADATA, 12, b"question", is_flexible=True)
 
@@ -148,7 +148,7 @@ def test_a_silent_name_server_does_not_hold_up_the_exit() -> None:
     command = [sys.executable, "-X", "dev", "-c", textwrap.dedent(program)]
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join(sys.path)}
     run = subprocess.run(
-        command, env=environment, capture_output=True, text=True, timeout=PATIENCE_S, check=False
+        command, env=environment, capture_output=True, text=True, timeout=PROCESS_PATIENCE_S, check=False
     )
     assert run.stdout.startswith("black.hole:1: name: does not resolve")
     assert (run.returncode, run.stderr) == (0, "")
@@ -328,7 +328,7 @@ def test_nothing_of_aiokafka_reaches_the_log(caplog: pytest.LogCaptureFixture) -
 async def test_a_time_out_is_kept() -> None:
     stub = Stub(is_hung=True)
     async with running(stub):
-        async with asyncio.timeout(PATIENCE_S):
+        async with asyncio.timeout(PROCESS_PATIENCE_S):
             await failure(stub.address, timeout_s=0.1)
 
 

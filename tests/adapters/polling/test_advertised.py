@@ -18,7 +18,7 @@ from ktui.tui.problems.verdict import verdict
 from ktui.widgets.text.cells import Tone
 from tests.support.clusters.foreign import BROKERS, MISSING, Foreign, refusing
 from tests.support.network.strangers import closed_port
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess
 from tests.tui.clusters.test_known import Knowing, becomes, profile
 from tests.tui.clusters.test_known import knowing as knowing
@@ -32,7 +32,9 @@ def server() -> Iterator[Foreign]:
 
 
 async def test_the_header_names_the_advertised_address(server: Foreign) -> None:
-    async with open_cluster(Target(bootstrap_servers=(server.address,), timeout_s=PATIENCE_S)) as cluster:
+    async with open_cluster(
+        Target(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
+    ) as cluster:
         snapshot = await cluster.as_reached(await cluster.snapshot())
     header = verdict(snapshot, ProblemWatch().look(snapshot, now=time.time()))
     assert (header.words, header.tone) == (
@@ -44,12 +46,14 @@ async def test_the_header_names_the_advertised_address(server: Foreign) -> None:
 
 async def test_slow_brokers_get_no_extra_connections(monkeypatch: pytest.MonkeyPatch) -> None:
     for module in ("advertised", "mode_and_log_dirs"):
-        monkeypatch.setattr(f"ktui.adapters.polling.{module}.QUICK_S", PATIENCE_S, raising=False)
+        monkeypatch.setattr(f"ktui.adapters.polling.{module}.QUICK_S", PROCESS_PATIENCE_S, raising=False)
     connect = AsyncMock()
     monkeypatch.setattr(AdvertisedPoller, "_connect", connect)
     with refusing(MISSING, throttle_ms=300) as distant, refusing(MISSING) as server:
         server.elsewhere.update(dict.fromkeys(BROKERS, distant.address.port))
-        async with open_cluster(Target(bootstrap_servers=(server.address,), timeout_s=PATIENCE_S)) as cluster:
+        async with open_cluster(
+            Target(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
+        ) as cluster:
             assert (await cluster.as_reached(await cluster.snapshot())).listener_fault is None
     connect.assert_not_called()
 

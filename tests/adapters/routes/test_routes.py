@@ -33,7 +33,7 @@ from tests.adapters.connections.test_connection_tls import TRUST, server
 from tests.adapters.rates.test_metrics_text import STRIMZI
 from tests.support.network.proxies import RELAY, HttpConnect, Socks
 from tests.support.network.strangers import black_hole, closed_port, web_server
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 
 REQUEST = RawRequest(METADATA, 12, b"", is_flexible=True)
 LOGIN = "ann:hunter%202@"
@@ -62,7 +62,7 @@ def children(part: str) -> list[psutil.Process]:
 
 
 def wait_until(holds: Callable[[], object]) -> None:
-    until = time.monotonic() + PATIENCE_S
+    until = time.monotonic() + PROCESS_PATIENCE_S
     while not holds():
         assert time.monotonic() < until
         time.sleep(0.02)

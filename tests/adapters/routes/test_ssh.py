@@ -31,7 +31,7 @@ from tests.adapters.routes.test_routes import REQUEST, children
 from tests.support.network import sshd
 from tests.support.network.sshd import NAMES, Sshd
 from tests.support.network.strangers import closed_port
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import Terminal
 
 
@@ -56,7 +56,7 @@ async def refusal(connector: ConnectionOpener, address: Address) -> str:
 
 
 async def reconnected(connector: ConnectionOpener, address: Address) -> Connection:
-    until = time.monotonic() + PATIENCE_S
+    until = time.monotonic() + PROCESS_PATIENCE_S
     while True:
         try:
             return await connector.open(address, timeout_s=20)

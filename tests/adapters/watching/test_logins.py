@@ -28,7 +28,7 @@ from ktui.adapters.watching.watcher import Orders, Watcher
 from tests.adapters.connections.stub import running
 from tests.adapters.connections.test_connection_sasl import PLAIN
 from tests.adapters.connections.test_refused_logins import Cluster
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.watch_process import Webhook
 
 WRONG = Secret("alice s3cret")
@@ -91,14 +91,14 @@ def test_a_worker_is_not_sent_the_refused_login_again(
             monkeypatch.setattr(login_turns, "_turns", {})
             kept = WorkerLogin(memory, address, address.login, 0.0)
             with pytest.raises(urllib.error.HTTPError, match="401") as raised:
-                WebServer(address, PATIENCE_S, None, None).ask("/", b"{}")
+                WebServer(address, PROCESS_PATIENCE_S, None, None).ask("/", b"{}")
             raised.value.close()
             kept.follow(0.0)
         assert worker.posted == []
 
 
 async def until(fact: Callable[[], object]) -> None:
-    async with asyncio.timeout(PATIENCE_S):
+    async with asyncio.timeout(PROCESS_PATIENCE_S):
         while not fact():  # noqa: ASYNC110 - nobody tells
             await asyncio.sleep(0.01)
 

@@ -9,7 +9,7 @@ from typing import Any, NamedTuple
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, KafkaError, Producer, TopicPartition
 
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 Headers = Sequence[tuple[str, bytes | None]]
 
@@ -81,7 +81,7 @@ def write(servers: str, records: Iterable[Written], **settings: str) -> None:
     producer = Producer({"bootstrap.servers": servers, "partitioner": "murmur2_random", **settings})
     for topic, partition, key, value, headers in records:
         producer.produce(topic, value, key, partition, headers=list(headers))
-    assert producer.flush(PATIENCE_S) == 0
+    assert producer.flush(SERVER_PATIENCE_S) == 0
 
 
 def read_all(servers: str, topic: str, isolation: str = "read_committed") -> list[Written]:
@@ -90,9 +90,9 @@ def read_all(servers: str, topic: str, isolation: str = "read_committed") -> lis
         "bootstrap.servers": servers, "group.id": "never-joined", "enable.auto.commit": False, "check.crcs": True,
         "enable.partition.eof": True, "isolation.level": isolation, "fetch.wait.max.ms": 10,
     })  # fmt: skip
-    unread = set(consumer.list_topics(topic, PATIENCE_S).topics[topic].partitions)
+    unread = set(consumer.list_topics(topic, SERVER_PATIENCE_S).topics[topic].partitions)
     consumer.assign([TopicPartition(topic, index, OFFSET_BEGINNING) for index in unread])
-    found, until = [], time.monotonic() + PATIENCE_S
+    found, until = [], time.monotonic() + SERVER_PATIENCE_S
     try:
         while unread:
             assert time.monotonic() < until, f"partitions {unread} of {topic} were not read to their ends"

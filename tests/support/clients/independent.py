@@ -27,13 +27,13 @@ from kazoo.exceptions import KazooException, NoNodeError
 
 from tests.support.clients.each_broker import all_lead, none_tells
 from tests.support.clients.raw_quorum import Leader, RawQuorum
-from tests.support.patience import PATIENCE_S, patient
+from tests.support.patience import SERVER_PATIENCE_S, patient
 from tests.support.watch import Watch
 
 T = TypeVar("T")
 
 TIMEOUT_S: Final = 10.0
-"""For one question; what matters is asked again until PATIENCE_S."""
+"""For one question; what matters is asked again until SERVER_PATIENCE_S."""
 DYNAMIC_TOPIC_CONFIG: Final = 1
 """ConfigSource: set on the topic itself."""
 PASSING: Final = frozenset({
@@ -120,7 +120,7 @@ class Librdkafka:
         """Until these, and no others, are set on the topic itself: a broker may hear of it later than another."""
         wait_until(
             lambda: self.settings(name) == expected,
-            PATIENCE_S,
+            SERVER_PATIENCE_S,
             f"{dict(expected)} and no more is set on {name}",
         )
 
@@ -150,7 +150,7 @@ class Librdkafka:
         """Until every broker tells of so many partitions that have one."""
         wait_until(
             lambda: all_lead(self._addresses(), name, partitions),
-            PATIENCE_S,
+            SERVER_PATIENCE_S,
             f"all brokers tell of the {partitions} leaders of {name}",
         )
 
@@ -161,7 +161,7 @@ class Librdkafka:
         except KafkaException as error:
             if error.args[0].code() != KafkaError.UNKNOWN_TOPIC_OR_PART:
                 raise
-        wait_until(lambda: none_tells(self._addresses(), name), PATIENCE_S, f"{name} is gone")
+        wait_until(lambda: none_tells(self._addresses(), name), SERVER_PATIENCE_S, f"{name} is gone")
 
     def _at_once(self) -> AdminClient:
         """The client, which has just heard who the controller is: by itself it never asks again."""
@@ -191,7 +191,7 @@ def at_the_controller(change: Callable[[], Future[None]], *, done_before: int | 
 
 def while_it_passes(ask: Callable[[], T]) -> T:
     """The answer; asks again for reasons that pass."""
-    until = time.monotonic() + PATIENCE_S
+    until = time.monotonic() + SERVER_PATIENCE_S
     while True:
         try:
             return ask()
@@ -265,7 +265,7 @@ def quorum_leader(addresses: str, within_s: float = TIMEOUT_S) -> Leader:
 
 
 def wait_until(condition: Callable[[], object], within_s: float, what: str) -> float:
-    """Ask until it is so, and for PATIENCE_S at least; the seconds that it took."""
+    """Ask until it is so, for at least as long as `patient` says; the seconds that it took."""
     start = time.monotonic()
     if not becomes_so(condition, patient(within_s)):
         raise AssertionError(f"not within {patient(within_s)} s: {what}")

@@ -17,7 +17,7 @@ import aiokafka
 from aiokafka.errors import KafkaError
 from confluent_kafka import Consumer, KafkaException
 
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 _POLL_S: Final = 0.1
 _NEVER_MS: Final = 24 * 3_600_000
@@ -84,10 +84,10 @@ class Readers:
         for task in self._tasks:
             task.cancel()
         for thread in self._threads:
-            thread.join(PATIENCE_S)
+            thread.join(SERVER_PATIENCE_S)
         asyncio.run_coroutine_threadsafe(self._all_have_left(), self._loop).result()
         self._loop.call_soon_threadsafe(self._loop.stop)
-        self._loop_thread.join(PATIENCE_S)
+        self._loop_thread.join(SERVER_PATIENCE_S)
         self._loop.close()
 
     def join(self, kind: Kind, group: str, topic: str, habit: Habit = WELL) -> Callable[[], None]:
@@ -105,7 +105,7 @@ class Readers:
 
         def leave() -> None:
             leaves.set()
-            thread.join(PATIENCE_S)
+            thread.join(SERVER_PATIENCE_S)
 
         return leave
 
@@ -161,7 +161,7 @@ class Readers:
 
     async def _all_have_left(self) -> None:
         if self._members:
-            await asyncio.wait(self._members, timeout=PATIENCE_S)
+            await asyncio.wait(self._members, timeout=SERVER_PATIENCE_S)
 
     async def _aiokafka(self, group: str, topic: str, habit: Habit) -> None:
         member = asyncio.current_task()

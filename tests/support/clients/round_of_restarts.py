@@ -13,7 +13,7 @@ from confluent_kafka import Consumer, KafkaError, KafkaException, Message, Produ
 from confluent_kafka.admin import AdminClient
 
 from tests.support.clients.suffering import REFUSED
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 _PAUSE_S: Final = 0.1
 _LOOK_S: Final = 0.2
@@ -54,7 +54,7 @@ class AtWork:
     ) -> None:
         self._is_over.set()
         for thread in self._threads:
-            thread.join(2 * PATIENCE_S)
+            thread.join(2 * SERVER_PATIENCE_S)
 
     def _write(self) -> None:
         producer = Producer({
@@ -65,7 +65,7 @@ class AtWork:
             for partition in self._partitions:
                 producer.produce(self._topic, self._value, partition=partition, on_delivery=self._note)
             producer.poll(0)
-        producer.flush(PATIENCE_S)
+        producer.flush(SERVER_PATIENCE_S)
         self._has_written.set()
 
     def _note(self, error: KafkaError | None, message: Message) -> None:
@@ -89,7 +89,7 @@ class AtWork:
             if message is not None and message.error() is None:
                 self.read.add((int(message.partition() or 0), int(message.offset() or 0)))
             if until is None and self._has_written.is_set():
-                until = time.monotonic() + PATIENCE_S
+                until = time.monotonic() + SERVER_PATIENCE_S
         consumer.close()
 
     def _look(self) -> None:

@@ -21,7 +21,7 @@ from tests.support.clients.dying_member import dying_member
 from tests.support.clients.independent import Librdkafka, wait_until
 from tests.support.clients.readers import WELL, Habit, Kind, Readers
 from tests.support.clients.writers import HOT_KEY, Writers, fill
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 AT_ONCE: Final = 4
 """Groups that are made at the same time."""
@@ -117,7 +117,9 @@ class SickGroups:
 
     def wait_for(self, name: str, records: int) -> None:
         """Until the group has read so many."""
-        wait_until(lambda: self._readers.read[name] >= records, PATIENCE_S, f"{name} has read {records}")
+        wait_until(
+            lambda: self._readers.read[name] >= records, SERVER_PATIENCE_S, f"{name} has read {records}"
+        )
 
     def is_late(self, name: str) -> bool:
         """Whether its members read far slower than is written, as happens on a busy machine."""
@@ -127,7 +129,7 @@ class SickGroups:
         """None: nobody tells now, as when the topic of the offsets has just been made."""
         with_offsets = Consumer({"bootstrap.servers": self.servers, "group.id": name, "log_level": 0})
         try:
-            (told,) = with_offsets.committed([TopicPartition(name, partition)], PATIENCE_S)
+            (told,) = with_offsets.committed([TopicPartition(name, partition)], SERVER_PATIENCE_S)
         except KafkaException:
             return None
         finally:
@@ -140,7 +142,7 @@ class SickGroups:
         name = self.topic(3)
         self.fill(name, {0: 20, 1: 20, 2: 20})
         self.join(kind, name, Habit(stuck_at=(1, 7)))
-        wait_until(lambda: self.committed(name, 1) == 7, PATIENCE_S, f"{name} stands at the record")
+        wait_until(lambda: self.committed(name, 1) == 7, SERVER_PATIENCE_S, f"{name} stands at the record")
         return Sick(name, LagCause.STUCK_RECORD, 1, 7, key=b"k-7")
 
     def open_transaction(self, kind: Kind) -> Sick:
@@ -200,7 +202,7 @@ class SickGroups:
         self.wait_for(name, 3)
         wait_until(
             lambda: sum(max(0, self.committed(name, index) or 0) for index in (0, 1)) == 3,
-            PATIENCE_S,
+            SERVER_PATIENCE_S,
             f"{name} has stopped",
         )
         self.join(kind, name)
@@ -211,7 +213,7 @@ class SickGroups:
         self.read_and_leave(kind, name, {1: 12}, 12)
         self.fill(name, {1: 50})
         for done in self._admin.delete_records([TopicPartition(name, 1, 45)]).values():
-            done.result(PATIENCE_S)
+            done.result(SERVER_PATIENCE_S)
         return Sick(name, LagCause.RECORDS_LOST, 1, 12, besides=frozenset({LagCause.NO_MEMBERS}))
 
     def beyond_end(self, kind: Kind) -> Sick:
@@ -228,9 +230,9 @@ class SickGroups:
         """Nothing was ever committed."""
         name = self.topic()
         self.join(kind, name, Habit(stuck_at=(0, 0)))
-        wait_until(lambda: self._has_members(name), PATIENCE_S, f"{name} has a member")
+        wait_until(lambda: self._has_members(name), SERVER_PATIENCE_S, f"{name} has a member")
         since = time.monotonic()
-        wait_until(lambda: time.monotonic() - since > BEGINS_S, PATIENCE_S, f"{name} has begun")
+        wait_until(lambda: time.monotonic() - since > BEGINS_S, SERVER_PATIENCE_S, f"{name} has begun")
         self.fill(name, {0: 5})
         return Sick(name, LagCause.STUCK_RECORD, 0, 0, key=b"k-0")
 
@@ -239,7 +241,7 @@ class SickGroups:
         name = self.topic()
         self.fill(name, {0: 5})
         with dying_member(self.servers, name, DYING_SESSION_S):
-            wait_until(lambda: self.committed(name, 0) == 5, PATIENCE_S, f"{name} has read")
+            wait_until(lambda: self.committed(name, 0) == 5, SERVER_PATIENCE_S, f"{name} has read")
         self.fill(name, {0: 5})
         return Sick(name, LagCause.NO_MEMBERS)
 
@@ -252,7 +254,7 @@ class SickGroups:
         return Sick(name, LagCause.RECORDS_LOST, 0, 5, besides=frozenset({LagCause.NO_MEMBERS}))
 
     def _has_members(self, name: str) -> bool:
-        described = self._admin.describe_consumer_groups([name])[name].result(PATIENCE_S)
+        described = self._admin.describe_consumer_groups([name])[name].result(SERVER_PATIENCE_S)
         return bool(described.members) and described.state is ConsumerGroupState.STABLE
 
     def read_and_leave(self, kind: Kind, name: str, counts: Mapping[int, int], records: int) -> None:
@@ -262,7 +264,7 @@ class SickGroups:
         self.wait_for(name, records)
         wait_until(
             lambda: all(self.committed(name, index) == count for index, count in counts.items()),
-            PATIENCE_S,
+            SERVER_PATIENCE_S,
             f"{name} has committed them",
         )
         leave()

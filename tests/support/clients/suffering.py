@@ -10,7 +10,7 @@ from typing import Any, Final, TypeAlias
 from confluent_kafka import Consumer, KafkaError, Message, Producer, TopicPartition
 
 from tests.support.clients.independent import Librdkafka
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 Partitions: TypeAlias = frozenset[str]
 """Names such as `orders-3`."""
@@ -67,12 +67,12 @@ def _write(
         elif error.code() in REFUSED:
             answers[place] = error.code()
 
-    until = time.monotonic() + PATIENCE_S
+    until = time.monotonic() + SERVER_PATIENCE_S
     left = set(places)
     while left and time.monotonic() < until:
         for topic, index in left:
             producer.produce(topic, b"x", partition=index, on_delivery=note)
-        producer.flush(PATIENCE_S)
+        producer.flush(SERVER_PATIENCE_S)
         left -= answers.keys()
         if left <= set(hopeless):
             break
@@ -93,7 +93,7 @@ def _stalled(
     try:
         consumer.assign(starts)
         left, read_at = set(places), time.monotonic()
-        while left and time.monotonic() - read_at < (_TRY_S if left <= doubted else PATIENCE_S):
+        while left and time.monotonic() - read_at < (_TRY_S if left <= doubted else SERVER_PATIENCE_S):
             message = consumer.poll(0.1)
             if message is not None and message.error() is None:
                 left.discard((str(message.topic()), int(message.partition() or 0)))

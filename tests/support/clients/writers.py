@@ -11,7 +11,7 @@ from typing import Any, Final, Self
 
 from confluent_kafka import Producer
 
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 _STEP_S: Final = 0.05
 HOT_KEY: Final = b"customer-1"
@@ -39,8 +39,8 @@ class Writers:
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
     ) -> None:
         self._is_over.set()
-        self._thread.join(PATIENCE_S)
-        self._producer.flush(PATIENCE_S)
+        self._thread.join(SERVER_PATIENCE_S)
+        self._producer.flush(SERVER_PATIENCE_S)
 
     def write(self, topic: str, rates: Mapping[int, float]) -> None:
         """From now on, by partition."""
@@ -72,4 +72,4 @@ def fill(servers: str, topic: str, counts: Mapping[int, int], value: bytes = b"v
     for partition, count in counts.items():
         for number in range(count):
             producer.produce(topic, value, key=b"k-%d" % number, partition=partition)
-    assert producer.flush(PATIENCE_S) == 0
+    assert producer.flush(SERVER_PATIENCE_S) == 0

@@ -17,7 +17,7 @@ from typing import Final, Self
 import psutil
 
 from tests.support.network.far_network import FarNetwork
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 
 NAMES: Final = ("kafka-1.ktui.invalid", "kafka-2.ktui.invalid")
 """Of a network of its own: there they are 127.0.0.1."""
@@ -133,7 +133,7 @@ class Sshd:
         self._process = self._openssh(log) if _program() else self._small(log)
         if self._network is not None and _program():
             return
-        until = time.monotonic() + PATIENCE_S
+        until = time.monotonic() + PROCESS_PATIENCE_S
         while "listening on" not in log.read_text():
             assert self._process.poll() is None, log.read_text()
             assert time.monotonic() < until

@@ -11,7 +11,7 @@ from collections.abc import Callable, Sequence
 from types import TracebackType
 from typing import Any, Self
 
-from tests.support.patience import PATIENCE_S, patient
+from tests.support.patience import SERVER_PATIENCE_S, patient
 
 Document = dict[str, Any]
 
@@ -42,7 +42,7 @@ class LineReader:
         if self.process.poll() is None:
             self.process.send_signal(number)
         try:
-            return self.process.wait(PATIENCE_S)
+            return self.process.wait(SERVER_PATIENCE_S)
         except subprocess.TimeoutExpired:
             self.process.kill()
             return self.process.wait(10)

@@ -14,7 +14,7 @@ from urllib.parse import urlencode
 import pytest
 
 from tests.support.clients.independent import wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.watch_process import HOST, ROOT, answers, fetch, free_port
 
 RULES = ROOT / "docs" / "ktui-rules.yml"
@@ -31,7 +31,7 @@ def promtool_complaints(page: str) -> list[str]:
     """Of Prometheus's own parser and of its advice on names."""
     command = [program("promtool"), "check", "metrics"]
     done = subprocess.run(
-        command, input=page, capture_output=True, text=True, timeout=PATIENCE_S, check=False
+        command, input=page, capture_output=True, text=True, timeout=SERVER_PATIENCE_S, check=False
     )
     return (done.stdout + done.stderr).splitlines()
 
@@ -46,13 +46,15 @@ def _running(words: Sequence[str], folder: Path, config: object, port: int | Non
     with (folder / "log").open("wb") as log:
         process = subprocess.Popen(command, cwd=folder, stdout=log, stderr=log)
     try:
-        wait_until(lambda: process.poll() is not None or answers(port, "/-/ready"), PATIENCE_S, words[0])
+        wait_until(
+            lambda: process.poll() is not None or answers(port, "/-/ready"), SERVER_PATIENCE_S, words[0]
+        )
         assert process.poll() is None, (folder / "log").read_text()
         yield port
     finally:
         process.terminate()  # an Alertmanager saves its notification log
         try:
-            process.wait(PATIENCE_S)
+            process.wait(SERVER_PATIENCE_S)
         finally:
             process.kill()
 

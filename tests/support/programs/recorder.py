@@ -15,7 +15,7 @@ from ktui.adapters.recordings.folders.tape import tape_of
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
 from ktui.adapters.sandbox.cluster import Sandbox
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import SERVER_PATIENCE_S
 
 
 class Recorder:
@@ -36,7 +36,7 @@ class Recorder:
     def end(self, number: signal.Signals) -> int:
         if self.process.poll() is None:
             self.process.send_signal(number)
-        code = self.process.wait(PATIENCE_S)
+        code = self.process.wait(SERVER_PATIENCE_S)
         self._file.close()
         return code
 

@@ -17,7 +17,7 @@ from pathlib import Path
 from types import TracebackType
 from typing import Final, Self
 
-from tests.support.patience import patient
+from tests.support.patience import PROCESS_PATIENCE_S, patient
 from tests.support.programs.emulator import KEYS, Emulator
 
 ROOT: Final = Path(__file__).resolve().parents[3]
@@ -42,7 +42,7 @@ class NeverShown(AssertionError):
 class Terminal:
     """A program in a pseudo-terminal of its own session; the emulator answers what a modern terminal answers.
 
-    `within_s` measures nothing: nobody gives up before `PATIENCE_S`. A wait returns how long it took.
+    `within_s` measures nothing: no wait gives up before `PROCESS_PATIENCE_S`. A wait returns how long it took.
     """
 
     def __init__(
@@ -158,7 +158,7 @@ class Terminal:
 
     def _came(self, wanted: Seen, within_s: float) -> float:
         """When the bytes had come that show it."""
-        within_s = patient(within_s)
+        within_s = patient(max(within_s, PROCESS_PATIENCE_S))
         until = time.monotonic() + within_s
         with self._changed:
             while self._came_at is None:
@@ -186,7 +186,7 @@ class Terminal:
 
     def wait_quiet(self, for_s: float, within_s: float = 30.0) -> None:
         """Wait until nothing came for some time."""
-        within_s = patient(within_s)
+        within_s = patient(max(within_s, PROCESS_PATIENCE_S))
         until = time.monotonic() + within_s
         while (idle := time.monotonic() - self._arrived_at) < for_s:
             if time.monotonic() > until:
@@ -195,7 +195,7 @@ class Terminal:
 
     def wait_bytes(self, since: float, within_s: float = 10.0) -> float:
         """Seconds from `since` to the first bytes after it, whatever they show."""
-        within_s = patient(within_s)
+        within_s = patient(max(within_s, PROCESS_PATIENCE_S))
         until = time.monotonic() + within_s
         with self._changed:
             while self._arrived_at <= since:
@@ -250,7 +250,7 @@ class Terminal:
 
     def wait_exit(self, within_s: float = 10.0) -> int:
         """The exit code; NeverShown when it is still there after that time."""
-        within_s = patient(within_s)
+        within_s = patient(max(within_s, PROCESS_PATIENCE_S))
         until = time.monotonic() + within_s
         while (code := self.poll()) is None:
             if time.monotonic() > until:

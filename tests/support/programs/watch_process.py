@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import Any, Final, NamedTuple, Self
 
 from tests.support.clients.independent import wait_until
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S, patient
 
 ROOT: Final = Path(__file__).resolve().parents[3]
 HOST: Final = "127.0.0.1"
@@ -32,7 +32,7 @@ def free_port() -> int:
 
 
 def fetch(port: int, path: str) -> str:
-    with _DIRECT.open(f"http://{HOST}:{port}{path}", timeout=PATIENCE_S) as answer:
+    with _DIRECT.open(f"http://{HOST}:{port}{path}", timeout=patient(PROCESS_PATIENCE_S)) as answer:
         return str(answer.read().decode())
 
 
@@ -82,7 +82,9 @@ class WatchProcess:
                 stdout=printed,
                 stderr=printed,
             )
-        wait_until(lambda: process.poll() is not None or answers(self.port, "/"), PATIENCE_S, "it listens")
+        wait_until(
+            lambda: process.poll() is not None or answers(self.port, "/"), PROCESS_PATIENCE_S, "it listens"
+        )
         assert process.poll() is None, self.printed
 
     @property
@@ -95,7 +97,7 @@ class WatchProcess:
         if self._process is None:
             return None
         self._process.send_signal(number)
-        return self._process.wait(PATIENCE_S)
+        return self._process.wait(patient(PROCESS_PATIENCE_S))
 
     @property
     def printed(self) -> str:
@@ -112,7 +114,7 @@ class WatchProcess:
             return {series: now.get(series) for series, value in wanted.items() if now.get(series) != value}
 
         try:
-            wait_until(lambda: not differing(), PATIENCE_S, "the samples")
+            wait_until(lambda: not differing(), PROCESS_PATIENCE_S, "the samples")
         except AssertionError:
             raise AssertionError(f"these differ: {differing()}\n{self.printed}") from None
 

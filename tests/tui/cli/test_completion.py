@@ -8,7 +8,7 @@ import subprocess
 import pytest
 
 from ktui.tui.profiles.config import config_path
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.tui.cli.test_root import ktui
 
 
@@ -18,7 +18,7 @@ def test_the_script_is_one_that_the_shell_can_read(shell: str) -> None:
     assert (done.returncode, done.stderr) == (0, "")
     assert f"_KTUI_COMPLETE={shell}_complete" in done.stdout
     if shutil.which(shell):
-        subprocess.run([shell, "-n"], input=done.stdout, text=True, check=True, timeout=PATIENCE_S)
+        subprocess.run([shell, "-n"], input=done.stdout, text=True, check=True, timeout=PROCESS_PATIENCE_S)
 
 
 @pytest.mark.parametrize(

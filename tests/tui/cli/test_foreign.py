@@ -28,7 +28,7 @@ from ktui.tui.cli.cluster.status_json import status_document
 from ktui.tui.cli.cluster.status_text import status_lines
 from ktui.tui.cli.exits import Exit, exit_code_of
 from tests.support.clusters.foreign import BROKERS, CLUSTER_ID, MISSING, OPTIONAL, TOPIC, Foreign, refusing
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
 UNSUPPORTED_VERSION: Final = 35
@@ -160,7 +160,12 @@ async def test_a_server_that_throttles_is_slow_and_whole() -> None:
 def shell(address: Address, *words: str) -> subprocess.CompletedProcess[str]:
     command = [sys.executable, "-m", "ktui", *words, "-b", str(address)]
     return subprocess.run(
-        command, capture_output=True, text=True, timeout=PATIENCE_S, stdin=subprocess.DEVNULL, check=False
+        command,
+        capture_output=True,
+        text=True,
+        timeout=PROCESS_PATIENCE_S,
+        stdin=subprocess.DEVNULL,
+        check=False,
     )
 
 

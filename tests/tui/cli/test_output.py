@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 
 PROGRAM = """
 from ktui.tui.cli.exits import run_command
@@ -34,7 +34,7 @@ def test_a_signal_ends_a_command_whose_reader_stands_still(work: str, number: si
             assert command.stdout is not None
             assert command.stdout.read(1) == b"x"
             command.send_signal(number)
-            assert command.wait(PATIENCE_S) == 128 + number
+            assert command.wait(PROCESS_PATIENCE_S) == 128 + number
         finally:
             command.kill()
 
@@ -44,7 +44,7 @@ def test_what_the_locale_cannot_write_is_written_as_its_number() -> None:
         [sys.executable, "-c", PROGRAM.format(work="await Output().write(['a→b'])")],
         env={"PYTHONIOENCODING": "latin-1"},
         capture_output=True,
-        timeout=PATIENCE_S,
+        timeout=PROCESS_PATIENCE_S,
         check=True,
     )
     assert command.stdout == b"a\\u2192b\n"

@@ -11,7 +11,7 @@ from contextlib import contextmanager
 import pytest
 
 from ktui.tui.cli.printing import print_lines, tell_change
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 
 FULL = "/dev/full"
 COMMANDS = ("--version", "--help", "completion bash")
@@ -21,7 +21,7 @@ def shell(line: str) -> subprocess.CompletedProcess[str]:
     """`ktui` in it is this one; ends with the code of the first command of a pipe."""
     line = f'ktui() {{ "{sys.executable}" -m ktui "$@"; }}; {line}; exit "${{PIPESTATUS[0]}}"'
     return subprocess.run(
-        ["bash", "-c", line], capture_output=True, text=True, timeout=PATIENCE_S, check=False
+        ["bash", "-c", line], capture_output=True, text=True, timeout=PROCESS_PATIENCE_S, check=False
     )
 
 

@@ -14,7 +14,7 @@ import pytest
 from ktui.tui.cli.recordings import demo
 from ktui.tui.cli.root import command_line
 from ktui.tui.cli.schemas import commands as schemas
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 
 
 def ktui(*arguments: str, **environment: str) -> subprocess.CompletedProcess[str]:
@@ -22,7 +22,7 @@ def ktui(*arguments: str, **environment: str) -> subprocess.CompletedProcess[str
         [sys.executable, "-m", "ktui", *arguments],
         capture_output=True,
         text=True,
-        timeout=PATIENCE_S,
+        timeout=PROCESS_PATIENCE_S,
         env={**os.environ, **environment},
         stdin=subprocess.DEVNULL,
         check=False,

@@ -22,7 +22,7 @@ from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import BadSettings
 from tests.support.network import sshd, strangers
 from tests.support.network.proxies import Socks
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ROOT, Terminal, ktui
 
 if TYPE_CHECKING:
@@ -81,7 +81,7 @@ def test_a_profile_that_asks_for_its_password_is_refused_before_anybody_comes(tm
 def run(*arguments: str) -> subprocess.CompletedProcess[str]:
     env = {**os.environ, "PYTHONPATH": os.pathsep.join([str(ROOT / "src"), *sys.path])}
     return subprocess.run(
-        ktui(*arguments), env=env, capture_output=True, text=True, check=False, timeout=PATIENCE_S
+        ktui(*arguments), env=env, capture_output=True, text=True, check=False, timeout=PROCESS_PATIENCE_S
     )
 
 
@@ -148,7 +148,7 @@ async def test_the_page_answers_and_the_console_behind_it_offers_no_change(serve
         aiohttp.ClientSession() as session,
         session.ws_connect(f"http://{address}/ws/groups/reports?width=100&height=30") as page_socket,
     ):
-        async with asyncio.timeout(PATIENCE_S):
+        async with asyncio.timeout(PROCESS_PATIENCE_S):
             async for message in page_socket:
                 drawn += message.data if message.type is aiohttp.WSMsgType.BINARY else b""
                 told = message.json()[1]["url"] if message.type is aiohttp.WSMsgType.TEXT else told
@@ -162,7 +162,7 @@ async def test_the_page_answers_and_the_console_behind_it_offers_no_change(serve
         (console,) = consoles_of(pid)
         assert "--read-only" in console.cmdline()
         assert "--allow-writes" not in console.cmdline()
-    await asyncio.to_thread(console.wait, PATIENCE_S)
+    await asyncio.to_thread(console.wait, PROCESS_PATIENCE_S)
 
 
 async def test_the_console_of_a_visitor_goes_the_same_way_and_shows_no_password() -> None:
@@ -182,7 +182,7 @@ async def test_the_console_of_a_visitor_goes_the_same_way_and_shows_no_password(
             aiohttp.ClientSession() as session,
             session.ws_connect(f"http://{address}/ws?width=100&height=30") as page_socket,
         ):
-            async with asyncio.timeout(PATIENCE_S):
+            async with asyncio.timeout(PROCESS_PATIENCE_S):
                 async for _ in page_socket:
                     if proxy.asked:
                         break
@@ -192,7 +192,7 @@ async def test_the_console_of_a_visitor_goes_the_same_way_and_shows_no_password(
             assert len(running) > 1
             assert "hunter" not in str([process.cmdline() for process in running])
             (console,) = consoles_of(pid)
-        await asyncio.to_thread(console.wait, PATIENCE_S)
+        await asyncio.to_thread(console.wait, PROCESS_PATIENCE_S)
 
 
 @pytest.mark.thorough
@@ -215,7 +215,7 @@ async def test_a_visitor_is_not_asked_for_the_password_of_a_key(tmp_path: Path) 
                 aiohttp.ClientSession() as session,
                 session.ws_connect(f"http://{address}/ws?width=200&height=30") as page_socket,
             ):
-                async with asyncio.timeout(PATIENCE_S):
+                async with asyncio.timeout(PROCESS_PATIENCE_S):
                     async for message in page_socket:
                         drawn += message.data if message.type is aiohttp.WSMsgType.BINARY else b""
                         if b"Permission denied" in drawn:
@@ -279,7 +279,7 @@ async def test_pages_of_other_sites_get_no_console(
     monkeypatch.setattr(AppService, "start", note)
     host = {"Host": "kafka.example:8000"}
     async with page.ws_connect("/ws", origin="http://kafka.example:8000", headers=host):
-        async with asyncio.timeout(PATIENCE_S):
+        async with asyncio.timeout(PROCESS_PATIENCE_S):
             await started.get()
     for other in ("http://elsewhere.example", "null"):
         with pytest.raises(WSServerHandshakeError, match="403"):
@@ -333,7 +333,7 @@ async def test_the_terminal_of_a_visitor_is_bounded(
 
     monkeypatch.setattr(AppService, "start", note)
     monkeypatch.setattr(AppService, "set_terminal_size", note)
-    async with page.ws_connect("/ws?width=100000&height=x") as console, asyncio.timeout(PATIENCE_S):
+    async with page.ws_connect("/ws?width=100000&height=x") as console, asyncio.timeout(PROCESS_PATIENCE_S):
         assert await sizes.get() == (1000, 24)
         for asked, given in (((1e9, 0), (80, 1)), ((120, 100_000), (120, 300))):
             await console.send_json(["resize", {"width": asked[0], "height": asked[1]}])
@@ -341,7 +341,7 @@ async def test_the_terminal_of_a_visitor_is_bounded(
 
 
 def answer_of(address: str) -> str:
-    until = time.monotonic() + PATIENCE_S
+    until = time.monotonic() + PROCESS_PATIENCE_S
     while True:
         try:
             with urllib.request.urlopen(address, timeout=5) as answer:

@@ -14,7 +14,7 @@ import pytest
 from ktui.adapters.sandbox.nodes import processes
 from ktui.adapters.sandbox.nodes.processes import AFTER_MARKER, MARKER, Life
 from ktui.adapters.sandbox.state import Process
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 
 SLEEPER = "import sys, time; print('up', flush=True); time.sleep(600)"
 
@@ -24,7 +24,7 @@ def sleeper(tmp_path: Path) -> Iterator[Process]:
     marked = [f"{MARKER}{tmp_path / 'a folder'}", AFTER_MARKER, "jars"]
     command = [sys.executable, "-c", SLEEPER, *marked]
     process = processes.spawn(command, tmp_path / "log", dict(os.environ))
-    processes.wait(lambda: (tmp_path / "log").read_text() == "up\n", PATIENCE_S)
+    processes.wait(lambda: (tmp_path / "log").read_text() == "up\n", PROCESS_PATIENCE_S)
     yield process
     processes.kill(process)
 
@@ -33,12 +33,12 @@ def test_a_process_lives_hangs_goes_on_and_dies(sleeper: Process) -> None:
     assert processes.life_of(sleeper) is Life.RUNNING
     assert processes.identify(sleeper.pid) == sleeper
     processes.send(sleeper, signal.SIGSTOP)
-    assert processes.wait_until_suspended(sleeper, PATIENCE_S)
+    assert processes.wait_until_suspended(sleeper, PROCESS_PATIENCE_S)
     assert processes.life_of(sleeper) is Life.SUSPENDED
     processes.send(sleeper, signal.SIGCONT)
-    assert processes.wait(lambda: processes.life_of(sleeper) is Life.RUNNING, PATIENCE_S)
+    assert processes.wait(lambda: processes.life_of(sleeper) is Life.RUNNING, PROCESS_PATIENCE_S)
     processes.send(sleeper, signal.SIGTERM)
-    assert processes.wait_until_gone(sleeper, PATIENCE_S)
+    assert processes.wait_until_gone(sleeper, PROCESS_PATIENCE_S)
     assert processes.identify(sleeper.pid) is None
 
 

@@ -12,7 +12,7 @@ import pytest
 
 from tests.adapters.connectors.stub_worker import CLUSTER, StubWorker
 from tests.adapters.schemas.living_registry import LivingRegistry
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ktui
 
 Run = Callable[..., subprocess.CompletedProcess[str]]
@@ -25,7 +25,12 @@ def run(tmp_path: Path) -> Run:
 
     def run(*words: str) -> subprocess.CompletedProcess[str]:
         return subprocess.run(
-            ktui(*words), env=environment, capture_output=True, text=True, check=False, timeout=PATIENCE_S
+            ktui(*words),
+            env=environment,
+            capture_output=True,
+            text=True,
+            check=False,
+            timeout=PROCESS_PATIENCE_S,
         )
 
     return run

@@ -16,7 +16,7 @@ from ktui.adapters.connections.kio_requests import Api
 from ktui.tui.cli.root import command_line
 from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign
 from tests.support.network.strangers import black_hole, closed_port
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ktui
 from tests.tui.clusters.test_known import TYPED_PASSWORD, profile
 
@@ -28,7 +28,7 @@ def status(folder: Path, config: str, *words: str, **env: str) -> subprocess.Com
     (folder / "ktui" / "config.toml").write_text(config)
     environment = {**os.environ, "XDG_CONFIG_HOME": str(folder), **env}
     return subprocess.run(
-        ktui(*words), env=environment, capture_output=True, text=True, timeout=PATIENCE_S, check=False
+        ktui(*words), env=environment, capture_output=True, text=True, timeout=PROCESS_PATIENCE_S, check=False
     )
 
 

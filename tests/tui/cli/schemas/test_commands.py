@@ -14,7 +14,7 @@ from ktui.adapters.schemas.subjects import Version
 from ktui.tui.cli.schemas.reading import schema_lines
 from tests.adapters.records.decoding.stub_registry import StubRegistry
 from tests.adapters.schemas.living_registry import LivingRegistry
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.terminal import ktui
 
 ID = {"name": "id", "type": "int"}
@@ -40,7 +40,7 @@ def run(stub: StubRegistry | LivingRegistry, *words: str) -> subprocess.Complete
         capture_output=True,
         text=True,
         check=False,
-        timeout=PATIENCE_S,
+        timeout=PROCESS_PATIENCE_S,
     )
 
 
@@ -231,7 +231,7 @@ def test_a_registry_that_hangs_or_is_none(stub: StubRegistry) -> None:
 
 def test_no_registry_is_named() -> None:
     done = subprocess.run(
-        ktui("schema", "list"), capture_output=True, text=True, check=False, timeout=PATIENCE_S
+        ktui("schema", "list"), capture_output=True, text=True, check=False, timeout=PROCESS_PATIENCE_S
     )
     assert done.returncode == 2
     assert done.stderr.startswith("ktui: no schema registry given: name it with --schema-registry URL")

@@ -34,7 +34,7 @@ from ktui.tui.cli.topics.changing import delete_topics
 from ktui.tui.cli.topics.commands import create_topic
 from ktui.tui.cli.topics.reading import ListQuestion, describe_topics, list_topics
 from tests.adapters.changes.fake_admin import FakeAdmin
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 
 ROOT = Path(__file__).resolve().parents[4]
 ID = bytes(range(16))
@@ -384,7 +384,7 @@ def test_the_command_ends_with_one_sentence_and_its_code(words: list[str], code:
         stdin=subprocess.DEVNULL,
         capture_output=True,
         text=True,
-        timeout=PATIENCE_S,
+        timeout=PROCESS_PATIENCE_S,
         check=False,
     )
     assert done.returncode == code, done.stderr

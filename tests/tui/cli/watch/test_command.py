@@ -20,7 +20,7 @@ from ktui.tui.cli.watch.choice import Chosen
 from ktui.tui.cli.watch.words import annotate
 from ktui.tui.profiles.config import config_path, read_config
 from tests.support.network.strangers import closed_port
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.watch_process import WatchProcess, Webhook, free_port
 
 CONFIG = """
@@ -186,7 +186,7 @@ def test_the_watcher_exits_if_every_profile_has_an_unreadable_receiver() -> None
     config_path().write_text(profile)
     words = ("-m", "ktui", "watch", "--listen", f"127.0.0.1:{free_port()}")
     done = subprocess.run(
-        [sys.executable, *words], capture_output=True, text=True, timeout=PATIENCE_S, check=False
+        [sys.executable, *words], capture_output=True, text=True, timeout=PROCESS_PATIENCE_S, check=False
     )
     assert done.returncode == 2
     assert "absent.url cannot be read" in done.stderr

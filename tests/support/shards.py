@@ -1,0 +1,71 @@
+"""Pytest plugin that splits `test-all` into named shards: `python3 dev.py test-all --shard records`.
+
+Every shard but `soak` should take less than 30 minutes on 2 cores. `tests/test_shards.py` fails if a file is in no
+shard or in several.
+"""
+
+from __future__ import annotations
+
+from fnmatch import fnmatchcase
+from pathlib import Path
+from typing import Final
+
+import pytest
+
+TESTS: Final = Path(__file__).parents[1]
+
+
+def integration(names: str) -> tuple[str, ...]:
+    return tuple(f"integration/test_{name}.py" for name in names.split())
+
+
+SHARDS: Final = {
+    # Of `benchmarks/`, `test-all` selects only the tests of the harness: the rest is marked `bench`.
+    "unit": ("test_*", "adapters/*", "benchmarks/*", "tui/*", "widgets/*"),
+    "changes": integration(
+        "administration* application_rules crossed_clusters keyboard lost_answers quotas rarer_changes"
+        " refusals_by_keyboard topic_changes users"
+    ),
+    "security": integration("asks kerberos missing_permission permissions security* via zookeeper_logins"),
+    "records": integration(
+        "connectors dead_letters* hostile_records other_serializers produce* schema_registry search send_again tail*"
+    ),
+    "groups": integration("group* kinds_of_group_problems lag newer_groups open_transactions"),
+    "metadata": integration(
+        "controller_moves events first_address metadata_log* migration nobody_decides questions rates reaction"
+        " record truth zookeeper_source"
+    ),
+    "problems": integration(
+        "all_clusters false_all_clear full_disk kinds_of_connector_problems kinds_of_problems* start_order"
+        " unclean_election what_is_wrong"
+    ),
+    "restarts": integration(
+        "may_stop may_stop_is_true may_stop_topologies round_of_restarts zookeeper_outage"
+    ),
+    "random-faults": integration("may_stop_under_random_faults"),
+    "watch": integration("watch_*"),
+    "sandbox": integration("first_run manners sandbox* twelve_jobs"),
+    "versions": integration("versions"),
+    "soak": integration("busy_cluster record_long"),
+}
+"""The files of each shard, as shell patterns relative to `tests/`."""
+
+
+def shards_of(file: Path) -> list[str]:
+    """Return the names of the shards that contain a test file."""
+    path = file.relative_to(TESTS).as_posix()
+    return [name for name, patterns in SHARDS.items() if any(fnmatchcase(path, each) for each in patterns)]
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption(
+        "--shard", action="append", choices=list(SHARDS), help="run only this shard of test-all (repeatable)"
+    )
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Skip the test files of other shards without importing them."""
+    chosen = config.getoption("shard")
+    if chosen and collection_path.match("test_*.py") and set(chosen).isdisjoint(shards_of(collection_path)):
+        return True
+    return None

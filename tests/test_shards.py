@@ -1,0 +1,32 @@
+"""The shards of `test-all` together run every test exactly once."""
+
+from __future__ import annotations
+
+import subprocess
+import sys
+
+from tests.support.patience import PROCESS_PATIENCE_S
+from tests.support.shards import SHARDS, TESTS, shards_of
+
+# pytest finds tests by both of these patterns.
+FILES = [*TESTS.rglob("test_*.py"), *TESTS.rglob("*_test.py")]
+
+
+def test_every_test_file_is_in_exactly_one_shard():
+    misplaced = {str(file): shards for file in FILES if len(shards := shards_of(file)) != 1}
+    assert misplaced == {}, "edit SHARDS in tests/support/shards.py"
+
+
+def test_every_pattern_matches_a_file():
+    assert [each for patterns in SHARDS.values() for each in patterns if not any(TESTS.glob(each))] == []
+
+
+def test_the_option_collects_one_shard_and_nothing_else():
+    command = [sys.executable, "-m", "pytest", "--collect-only", "-q", "-m", "not bench", "--shard", "soak"]
+    done = subprocess.run(
+        command, cwd=TESTS.parent, capture_output=True, text=True, timeout=PROCESS_PATIENCE_S, check=True
+    )
+    assert {line.partition("::")[0] for line in done.stdout.splitlines() if "::" in line} == {
+        "tests/integration/test_busy_cluster.py",
+        "tests/integration/test_record_long.py",
+    }
