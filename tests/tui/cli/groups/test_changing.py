@@ -46,7 +46,7 @@ def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleGroups:
         return None
 
     @asynccontextmanager
-    async def open_cluster(target: Target) -> AsyncIterator[Any]:
+    async def open_cluster(target: Target, **_: bool) -> AsyncIterator[Any]:
         yield SimpleNamespace(operator=operator, reached=reached)
 
     monkeypatch.setattr(changing, "open_cluster", open_cluster)

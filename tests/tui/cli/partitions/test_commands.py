@@ -37,7 +37,7 @@ def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LittleCluster:
         return kraft([topic("orders", rows), topic("others", rows[:1])])
 
     @asynccontextmanager
-    async def open_cluster(_target: Target) -> AsyncIterator[SimpleNamespace]:
+    async def open_cluster(_target: Target, **_: bool) -> AsyncIterator[SimpleNamespace]:
         yield SimpleNamespace(operator=operator, snapshot=snapshot, reached=snapshot)
 
     monkeypatch.setattr(partition_changing, "open_cluster", open_cluster)
@@ -81,7 +81,7 @@ async def test_leaders_that_may_not_be_seen_are_not_said_to_be_preferred(
         return kraft([], faults=(Fault(*NONE_TOLD, "needs Describe on Topic", NOW),))
 
     @asynccontextmanager
-    async def open_cluster(_target: Target) -> AsyncIterator[SimpleNamespace]:
+    async def open_cluster(_target: Target, **_: bool) -> AsyncIterator[SimpleNamespace]:
         yield SimpleNamespace(snapshot=snapshot)
 
     monkeypatch.setattr(partition_changing, "open_cluster", open_cluster)

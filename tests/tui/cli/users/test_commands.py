@@ -38,7 +38,7 @@ def users(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleUsers:
         return None
 
     @asynccontextmanager
-    async def open_cluster(target: Target) -> AsyncIterator[Any]:
+    async def open_cluster(target: Target, **_: bool) -> AsyncIterator[Any]:
         yield SimpleNamespace(operator=operator, reached=reached)
 
     monkeypatch.setattr(run_change, "open_cluster", open_cluster)
