@@ -10,8 +10,10 @@ from typing import Final
 from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.changes.topics.extent import Extent, extents_of
+from ktui.adapters.common.errors import AdapterError, NotPermitted
 from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.groups.model import EMPTY_STATES, GroupListed, Member
+from ktui.adapters.groups.past.partition_of import OFFSETS
 from ktui.adapters.groups.reading import AT_ONCE, GroupTold, batches, read_groups, readers_among
 from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.frozen import frozen
@@ -33,7 +35,10 @@ class ReadingGroup:
 
 
 async def readers_of(admin: AdminClient, topic: TopicSeen) -> tuple[ReadingGroup, ...]:
-    """Those with most members first. AdapterError when a broker cannot be asked: then it is not known who reads."""
+    """Return the groups that consume the topic, those with the most members first.
+
+    Raises AdapterError if a broker does not respond, or if no active consumer was found while some groups are offline.
+    """
     brokers = list((await admin.identity()).brokers)
     told = await asyncio.gather(
         *(
@@ -43,13 +48,24 @@ async def readers_of(admin: AdminClient, topic: TopicSeen) -> tuple[ReadingGroup
     )
     extents = await extents_of(admin, topic)
     readers = [_reader(name, one, topic, extents) for groups in told for name, one in groups.items()]
+    if not any(reader.members for reader in readers) and await _has_offline_groups(admin):
+        raise AdapterError(f"some groups are unknown because partitions of {OFFSETS} have no leader")
     return tuple(sorted(readers, key=lambda reader: (-reader.members, reader.group)))
+
+
+async def _has_offline_groups(admin: AdminClient) -> bool:
+    """Return whether some groups are known to have no coordinator. No broker lists such a group."""
+    try:
+        offsets = await admin.topic(OFFSETS)
+    except NotPermitted:
+        return False
+    return offsets is not None and bool(offsets.leaderless)
 
 
 def reader_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
     """Who is hit when the topic ends; None: it could not be found out in time."""
     if readers is None:
-        yield "Which groups read it now is not known: not every broker has told its groups in time."
+        yield "Which groups read it now is not known: a broker did not respond, or a coordinator is offline."
         return
     live = [reader for reader in readers if reader.members]
     if not live:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import time
+from dataclasses import replace
 from datetime import timedelta, timezone
 from pathlib import Path
 from typing import Any
@@ -339,6 +340,18 @@ async def test_readers_that_could_not_be_asked_for_are_not_known(stage: Stage) -
     del stage.admin.link.answers[Api.LIST_GROUPS]
     plan = await stage.plan(DeleteTopic("orders"))
     assert plan.warnings[0].startswith("Which groups read it now is not known")
+
+
+async def test_readers_are_unknown_while_an_offsets_partition_is_offline(stage: Stage) -> None:
+    orders = stage.admin.topics["orders"]
+    offline = (replace(orders.partitions[0], leader=-1),)
+    stage.admin.topics["__consumer_offsets"] = replace(orders, name="__consumer_offsets", partitions=offline)
+    plan = await stage.plan(DeleteTopic("orders"))
+    assert plan.warnings[0].endswith("or a coordinator is offline.")
+    stage.admin.brokers = {1: "one:9092"}
+    stage.groups.members["billing"] = [MEMBER]
+    plan = await stage.plan(DeleteTopic("orders"))
+    assert plan.warnings[0] == "It is read now by billing (1 member, lag 13)."
 
 
 async def test_the_lag_of_readers_counts_what_is_there(stage: Stage) -> None:
