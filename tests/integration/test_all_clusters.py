@@ -12,7 +12,7 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.groups.judgement import SERVER_PATIENCE_S as STANDS_S
+from ktui.adapters.groups.judgement import PATIENCE_S as STANDS_S
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
 from tests.support.clients.independent import Librdkafka, wait_until

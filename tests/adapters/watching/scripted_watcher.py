@@ -20,7 +20,7 @@ from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
 from ktui.adapters.problems.model import About, Kind, Problem, Severity
 from ktui.adapters.watching.watcher import Orders, Watcher
 from ktui.tui.cli.watch.words import annotate
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import patient
 from tests.tui.builders import NOW, small
 from tests.tui.made_up_groups import view
 
@@ -37,7 +37,7 @@ class Pager(Receiver):
         self.alerts += alerts
 
     async def wait_for(self, count: int) -> None:
-        async with asyncio.timeout(PATIENCE_S):
+        async with asyncio.timeout(patient()):
             while len(self.alerts) < count:  # noqa: ASYNC110 - they arrive on other threads
                 await asyncio.sleep(0.005)
 

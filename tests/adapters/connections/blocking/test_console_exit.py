@@ -11,7 +11,7 @@ import pytest
 from ktui.adapters.connections.blocking.guard import unanswered_brokers
 from tests.adapters.connections.blocking.test_guard import CLUSTER_ID, until
 from tests.adapters.connections.blocking.zookeeper_brokers import stub_cluster
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 
 CONSOLE = """
 import asyncio, sys, time
@@ -51,7 +51,7 @@ async def test_exit_waits_for_the_response(
     leave: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path))
-    async with stub_cluster() as cluster, asyncio.timeout(PATIENCE_S):
+    async with stub_cluster() as cluster, asyncio.timeout(PROCESS_PATIENCE_S):
         cluster.zookeeper_up.clear()
         pipe = asyncio.subprocess.PIPE
         arguments = ("-c", CONSOLE, str(cluster.addresses[1].port), leave)

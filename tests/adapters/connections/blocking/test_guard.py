@@ -23,7 +23,7 @@ from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.records.writing.producer import RecordWriter
 from ktui.adapters.requests.topic_settings import fetch_topic_settings
 from tests.adapters.connections.blocking.zookeeper_brokers import StubCluster, stub_cluster, text
-from tests.support.patience import PATIENCE_S
+from tests.support.patience import PROCESS_PATIENCE_S
 
 CLUSTER_ID = "stub-cluster"
 OTHER_PROCESS = """
@@ -61,7 +61,7 @@ async def pool_for(cluster: StubCluster) -> AsyncIterator[BrokerPool]:
 
 
 def link_to(pool: BrokerPool, broker: int = 1, lane: Lane = Lane.BULK) -> Link:
-    return pool.link(broker, lane, timeout_s=PATIENCE_S)
+    return pool.link(broker, lane, timeout_s=PROCESS_PATIENCE_S)
 
 
 async def describe(link: Link) -> None:
@@ -69,7 +69,7 @@ async def describe(link: Link) -> None:
 
 
 async def until(condition: Callable[[], object]) -> None:
-    async with asyncio.timeout(PATIENCE_S):
+    async with asyncio.timeout(PROCESS_PATIENCE_S):
         while not condition():  # noqa: ASYNC110 - the stubs have no event for it
             await asyncio.sleep(0.005)
 
@@ -175,7 +175,9 @@ async def test_a_producer_asks_an_old_broker_for_its_id_only_through_the_guard()
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         cluster.is_before_3_6 = cluster.has_internal_topics = True
         await abandon_request(cluster)
-        writer = RecordWriter(partial(pool.open, timeout_s=PATIENCE_S), [1], "internal", {}, timeout_s=1)
+        writer = RecordWriter(
+            partial(pool.open, timeout_s=PROCESS_PATIENCE_S), [1], "internal", {}, timeout_s=1
+        )
         try:
             with pytest.raises(RequestWithheld, match="InitProducerId not sent"):
                 await writer.start()
@@ -208,7 +210,7 @@ async def test_the_late_response_frees_the_broker(monkeypatch: pytest.MonkeyPatc
 
 
 async def test_closing_waits_for_a_response_on_its_way(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(guard, "DRAIN_S", PATIENCE_S)
+    monkeypatch.setattr(guard, "DRAIN_S", PROCESS_PATIENCE_S)
     async with stub_cluster() as cluster:
         async with pool_for(cluster) as pool:
             await give_up_on(cluster, link_to(pool))
@@ -258,7 +260,7 @@ async def test_another_broker_serves_the_read_and_later_proves_recovery(
         await link_to(pool).versions()  # a connected broker is tried first
         await abandon_request(cluster)
         cluster.zookeeper_up.set()
-        link = pool.bootstrap_link(Lane.BULK, timeout_s=PATIENCE_S)
+        link = pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
         await describe(link)
         assert unanswered_brokers(CLUSTER_ID) == [1], "broker 1 alone may have lost ZooKeeper"
         monkeypatch.setattr(guard, "SESSION_S", 0)
@@ -272,13 +274,13 @@ async def test_another_broker_serves_the_read_and_later_proves_recovery(
 
 async def test_an_address_that_is_not_advertised_counts_against_every_broker() -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
-        through_alias = pool.link(cluster.alias, Lane.BULK, timeout_s=PATIENCE_S)
+        through_alias = pool.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
         await abandon_request(cluster)
         with pytest.raises(RequestWithheld):
             await describe(through_alias)
         allow_retry(CLUSTER_ID)
         async with pool_for(cluster) as other:
-            await give_up_on(cluster, other.link(cluster.alias, Lane.BULK, timeout_s=PATIENCE_S))
+            await give_up_on(cluster, other.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
         with pytest.raises(RequestWithheld, match="no response from a broker"):
             await describe(link_to(pool, 2))
 
@@ -286,7 +288,7 @@ async def test_an_address_that_is_not_advertised_counts_against_every_broker() -
 async def test_another_brokers_view_is_no_evidence_for_an_unknown_broker() -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
         async with pool_for(cluster) as other:
-            await give_up_on(cluster, other.link(cluster.alias, Lane.BULK, timeout_s=PATIENCE_S))
+            await give_up_on(cluster, other.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
         cluster.controller = 2  # a broker that lost ZooKeeper first disagrees with the others
         with pytest.raises(RequestWithheld, match="no response from a broker"):
             await describe(pool.link(2, Lane.BULK, timeout_s=5))
@@ -297,7 +299,7 @@ async def test_a_request_queues_at_an_advertised_address_if_all_brokers_are_busy
 ) -> None:
     async with stub_cluster(2) as cluster, pool_for(cluster) as busy:
         pool = BrokerPool([cluster.alias])
-        link = pool.bootstrap_link(Lane.BULK, timeout_s=PATIENCE_S)
+        link = pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
         await link.versions()
         pool.learn(cluster.addresses)
         for broker in cluster.addresses:
@@ -334,7 +336,7 @@ async def test_waiting_for_one_broker_does_not_poll_the_slots_of_others(
 async def test_a_cluster_that_is_reached_only_through_an_alias_is_still_read() -> None:
     async with stub_cluster(2) as cluster:
         pool = BrokerPool([cluster.alias])
-        await describe(pool.bootstrap_link(Lane.BULK, timeout_s=PATIENCE_S))
+        await describe(pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
         await pool.close()
 
 

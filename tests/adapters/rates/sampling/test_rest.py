@@ -77,7 +77,7 @@ async def test_while_nothing_moves_no_topic_is_looked_at_and_the_first_movement_
 async def test_where_no_leader_answers_nothing_is_prepared_for_them_and_they_are_tried_now_and_then(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(offsets_line, "SILENT_AGAIN_S", PATIENCE_S)
+    monkeypatch.setattr(offsets_line, "SILENT_AGAIN_S", 3600.0)
     topics = [topic(f"t{n:05}", (1 + n % 3,)) for n in range(MANY)]
     async with watched(*topics) as cluster:
         cluster.state.watched = frozenset({"t00000", "t00001", "t00002"})
