@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from typing import Final
 
@@ -37,7 +38,7 @@ class ReadingGroup:
 async def readers_of(admin: AdminClient, topic: TopicSeen) -> tuple[ReadingGroup, ...]:
     """Return the groups that consume the topic, those with the most members first.
 
-    Raises AdapterError if a broker does not respond, or if no active consumer was found while some groups are offline.
+    Raises AdapterError if a broker does not respond.
     """
     brokers = list((await admin.identity()).brokers)
     told = await asyncio.gather(
@@ -48,18 +49,21 @@ async def readers_of(admin: AdminClient, topic: TopicSeen) -> tuple[ReadingGroup
     )
     extents = await extents_of(admin, topic)
     readers = [_reader(name, one, topic, extents) for groups in told for name, one in groups.items()]
-    if not any(reader.members for reader in readers) and await _has_offline_groups(admin):
-        raise AdapterError(f"some groups are unknown because partitions of {OFFSETS} have no leader")
     return tuple(sorted(readers, key=lambda reader: (-reader.members, reader.group)))
 
 
-async def _has_offline_groups(admin: AdminClient) -> bool:
-    """Return whether some groups are known to have no coordinator. No broker lists such a group."""
-    try:
-        offsets = await admin.topic(OFFSETS)
-    except NotPermitted:
-        return False
-    return offsets is not None and bool(offsets.leaderless)
+async def readers_before_deletion(admin: AdminClient, topic: TopicSeen) -> tuple[ReadingGroup, ...]:
+    """Like `readers_of`, but raise AdapterError if no active consumer was found while some groups are offline.
+
+    No broker lists a group whose offsets partition has no leader. Seeing that needs Describe on `__consumer_offsets`.
+    """
+    readers = await readers_of(admin, topic)
+    if not any(reader.members for reader in readers):
+        with suppress(NotPermitted):
+            offsets = await admin.topic(OFFSETS)
+            if offsets is not None and offsets.leaderless:
+                raise AdapterError(f"some groups are unknown because partitions of {OFFSETS} have no leader")
+    return readers
 
 
 def reader_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:

@@ -9,7 +9,7 @@ from ktui.adapters.changes.admin_client import AdminClient, Defaults, TopicSeen
 from ktui.adapters.changes.change import Confirmation, DocumentedChange, Grant, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
-from ktui.adapters.changes.groups.readers import reader_warnings, readers_of
+from ktui.adapters.changes.groups.readers import reader_warnings, readers_before_deletion
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import Draft, Impact, OutcomeState, Plan
 from ktui.adapters.changes.sentences import (
@@ -70,7 +70,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
             best_effort(context.admin.bytes_on_disk(topic)),
             best_effort(last_write(context.admin, topic)),
             best_effort(extents_of(context.admin, topic)),
-            best_effort(readers_of(context.admin, topic)),
+            best_effort(readers_before_deletion(context.admin, topic)),
         )
         overrides = or_none(overrides)
         definition = definition_of(topic, overrides)
