@@ -46,7 +46,7 @@ def _connection_options(command: Callable[..., None]) -> Callable[..., None]:
 @click.option(
     "--each-partition",
     is_flag=True,
-    help="Keep a sample for each partition above 10,000 partitions, instead of sums.",
+    help="Keep a sample for each partition above 10,000 partitions, instead of one for each topic.",
 )
 @click.option(
     "--alert",
