@@ -86,7 +86,8 @@ def guarded(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
             )
             for kind, name, what in rights
         ]
-        admin = AdminClient({"bootstrap.servers": node.inner})
+        # Quiet, because the traceback of a failed test keeps this client reconnecting after the node is gone.
+        admin = AdminClient({"bootstrap.servers": node.inner, "log_level": 0})
         for done in admin.create_acls(entries).values():
             done.result(10)
         (folder / "alice.properties").write_text(ALICE)
@@ -136,11 +137,11 @@ def test_by_keyboard_a_principal_with_few_rights_is_told_before(guarded: Guarded
     real = Real(None, tmp_path, None)  # type: ignore[arg-type]
     command = ktui("-b", guarded.login, "-c", str(guarded.properties))
     with Terminal(command, columns=80, rows=24, env=real.env) as terminal:
-        terminal.wait_for("● OK", 60)
+        terminal.wait_for("OK as far as known", 60)
         terminal.press(":")
         terminal.type(f"group {GROUP}")
         terminal.press("enter")
-        terminal.wait_for(lambda lines: any(line.startswith("  hers") for line in lines), 30)
+        terminal.wait_for(lambda lines: any(line[1:].split()[:2] == [TOPIC, "0"] for line in lines), 30)
         terminal.press("ctrl+d")
         terminal.wait_for("needs the right Delete on group", 30)
         terminal.press("escape")
