@@ -1,4 +1,4 @@
-"""SCRAM users of a sandbox, made through any broker (AlterUserScramCredentials, version 0). Standard library only."""
+"""SCRAM users of a sandbox, made through any broker (AlterUserScramCredentials, version 0)."""
 
 from __future__ import annotations
 
@@ -6,12 +6,15 @@ import hashlib
 import secrets
 import struct
 from collections.abc import Mapping, Sequence
+from functools import partial
 from typing import Final
 
 from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.nodes.processes import wait
 from ktui.adapters.sandbox.nodes.serving import ask
 
 _ITERATIONS: Final = 4_096
+_RETRY_S: Final = 30.0
 _MECHANISMS: Final = {1: "sha256", 2: "sha512"}
 """Kafka's number of the mechanism, and its hash."""
 _HEADER: Final = struct.pack(">hhih4sx", 51, 0, 1, 4, b"ktui")
@@ -26,8 +29,15 @@ def make_users(ports: Sequence[int], passwords: Mapping[str, str]) -> None:
     for number, hash_name in _MECHANISMS.items():
         # KRaft takes a user once in a request, whatever the mechanism.
         body = _request(passwords, number, hash_name)
-        if not any(_takes(port, body) for port in ports):
-            raise SandboxError("no broker took the passwords of the sandbox's users")
+        # A broker that has just started may respond too slowly on a busy machine. Repeating an upsert is harmless.
+        if not wait(partial(_any_takes, ports, body), _RETRY_S):
+            raise SandboxError(
+                f"no broker accepted the passwords of the sandbox's users within {_RETRY_S:g} s"
+            )
+
+
+def _any_takes(ports: Sequence[int], body: bytes) -> bool:
+    return any(_takes(port, body) for port in ports)
 
 
 def _takes(port: int, body: bytes) -> bool:

@@ -1,0 +1,28 @@
+"""Creating the sandbox's SCRAM users on brokers that are slow to respond."""
+
+from __future__ import annotations
+
+from unittest.mock import Mock
+
+import pytest
+
+from ktui.adapters.sandbox.errors import SandboxError
+from ktui.adapters.sandbox.security import scram
+
+ACCEPTED = bytes(9) + b"\x02" + b"\x04ann" + b"\x00\x00" + b"\x00\x00" + b"\x00"
+"""The header, then one result: the user, no error code and no message."""
+
+
+def test_a_request_that_times_out_is_repeated(monkeypatch):
+    ask = Mock(side_effect=[TimeoutError, ACCEPTED, ACCEPTED])
+    monkeypatch.setattr(scram, "ask", ask)
+    scram.make_users([1], {"ann": "secret"})
+    first, repeated, other_mechanism = ask.call_args_list
+    assert first == repeated != other_mechanism
+
+
+def test_it_gives_up_if_no_broker_ever_responds(monkeypatch):
+    monkeypatch.setattr(scram, "ask", Mock(side_effect=TimeoutError))
+    monkeypatch.setattr(scram, "_RETRY_S", 0.01)
+    with pytest.raises(SandboxError, match="no broker accepted the passwords"):
+        scram.make_users([1], {"ann": "secret"})
