@@ -58,11 +58,12 @@ def test_a_broker_by_keyboard(real: Real) -> None:
 
         go(terminal, "broker 2", "leaving")
         terminal.press("M")
-        ask(terminal, "Move partitions", "tab", "tab", "leaving")
+        # The form starts with the topic under the cursor, which may be one that another test left.
+        ask(terminal, "Move partitions", "tab", "tab", "ctrl+u", "leaving")
         answer(terminal, "leaving-0", "yes", "Moved 2 partitions")
         real.wait_for_replicas("leaving", {0: {1, 3}, 1: {1, 3}})
 
-        go(terminal, "delete-records leaving", "Delete the oldest records")
+        go(terminal, "delete-records leaving", "Delete records: leaving")
         ask(terminal, "Up to", "right", "tab", "now")
         answer(terminal, "0 → 5", "leaving", "Deleted the oldest records")
         assert real.bounds("leaving") == (5, 5)
