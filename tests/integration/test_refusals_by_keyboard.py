@@ -193,7 +193,7 @@ def test_a_deletion_that_waits_for_a_broker_is_never_told_as_done(healed: Sandbo
         assert not terminal.shows("Deleted stuck")
         terminal.press("escape")
         terminal.wait_gone("╭", PATIENCE_S)
-        go(terminal, "problems", has("deletion of stuck queued", "broker 2 is down"))
+        go(terminal, "problems", has("stuck waits to be deleted", "broker 2 is missing"))
         assert "stuck" in plain.queued_deletions()
         healed.fault(Fault.RESTART, "broker-2")
         wait_until(lambda: "stuck" not in plain.queued_deletions(), WITHIN_S, "it finishes by itself")
