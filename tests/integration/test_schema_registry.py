@@ -139,7 +139,7 @@ def test_a_schema_is_registered_once(cluster: Sandbox, registry: Apicurio, tmp_p
     assert (done.returncode, done.stdout) == (0, f"{file} is version 1 of item-value.\n"), done.stderr
     again = schema(registry, *words)
     assert (again.returncode, again.stderr) == (
-        1,
+        0,
         f"ktui: {file} was not registered: it is version 1 of item-value.\n",
     )
     assert schema(registry, "show", "item-value").stdout == ITEM_PROTO

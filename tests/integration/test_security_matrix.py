@@ -15,9 +15,9 @@ from typing import Final
 import pytest
 from confluent_kafka import Producer
 
-from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.connections.link import Lane
 from ktui.adapters.live.connect import Cluster
+from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.sandbox.listeners import ADMIN
 from ktui.adapters.sandbox.security.secured_files import unsecured_token
 from tests.integration.secured import PLAINTEXT, Secured
@@ -166,7 +166,7 @@ def failures() -> dict[str, Failure]:
             ((SASL_TLS, "security.protocol=SASL_PLAINTEXT"),),
         ),
         "plaintext-to-tls": Failure("TLS", None, ("TLS", "the port speaks TLS", "try: SSL")),
-        "tls-to-plaintext": Failure(PLAINTEXT, "tls", ("TLS", "does not speak TLS", "try: PLAINTEXT")),
+        "tls-to-plaintext": Failure(PLAINTEXT, "tls", ("TLS", "does not speak TLS", "try: a TLS port")),
         "login-to-tls": Failure("TLS", "plain", ("SASL", "this listener takes no login", "try: SSL")),
         "no-login": Failure("SASL", "tls", ("SASL", "perhaps a login is wanted", "try: SASL_SSL")),
         "no-login-no-tls": Failure("SCRAM", None, ("SASL", "perhaps a login is wanted", "try: SASL_SSL")),
@@ -231,7 +231,7 @@ def test_the_end_of_certificates_is_told_by_doctor_and_console(secured: Secured)
     ]
     config = secured.way("tls")
     with Terminal(ktui(*secured.words("ENDING", config)), columns=100, rows=30, env=secured.env) as terminal:
-        terminal.wait_for("● OK", 60)
+        terminal.wait_for("▲ the certificate of", 60)
         terminal.wait_for(f"▲ certificate, {secured.at('ENDING')}: expires in 4 days, on 20", 30)
 
 
@@ -245,9 +245,9 @@ class Watching(Live):
         self.told: set[str] = set()
         super().__init__(secured.target(listener, config))
 
-    def _take(self, snapshot: ClusterSnapshot) -> None:
-        self.told.update(f"{fault.what}: {fault.reason}" for fault in snapshot.faults)
-        super()._take(snapshot)
+    def _take(self, picture: ClusterPicture) -> None:
+        self.told.update(f"{fault.what}: {fault.reason}" for fault in picture.snapshot.faults)
+        super()._take(picture)
 
     def connections(self) -> int:
         async def count(cluster: Cluster) -> int:
