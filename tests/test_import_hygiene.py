@@ -117,11 +117,11 @@ def test_leaf_loads_nothing_foreign(folder: str, foreign: tuple[str, ...]) -> No
 
 
 def test_a_connection_loads_no_consumer_and_who_asks_for_one_gets_it() -> None:
-    _, loaded = loaded_by(f"import ktui.adapters.connections.connection; {REPORT}")
+    _, loaded = loaded_by(f"import ktui.adapters.client.connections.connection; {REPORT}")
     assert "aiokafka.conn" in loaded
     assert loaded.isdisjoint({"aiokafka.client", "aiokafka.consumer", "aiokafka.producer"})
     _, loaded = loaded_by(
-        f"import ktui.adapters.connections.connection as c, aiokafka.client, aiokafka.admin; {REPORT}"
+        f"import ktui.adapters.client.connections.connection as c, aiokafka.client, aiokafka.admin; {REPORT}"
     )
     assert "aiokafka.consumer" in loaded
 
@@ -134,6 +134,6 @@ def test_one_picture_loads_nothing_of_rates_and_changes() -> None:
 
 def test_records_are_read_without_the_rest_of_aiokafka() -> None:
     """And by way of the one module in whose time the package stands in: two threads load them at a start."""
-    _, loaded = loaded_by(f"import ktui.adapters.records.batches.compiled_reader; {REPORT}")
-    assert {"ktui.adapters.connections.lean_aiokafka", "aiokafka.record.default_records"} <= loaded
+    _, loaded = loaded_by(f"import ktui.adapters.client.batches.compiled_reader; {REPORT}")
+    assert {"ktui.adapters.client.connections.lean_aiokafka", "aiokafka.record.default_records"} <= loaded
     assert loaded.isdisjoint({"aiokafka.client", "aiokafka.consumer", "aiokafka.producer"})

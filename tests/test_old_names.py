@@ -92,4 +92,4 @@ except ModuleNotFoundError as error:
 
 
 def test_names_of_today_do_not_load_the_old_ones() -> None:
-    assert run("import sys, ktui.tui.cli; print('ktui.old_names' in sys.modules)") == "False\n"
+    assert run("import sys, ktui.tui.cli.root; print('ktui.old_names' in sys.modules)") == "False\n"

@@ -24,7 +24,7 @@ from ktui.adapters.changes.reassignments.move_file import read_moves
 from ktui.adapters.changes.spec import CreateTopic
 from ktui.adapters.changes.topics.definition import load_definition
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
@@ -122,7 +122,7 @@ def token_as_read(file: Path) -> object:
     try:
         return granted(OAuthLogin(file.as_uri()))
     except NoToken as error:
-        raise BadSettings(str(error)) from None
+        raise ConfigError(str(error)) from None
 
 
 def moves(chance: Chance) -> str:

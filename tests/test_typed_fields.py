@@ -14,7 +14,7 @@ from ktui.adapters.changes.quotas.quota_fields import TO_SET
 from ktui.adapters.changes.reassignments.wanted import parse_moves, parse_partitions
 from ktui.adapters.changes.spec import parse_assignment, parse_configs, plain_value
 from ktui.adapters.common.addresses import Address, parse_addresses
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.filters.filter_operands import partitions_of
 from ktui.adapters.records.tail_start import EARLIEST, Back, Offset, parse_start
 from ktui.adapters.typed.durations import duration_ms
@@ -144,5 +144,5 @@ def test_settings_take_durations_and_sizes(name: str, text: str, plain: str) -> 
 @pytest.mark.parametrize(("text", "advice"), [("6M", "a month as 30d"), ("7,5d", "write 7d, 36h")])
 def test_a_duration_that_no_broker_would_take(text: str, advice: str) -> None:
     assert plain_value("retention.ms", text) == text
-    with pytest.raises(BadSettings, match=advice):
+    with pytest.raises(ConfigError, match=advice):
         parse_configs([f"retention.ms={text}"])

@@ -14,7 +14,7 @@ from typing import Final
 
 from ktui.adapters.acls.hosts import host_matches, parse_cidr
 from ktui.adapters.acls.model import ALL, ANY_HOST, CLUSTER_NAME, AclEntry, Permission, ResourceKind
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.frozen import frozen
 
 IMPLYING: Final = {

@@ -8,9 +8,9 @@ from ktui.adapters.acls.model import AclEntry, Quota, ScramUser
 from ktui.adapters.acls.requests.acls import describe_acls
 from ktui.adapters.acls.requests.client_quotas import describe_quotas
 from ktui.adapters.acls.requests.scram_users import describe_scram_users
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.protocol.error_codes import Code
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import RequestError
 
 ANSWER_S: Final = 5.0
 
@@ -22,7 +22,7 @@ class AclLinks(Protocol):
 
 
 async def fetch_acls(pool: AclLinks, *, timeout_s: float = ANSWER_S) -> tuple[AclEntry, ...]:
-    """All rules. Refused SECURITY_DISABLED: there is no authorizer."""
+    """All rules. RequestError SECURITY_DISABLED: there is no authorizer."""
     return await describe_acls(pool.bootstrap_link(Lane.BULK, timeout_s=timeout_s))
 
 
@@ -36,4 +36,4 @@ async def fetch_quotas(pool: AclLinks, *, timeout_s: float = ANSWER_S) -> tuple[
 
 def has_no_authorizer(error: Exception | None) -> bool:
     """Whether rules cannot be read because there are none: everybody may do everything."""
-    return isinstance(error, Refused) and error.code == Code.SECURITY_DISABLED
+    return isinstance(error, RequestError) and error.code == ErrorCode.SECURITY_DISABLED

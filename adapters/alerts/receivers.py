@@ -24,7 +24,7 @@ from urllib.parse import urlsplit
 from ktui import __version__
 from ktui.adapters.alerts.documents import alert_document, alertmanager_list, webhook_document
 from ktui.adapters.alerts.model import Alert
-from ktui.adapters.common.errors import AdapterError, BadSettings
+from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.common.login_tries import LoginTries
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
@@ -61,13 +61,13 @@ class Receiver(ABC):
 
 
 class WebReceiver(Receiver):
-    """BadSettings, whose sentence begins with `what`."""
+    """ConfigError, whose sentence begins with `what`."""
 
     def __init__(self, address: Secret, what: str) -> None:
         text = address.reveal().strip()
         wrong = f"{what}: give an address such as http://alertmanager:9093{ALERTMANAGER_PATH}"
         if not (text.isascii() and text.isprintable()) or " " in text:
-            raise BadSettings(f"{wrong}, in ASCII and without blanks")
+            raise ConfigError(f"{wrong}, in ASCII and without blanks")
         self._login = parse_web_address(text, wrong).login
         self._tries = LoginTries()
         parts = urlsplit(text)
@@ -114,17 +114,17 @@ def _answered(code: int) -> str:
 
 
 class CommandReceiver(Receiver):
-    """Started without a shell for each alert, which it reads as one line of JSON. BadSettings."""
+    """Started without a shell for each alert, which it reads as one line of JSON. ConfigError."""
 
     def __init__(self, command: str, what: str) -> None:
         try:
             self._words = shlex.split(command)
         except ValueError:
-            raise BadSettings(f"{what}: a quote in the command is not closed") from None
+            raise ConfigError(f"{what}: a quote in the command is not closed") from None
         if not self._words:
-            raise BadSettings(f"{what}: it is empty; name a program")
+            raise ConfigError(f"{what}: it is empty; name a program")
         if shutil.which(self._words[0]) is None:
-            raise BadSettings(
+            raise ConfigError(
                 f"{what}: {self._words[0]} is not a program here; it is started without a shell"
             )
         super().__init__(f"command {self._words[0]}", command)

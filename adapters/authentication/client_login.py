@@ -17,7 +17,7 @@ from ktui.adapters.authentication.security import (
     OAuthLogin,
     PasswordLogin,
 )
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry
 from ktui.adapters.common.secret import Secret
 
@@ -51,7 +51,7 @@ _HANDLER: Final = "sasl.login.callback.handler.class"
 
 
 def login_of(properties: PropertyValues) -> PasswordLogin | OAuthLogin | AwsLogin | KerberosLogin:
-    """Raises BadSettings; values of options are never quoted."""
+    """Raises ConfigError; values of options are never quoted."""
     if (properties.text(_MECHANISM) or "").upper() == _AWS_MECHANISM:
         return _aws(properties, _MECHANISM, _options(properties, _AWS_MECHANISM, _AWS_MODULE))
     mechanism = _mechanism(properties)
@@ -91,7 +91,7 @@ def _options(properties: PropertyValues, mechanism: str, wanted: str) -> Mapping
         return {}
     try:
         module: LoginModule = parse_jaas(text)
-    except BadSettings as error:
+    except ConfigError as error:
         raise properties.bad(_JAAS, str(error)) from None
     if module.short_name != wanted:
         reason = f"{module.short_name} does not go with sasl.mechanism {mechanism}; it takes {wanted}"
@@ -168,7 +168,7 @@ def _oauth(properties: PropertyValues, options: Mapping[str, str]) -> OAuthLogin
 
 
 def _refuse_other_oauth(properties: PropertyValues, options: Mapping[str, str]) -> None:
-    """BadSettings that names what takes the place of what is missing, and is not supported here."""
+    """ConfigError that names what takes the place of what is missing, and is not supported here."""
     for key, known in ((_HANDLER, (_OWN_HANDLER,)), (_RETRIEVER, _RETRIEVERS)):
         name = _short(properties.text(key))
         if name and name not in known:

@@ -18,7 +18,7 @@ from ktui.adapters.authentication.security import (
     SecurityProtocol,
     TlsSettings,
 )
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import (
     PropertyEntry,
     parse_properties,
@@ -28,14 +28,14 @@ from ktui.adapters.common.java_properties import (
 
 
 def read_security(path: str | Path) -> Security:
-    """Raises BadSettings that names the file, the line, the key and the reason, and never a secret."""
+    """Raises ConfigError that names the file, the line, the key and the reason, and never a secret."""
     entries, as_java = read_both_ways(path)
     security = replace(security_from(_values(entries, str(path))), reread=partial(read_security, path))
     if as_java is None or not isinstance(security.login, PasswordLogin):
         return security
     try:
         other = login_of(_values(as_java, str(path)))
-    except BadSettings:
+    except ConfigError:
         return security
     if other == security.login or not isinstance(other, PasswordLogin):
         return security
@@ -43,7 +43,7 @@ def read_security(path: str | Path) -> Security:
 
 
 def security_for(given: Security | None, path: str | None) -> Security:
-    """Of a file that was named; else what was given; else without encryption and login. BadSettings."""
+    """Of a file that was named; else what was given; else without encryption and login. ConfigError."""
     return read_security(path) if path else given or PLAINTEXT
 
 
@@ -67,5 +67,5 @@ def security_from(properties: PropertyValues) -> Security:
 
 
 def read_rack(path: str | Path) -> str | None:
-    """`client.rack`: where this client stands, so that brokers can offer a near replica to read from. BadSettings."""
+    """`client.rack`: where this client stands, so that brokers can offer a near replica to read from. ConfigError."""
     return PropertyValues(read_properties(path), str(path)).text("client.rack")

@@ -16,7 +16,7 @@ _KEY: Final = "ssl.keystore.key"
 
 
 def tls_of(properties: PropertyValues) -> TlsSettings:
-    """Raises BadSettings, also when a store cannot be read."""
+    """Raises ConfigError, also when a store cannot be read."""
     password = properties.text("ssl.key.password") or properties.text("ssl.keystore.password")
     return TlsSettings(
         trusted=_trusted(properties),

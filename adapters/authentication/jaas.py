@@ -6,7 +6,7 @@ import re
 from collections.abc import Mapping
 from typing import Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import quote_complaint
 from ktui.frozen import frozen
 
@@ -39,23 +39,23 @@ class LoginModule:
 
 
 def parse_jaas(text: str) -> LoginModule:
-    """`Module required key="value" … ;`. Raises BadSettings, never quoting a value."""
+    """`Module required key="value" … ;`. Raises ConfigError, never quoting a value."""
     tokens = _tokens(text)
     if len(tokens) < 2 or tokens[1][1].lower() not in _FLAGS:
         if text.startswith(("'", '"')):
-            raise BadSettings("leave out the quotes around it")
-        raise BadSettings('a login module and "required" are expected first')
+            raise ConfigError("leave out the quotes around it")
+        raise ConfigError('a login module and "required" are expected first')
     (_, name), _, *rest = tokens
     if not rest or rest[-1] != ("sign", ";"):
-        raise BadSettings('";" is missing at the end')
+        raise ConfigError('";" is missing at the end')
     if ("sign", ";") in rest[:-1]:
-        raise BadSettings("only one login module can be used")
+        raise ConfigError("only one login module can be used")
     options: dict[str, str] = {}
     pairs = rest[:-1]
     for index in range(0, len(pairs), 3):
         key, equals, value = (*pairs[index : index + 3], ("", ""), ("", ""))[:3]
         if key[0] == "sign" or equals != ("sign", "=") or value[0] in ("sign", ""):
-            raise BadSettings(f'option {index // 3 + 1} of the login module is not of the form key="value"')
+            raise ConfigError(f'option {index // 3 + 1} of the login module is not of the form key="value"')
         options[key[1]] = value[1]
     return LoginModule(name, options)
 
@@ -66,7 +66,7 @@ def _tokens(text: str) -> list[tuple[str, str]]:
     while position < len(text):
         match = _TOKEN.match(text, position)
         if match is None:
-            raise BadSettings("a quote is not closed")
+            raise ConfigError("a quote is not closed")
         position = match.end()
         kind = match.lastgroup
         if kind in ("double", "single"):
@@ -74,7 +74,7 @@ def _tokens(text: str) -> list[tuple[str, str]]:
         elif kind is not None:
             complaint = quote_complaint(match[kind][0] + match[kind][-1])
             if complaint is not None:
-                raise BadSettings(complaint)
+                raise ConfigError(complaint)
             tokens.append((kind, match[kind]))
     return tokens
 

@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.authentication.certificate_times import lifetime_of
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import is_utf_16, read_data, text_of
 
 _LARGEST: Final = 16 << 20
@@ -39,39 +39,39 @@ class StorePurpose(Enum):
 
 
 def read_pem_store(path: str, what: str, role: StorePurpose, *, given_type: str | None = None) -> str:
-    """The PEM text of a store; what it holds decides, not its type. Raises BadSettings that says how to convert."""
+    """The PEM text of a store; what it holds decides, not its type. Raises ConfigError that says how to convert."""
     try:
         data = read_data(path, largest=_LARGEST)
         is_text = b"-----BEGIN " in data or is_utf_16(data)
         text = text_of(data, path, otherwise="latin-1") if is_text else ""
-    except BadSettings as error:
-        raise BadSettings(f"{what}: {error}") from None
+    except ConfigError as error:
+        raise ConfigError(f"{what}: {error}") from None
     if text:
         return checked_pem(text, what, role, path=path)
     kind = kind_of(data, given_type)
     if kind is StoreKind.CERTIFICATE and role is StorePurpose.TRUST:
         return ssl.DER_cert_to_PEM_cert(data)
-    raise BadSettings(
+    raise ConfigError(
         f"{what}: {path} {advice_for(kind, path, given_type, has_key=role is StorePurpose.IDENTITY)}"
     )
 
 
 def checked_pem(text: str, what: str, role: StorePurpose, *, path: str = "FILE") -> str:
-    """Normal PEM that holds what its role needs; BadSettings says what is missing."""
+    """Normal PEM that holds what its role needs; ConfigError says what is missing."""
     labels = [label for label, _ in _BLOCK.findall(text)]
     for label in labels:
         if label in _OTHER_FORMS:
             how = _OTHER_FORMS[label].format(
                 path=_for_shell(path), pem=_for_shell(f"{Path(path).stem}-plain.pem")
             )
-            raise BadSettings(f"{what}: BEGIN {label} is not read here; convert it ({how})")
+            raise ConfigError(f"{what}: BEGIN {label} is not read here; convert it ({how})")
     normal = normal_pem(text, what)
     has_certificate = not _CERTIFICATES.isdisjoint(labels)
     has_key = any(label.endswith("PRIVATE KEY") for label in labels)
     if not has_certificate:
-        raise BadSettings(f"{what}: there is no certificate in it, only {', '.join(dict.fromkeys(labels))}")
+        raise ConfigError(f"{what}: there is no certificate in it, only {', '.join(dict.fromkeys(labels))}")
     if role is StorePurpose.IDENTITY and not has_key:
-        raise BadSettings(
+        raise ConfigError(
             f"{what}: there is a certificate in it, but not its private key; one PEM file must hold both"
         )
     return normal
@@ -86,7 +86,7 @@ def normal_pem(text: str, what: str) -> str:
     """PEM blocks with lines as OpenSSL wants them: in a properties file they are often written in one line."""
     blocks = [_wrapped(label, body) for label, body in _BLOCK.findall(text)]
     if not blocks:
-        raise BadSettings(f"{what}: there is no PEM block (-----BEGIN …-----) in it")
+        raise ConfigError(f"{what}: there is no PEM block (-----BEGIN …-----) in it")
     return "".join(blocks)
 
 

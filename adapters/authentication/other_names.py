@@ -6,7 +6,7 @@ import re
 from collections.abc import Callable, Mapping
 from typing import Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry, plain_key, trimmed
 from ktui.adapters.common.text_files import read_text
 
@@ -36,7 +36,7 @@ _MODULES: Final = {"PLAIN": "plain.PlainLoginModule"}
 
 
 def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[str, PropertyEntry]:
-    """The entries of a file as Java has them. BadSettings, which names the file `what`.
+    """The entries of a file as Java has them. ConfigError, which names the file `what`.
 
     Also for a file whose encryption would be passed over, as it stands under another name.
     """
@@ -44,8 +44,8 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
         plain_key(key): PropertyEntry(trimmed(entry.value), entry.line) for key, entry in entries.items()
     }
 
-    def bad(key: str, reason: str) -> BadSettings:
-        return BadSettings(f"{what}: line {found[key].line}: {key}: {reason}")
+    def bad(key: str, reason: str) -> ConfigError:
+        return ConfigError(f"{what}: line {found[key].line}: {key}: {reason}")
 
     stray = next(
         (
@@ -62,7 +62,7 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
         if name in FILES:
             try:
                 entry = PropertyEntry(read_text(entry.value, otherwise="latin-1"), entry.line)
-            except BadSettings as error:
+            except ConfigError as error:
                 raise bad(name, str(error)) from None
         if (meant := RENAMED.get(name) or FILES.get(name)) is not None:
             del java[name]
@@ -75,7 +75,7 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
     return java
 
 
-def join_login(entries: dict[str, PropertyEntry], bad: Callable[[str, str], BadSettings]) -> None:
+def join_login(entries: dict[str, PropertyEntry], bad: Callable[[str, str], ConfigError]) -> None:
     """A name and a password of their own, as librdkafka has them, as the login module that Java has."""
     user, password = (entries.pop(name, None) for name in _NAME_AND_PASSWORD)
     if "sasl.jaas.config" in entries or (user is None and password is None):

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from enum import StrEnum
 from typing import TypeVar
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry, plain_key, plain_value, trimmed
 
 E = TypeVar("E", bound=StrEnum)
@@ -53,5 +53,5 @@ class PropertyValues:
         entry = self._entries.get(key)
         return f"{self.what}: line {entry.line}: {key}" if entry and entry.line else f"{self.what}: {key}"
 
-    def bad(self, key: str, reason: str) -> BadSettings:
-        return BadSettings(f"{self.where(key)}: {reason}")
+    def bad(self, key: str, reason: str) -> ConfigError:
+        return ConfigError(f"{self.where(key)}: {reason}")

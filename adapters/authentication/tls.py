@@ -9,14 +9,14 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from ktui.adapters.authentication.security import TlsSettings
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 
 _DESCRIPTORS = Path("/proc/self/fd")
 
 
 def context_of(settings: TlsSettings) -> ssl.SSLContext:
-    """Raises BadSettings when a certificate or a key cannot be used.
+    """Raises ConfigError when a certificate or a key cannot be used.
 
     Not `ssl.create_default_context`: from Python 3.13 on it refuses many private authorities that Java takes.
     """
@@ -30,7 +30,7 @@ def context_of(settings: TlsSettings) -> ssl.SSLContext:
         try:
             context.load_verify_locations(cadata=settings.trusted)
         except (ssl.SSLError, ValueError) as error:
-            raise BadSettings(
+            raise ConfigError(
                 f"{settings.source}: the trusted certificates cannot be read: {error}"
             ) from None
     if settings.identity is not None:
@@ -58,9 +58,9 @@ def _load_identity(context: ssl.SSLContext, settings: TlsSettings, identity: Sec
             context.load_cert_chain(path, password=lambda: password)
         except ssl.SSLError as error:
             reason = _identity_reason(error, settings.key_password_name, password)
-            raise BadSettings(f"{settings.source}: the client certificate cannot be used: {reason}") from None
+            raise ConfigError(f"{settings.source}: the client certificate cannot be used: {reason}") from None
         except (OSError, ValueError) as error:
-            raise BadSettings(f"{settings.source}: the client certificate cannot be used: {error}") from None
+            raise ConfigError(f"{settings.source}: the client certificate cannot be used: {error}") from None
 
 
 def _identity_reason(error: ssl.SSLError, setting: str, password: str) -> str:

@@ -14,7 +14,7 @@ from typing import Final
 from ktui.adapters.authentication.oauth import FetchedToken, NoToken, TokenRefused, endpoint_of
 from ktui.adapters.authentication.security import OAuthLogin, TlsSettings
 from ktui.adapters.authentication.tls import web_context_of
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
 from ktui.adapters.routes.route import Route
@@ -31,13 +31,13 @@ _REFUSALS: Final = frozenset({400, 401, 403})
 def granted(
     login: OAuthLogin, via: Route | None = None, trust: Callable[[], TlsSettings] | None = None
 ) -> FetchedToken:
-    """Raises NoToken. `trust`: whom to trust beside the system's authorities, for HTTPS. BadSettings."""
+    """Raises NoToken. `trust`: whom to trust beside the system's authorities, for HTTPS. ConfigError."""
     where = endpoint_of(login)
     url = urllib.parse.urlsplit(login.token_url)
     if url.scheme == "file":
         try:
             text = read_text(urllib.request.url2pathname(url.path), largest=_LARGEST_ANSWER)
-        except BadSettings as error:
+        except ConfigError as error:
             raise NoToken(f"no token from {where}: {error}") from None
         return Secret(text.strip()), 0.0
     tls = web_context_of(trust()) if trust is not None and url.scheme == "https" else None
@@ -58,7 +58,7 @@ def _seconds(told: object) -> float:
 
 
 def _request(login: OAuthLogin) -> urllib.request.Request:
-    """BadSettings for an assertion that cannot be read."""
+    """ConfigError for an assertion that cannot be read."""
     fields, headers = {"grant_type": "client_credentials"}, {"Accept": "application/json"}
     if login.assertion is None:
         headers["Authorization"] = f"Basic {_pair(login)}"

@@ -29,7 +29,7 @@ def tokens_of(security: Security) -> TokenSource | None:
 
 
 def _trust(security: Security) -> TlsSettings:
-    """Of what the brokers' settings say only that; BadSettings."""
+    """Of what the brokers' settings say only that; ConfigError."""
     login = security.login
     if isinstance(login, OAuthLogin) and login.tls is not None:
         return login.tls

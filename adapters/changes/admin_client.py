@@ -8,13 +8,13 @@ from typing import Protocol, TypeVar
 from ktui import old_names_of
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import Partition
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.records.writing.new_records import Landed, NewRecord
-from ktui.adapters.requests.change_result import ChangeResult
+from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from ktui.frozen import frozen
 
 T = TypeVar("T")
@@ -68,7 +68,7 @@ class TopicWriter(Protocol):
     """max.message.bytes of the topic; None: not known."""
 
     @property
-    def landed(self) -> Mapping[int, Landed]: ...
+    def landed(self) -> Mapping[int, ProduceResult]: ...
 
     async def start(self) -> None: ...
 
@@ -95,7 +95,7 @@ class AdminClient(Protocol):
         """Let `send` use a link to who may decide a change, on the lane of changes.
 
         KRaft: any broker, which forwards. ZooKeeper: the controller broker; while it is moving, that is when `send`
-        raises Refused NOT_CONTROLLER or cannot connect, it is asked for again until the time is up.
+        raises RequestError NOT_CONTROLLER or cannot connect, it is asked for again until the time is up.
         """
 
     async def answer_at_controller(
@@ -135,7 +135,7 @@ class AdminClient(Protocol):
     async def writer(self, topic: TopicSeen) -> TopicWriter:
         """For records; nothing is sent before it is started."""
 
-    def confirm(self, api: Api) -> None:
+    def confirm(self, api: ApiKey) -> None:
         """Report that a change has taken effect, which proves that its request no longer blocks the broker."""
 
     async def is_marked_for_deletion(self, name: str) -> bool | None:

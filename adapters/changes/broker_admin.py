@@ -15,6 +15,24 @@ from ktui.adapters.changes.groups.coordinators import find_group
 from ktui.adapters.changes.operation import SERVER_SHARE
 from ktui.adapters.changes.sentences import NOT_CONTROLLER, POLICY_VIOLATION, TOPIC_EXISTS, UNKNOWN_TOPIC
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
+from ktui.adapters.client.connections.blocking.guard import BlockingGuard
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.protocol import error_codes
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.create_topics import NewTopic, create_topics
+from ktui.adapters.client.requests.delete_topics import OldTopic, delete_topics
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.client.requests.metadata.header import MetadataHeader
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import partitions
@@ -22,34 +40,16 @@ from ktui.adapters.cluster.topic_names import name_fault
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
+    AuthorizationError,
     ConnectFailed,
     ConnectionBroke,
-    NoAnswer,
-    NotPermitted,
-    Refused,
+    NoResponseError,
+    RequestError,
     WrongCluster,
 )
 from ktui.adapters.common.steps import in_steps
-from ktui.adapters.connections.blocking.guard import BlockingGuard
-from ktui.adapters.connections.connection import Connection
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.groups.requests.describe_groups import group_operations
 from ktui.adapters.polling.releases import mode_of, release_of
-from ktui.adapters.protocol import error_codes
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.requests.api_versions import api_versions
-from ktui.adapters.requests.broker_configs import describe_broker_configs
-from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.requests.create_topics import NewTopic, create_topics
-from ktui.adapters.requests.delete_topics import OldTopic, delete_topics
-from ktui.adapters.requests.describe_cluster import describe_cluster
-from ktui.adapters.requests.log_dirs import describe_log_dirs
-from ktui.adapters.requests.metadata.decoder import MetadataDecoder
-from ktui.adapters.requests.metadata.header import MetadataHeader
-from ktui.adapters.requests.metadata.request import fetch_metadata
-from ktui.adapters.requests.topic_configs import describe_topic_configs_all
 
 _RETRY_S: Final = 0.3
 """Between two questions for a controller that is moving."""
@@ -68,7 +68,7 @@ _DEFAULT_KEYS: Final = (
 T = TypeVar("T")
 
 
-class _NotController(Refused):
+class _NotController(RequestError):
     def __init__(self, answer: ChangeResult) -> None:
         super().__init__(answer.code, answer.code_name, answer.message)
         self.answer = answer
@@ -148,7 +148,7 @@ class BrokerAdmin:
         views = [view for view in told if not isinstance(view, BaseException)]
         failed = [view for view in told if isinstance(view, BaseException)]
         unexpected = next(
-            (e for e in failed if not isinstance(e, AdapterError) or isinstance(e, Refused)), None
+            (e for e in failed if not isinstance(e, AdapterError) or isinstance(e, RequestError)), None
         )
         if unexpected is not None:
             raise unexpected
@@ -171,7 +171,7 @@ class BrokerAdmin:
     async def overrides(self, name: str) -> Mapping[str, str] | None:
         try:
             values = await describe_topic_configs_all(self._any(Lane.BULK), name)
-        except NotPermitted:
+        except AuthorizationError:
             return None
         return {
             key: value.value
@@ -181,12 +181,12 @@ class BrokerAdmin:
 
     async def defaults(self) -> Defaults:
         header = await self._header(self._any(Lane.READ))
-        last: AdapterError = NoAnswer("No broker is known.")
+        last: AdapterError = NoResponseError("No broker is known.")
         for broker in header.brokers:
             try:
                 link = self._pool.link(broker.id, Lane.BULK, timeout_s=self._timeout_s)
                 return _defaults(await describe_broker_configs(link, broker.id, keys=_DEFAULT_KEYS))
-            except NotPermitted:
+            except AuthorizationError:
                 return Defaults()
             except AdapterError as error:
                 last = error
@@ -247,7 +247,7 @@ class BrokerAdmin:
         text = "" if found is None else found.value or ""
         return int(text) if text.isdecimal() else None
 
-    def confirm(self, api: Api) -> None:
+    def confirm(self, api: ApiKey) -> None:
         if self._guard is not None:
             self._guard.confirm(api)
 
@@ -300,10 +300,10 @@ class BrokerAdmin:
                 return await send(await self._controller_link(reading, timeout_s))
             except (ConnectionBroke, WrongCluster):
                 raise
-            except Refused as refused:
+            except RequestError as refused:
                 if is_last or refused.code != NOT_CONTROLLER:
                     raise
-            except (ConnectFailed, NoAnswer):
+            except (ConnectFailed, NoResponseError):
                 if is_last:
                     raise
             await asyncio.sleep(_RETRY_S)
@@ -323,11 +323,11 @@ class BrokerAdmin:
             return moved.answer
 
     async def _controller_link(self, reading: Link, timeout_s: float) -> Link:
-        """NoAnswer when no broker is the controller now."""
+        """NoResponseError when no broker is the controller now."""
         header = await asked_first(self._header(reading))
         controller = header.controller_id
         if controller is None or all(broker.id != controller for broker in header.brokers):
-            raise NoAnswer("No broker is the controller at the moment; nothing was sent.")
+            raise NoResponseError("No broker is the controller at the moment; nothing was sent.")
         return self._pool.link(controller, Lane.ADMIN, timeout_s=timeout_s)
 
     async def _header(self, link: Link) -> MetadataHeader:

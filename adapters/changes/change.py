@@ -7,7 +7,7 @@ from enum import StrEnum
 from typing import Final
 
 from ktui import old_names_of
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.frozen import frozen
 
 CLUSTER_RESOURCE: Final = "kafka-cluster"

@@ -8,7 +8,7 @@ from enum import Enum
 from typing import Final, TypeVar
 
 from ktui import old_names_of
-from ktui.adapters.common.errors import AdapterError, BadAnswer, ConnectionBroke, NoAnswer
+from ktui.adapters.common.errors import AdapterError, ConnectionBroke, NoResponseError, ProtocolError
 
 WITHIN_S: Final = 3.0
 T = TypeVar("T")
@@ -35,11 +35,11 @@ async def best_effort(question: Awaitable[T], *, within_s: float = WITHIN_S) -> 
 
 
 async def asked_first(question: Awaitable[T]) -> T:
-    """What must be known before a change is sent: where that answer is lost, NoAnswer, since nothing was sent yet."""
+    """Await a read that precedes a change. A lost response raises NoResponseError, because no change was sent."""
     try:
         return await question
-    except (ConnectionBroke, BadAnswer) as error:
-        raise NoAnswer(str(error)) from None
+    except (ConnectionBroke, ProtocolError) as error:
+        raise NoResponseError(str(error)) from None
 
 
 def or_none(answer: T | Unknown) -> T | None:

@@ -8,16 +8,16 @@ from enum import StrEnum
 
 from ktui.adapters.changes.change import Confirmation, Subject, SubjectKind
 from ktui.adapters.changes.lock import Lock
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.errors import (
     AdapterError,
+    AuthorizationError,
     ClusterMismatch,
     GuardRefused,
-    NotPermitted,
     WrongCluster,
 )
 from ktui.adapters.common.topic_patterns import matches, matches_as_regex
-from ktui.adapters.connections.target import Target
 from ktui.frozen import frozen
 
 
@@ -47,7 +47,7 @@ class Refusal:
     def as_error(self) -> AdapterError:
         """A missing right is the cluster's refusal, known before: the same error as if it had been asked."""
         if self.guard is GuardName.PERMISSION:
-            return NotPermitted(self.code, "AUTHORIZATION_FAILED", self.sentence)
+            return AuthorizationError(self.code, "AUTHORIZATION_FAILED", self.sentence)
         return GuardRefused(self.guard, self.sentence)
 
 
@@ -79,7 +79,7 @@ class Guard:
     lock: Lock = field(default_factory=lambda: Lock(is_locked=False))
 
     @staticmethod
-    def of(target: Target, lock: Lock | None = None) -> Guard:
+    def of(target: ConnectionConfig, lock: Lock | None = None) -> Guard:
         return Guard(
             target.is_read_only, target.protected_topics, target.expect_cluster_id, lock or Lock.of(target)
         )

@@ -6,7 +6,7 @@ import math
 import time
 from collections.abc import Callable
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 
 
 class Lock:
@@ -17,7 +17,7 @@ class Lock:
         self._open_until = -math.inf if is_locked else math.inf
 
     @staticmethod
-    def of(target: Target) -> Lock:
+    def of(target: ConnectionConfig) -> Lock:
         return Lock(is_locked=target.is_locked)
 
     @property

@@ -6,8 +6,8 @@ import re
 from collections.abc import Iterable
 from typing import Final
 
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.protocol.error_codes import Code, name_of
+from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
+from ktui.adapters.common.errors import RequestError
 
 _EPOCH_DIGITS: Final = (10, 13, 16, 19)
 """Seconds, milliseconds, microseconds, nanoseconds."""
@@ -24,7 +24,7 @@ def is_like_moment(offset: int) -> bool:
 
 
 def refuse_moment(offset: int, ends: Iterable[int], undone: str, option: str) -> None:
-    """Refused where the offset is behind the end of every partition and looks like a time; `option` takes times."""
+    """Raises RequestError if the offset is past every partition's end and looks like a time, which `option` takes."""
     if is_like_moment(offset) and all(offset > end for end in ends):
         text = f"{undone}: {offset} is behind the end of every partition. If it is a time, give it with {option}."
-        raise Refused(Code.OFFSET_OUT_OF_RANGE, name_of(Code.OFFSET_OUT_OF_RANGE), text)
+        raise RequestError(ErrorCode.OFFSET_OUT_OF_RANGE, name_of(ErrorCode.OFFSET_OUT_OF_RANGE), text)

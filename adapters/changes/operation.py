@@ -24,11 +24,11 @@ from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Draft, Plan
 from ktui.adapters.changes.sentences import REQUEST_TIMED_OUT
 from ktui.adapters.changes.watch import Patience
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.errors import BadAnswer, ConnectionBroke, NotSupported
-from ktui.adapters.connections.target import Target
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import ConnectionBroke, NotSupported, ProtocolError
 from ktui.adapters.typed.fields import AnyField, Values
 from ktui.frozen import frozen
 
@@ -44,7 +44,7 @@ class PlanContext:
     """What planning works with. It asks only; nothing is sent that changes anything."""
 
     admin: AdminClient
-    target: Target
+    target: ConnectionConfig
     identity: Identity
     snapshot: ClusterSnapshot
     """What is known already, so that the cluster need not be asked."""
@@ -82,7 +82,7 @@ class ApplyContext:
         """The same for an answer of any kind."""
         try:
             told = await sending
-        except (ConnectionBroke, BadAnswer) as error:
+        except (ConnectionBroke, ProtocolError) as error:
             return None, self._lost(f"The connection was lost before the answer came ({error}).")
         return (None, self.given_up()) if _is_given_up(told) else (told, None)
 
@@ -149,15 +149,15 @@ class Operation(ABC, Generic[C]):
         return {}
 
     def asked(self, values: Values) -> C:
-        """The change that these values of its fields ask for. BadSettings."""
+        """The change that these values of its fields ask for. ConfigError."""
         return cast("C", self.change(**values))
 
     def check(self, change: C) -> None:
-        """BadSettings for a value that cannot be used, before anybody is asked."""
+        """ConfigError for a value that cannot be used, before anybody is asked."""
         del change
 
     def with_files(self, change: C) -> C:
-        """With what stands in the files that it names. For a thread. BadSettings."""
+        """With what stands in the files that it names. For a thread. ConfigError."""
         return change
 
     @abstractmethod
@@ -195,7 +195,7 @@ class Operation(ABC, Generic[C]):
 
     @abstractmethod
     async def plan(self, context: PlanContext, change: C) -> Draft:
-        """Think it through. Refused when the cluster would refuse it anyway."""
+        """Think it through. Raises RequestError if the cluster would refuse it anyway."""
 
     @abstractmethod
     def parameters(self, plan: Plan, change: C) -> Mapping[str, object]:
@@ -206,7 +206,7 @@ class Operation(ABC, Generic[C]):
         return change
 
     async def recheck(self, admin: AdminClient, change: C) -> None:
-        """The last look before it is sent; Refused when it has become impossible."""
+        """The last look before it is sent; Raises RequestError if it has become impossible."""
 
     async def validate(self, admin: AdminClient, change: C, timeout_s: float) -> ChangeResult:
         """A dry run at the controller."""
@@ -238,5 +238,5 @@ class Operation(ABC, Generic[C]):
     async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
         """Send it and look until it has taken effect; the gate judges what was found.
 
-        Refused when the cluster said no; any other AdapterError: it was not sent.
+        RequestError when the cluster said no; any other AdapterError: it was not sent.
         """

@@ -30,18 +30,18 @@ from ktui.adapters.changes.registry import BY_NAME, operation_of
 from ktui.adapters.changes.shell import create_line, kafka_line, ktui_line
 from ktui.adapters.changes.topics.definition import save_definition
 from ktui.adapters.changes.watch import Patience
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import (
     AdapterError,
-    BadSettings,
+    AuthorizationError,
+    ConfigError,
     GuardRefused,
-    NotPermitted,
-    Refused,
+    RequestError,
     UnknownOutcome,
     WrongCluster,
 )
-from ktui.adapters.connections.target import Target
-from ktui.adapters.requests.change_result import ChangeResult
 from ktui.frozen import frozen
 
 _DELETED_FOLDER: Final = "deleted-topics"
@@ -61,7 +61,7 @@ class Operator:
     def __init__(
         self,
         admin: AdminClient,
-        target: Target,
+        target: ConnectionConfig,
         *,
         principal: str | None = None,
         lock: Lock | None = None,
@@ -94,7 +94,7 @@ class Operator:
         return await self.admin.defaults()
 
     async def plan(self, change: Change) -> Plan:
-        """BadSettings: a value that cannot be used. Refused: the cluster would refuse it anyway.
+        """ConfigError: a value that cannot be used. RequestError: the cluster would refuse it anyway.
 
         What the plan holds is more exact than the change: a topic's id, so that no later topic of that name is hit.
         """
@@ -110,7 +110,7 @@ class Operator:
         )
         try:
             draft = await operation.plan(context, change)
-        except NotPermitted as error:
+        except AuthorizationError as error:
             raise _with_all_rights(error, operation) from None
         needs = operation.needs(draft.change)
         lacking = await missing_rights(self.admin, needs, operation.undone(draft.change))
@@ -157,7 +157,7 @@ class Operator:
         )
 
     async def validate(self, change: Change) -> ChangeResult:
-        """A dry run at the controller, where there is one; Refused with its own words."""
+        """A dry run at the controller, where there is one; RequestError with its own words."""
         operation = operation_of(change)
         operation.check(change)
         return await operation.validate(self.admin, change, self._target.timeout_s)
@@ -167,13 +167,13 @@ class Operator:
     ) -> Outcome:
         """Send it and look until it has taken effect.
 
-        GuardRefused: nothing was sent. Refused: the cluster said no. UnknownOutcome: sent, and not to be found out.
+        GuardRefused: nothing was sent. RequestError: the cluster said no. UnknownOutcome: sent, but unconfirmed.
         Other AdapterErrors: not sent, which they say. `typed`: what the plan's confirmation asks for. `report` is told
         of each stage.
         """
         try:
             return await self._apply(plan, typed, report)
-        except (GuardRefused, Refused, UnknownOutcome, BadSettings):
+        except (GuardRefused, RequestError, UnknownOutcome, ConfigError):
             raise
         except AdapterError as error:
             undone = BY_NAME[plan.operation].undone(plan.change)
@@ -193,7 +193,7 @@ class Operator:
                 saved = {"saved_to": [str(path) for path in saved_to]}
                 intent = replace(intent, parameters={**intent.parameters, **saved})
             await asyncio.to_thread(self._audit.intent, intent)
-        except (GuardRefused, NotPermitted) as refused:
+        except (GuardRefused, AuthorizationError) as refused:
             await asyncio.to_thread(_discard, saved_to)
             await asyncio.to_thread(self._audit.refused, intent, str(refused))
             raise
@@ -252,7 +252,7 @@ class Operator:
         try:
             outcome = ended(await operation.apply(context, plan, plan.change))
             result, detail = outcome.state.value, outcome.sentence
-        except Refused as error:
+        except RequestError as error:
             result, detail = "refused", f"{error.name}: {error}"
             raise
         except UnknownOutcome as error:
@@ -309,7 +309,7 @@ def _asked(change: Change, cluster_id: str | None, *, is_internal: bool) -> Guar
     )
 
 
-def _with_all_rights(error: NotPermitted, operation: Operation[Any]) -> AdapterError:
+def _with_all_rights(error: AuthorizationError, operation: Operation[Any]) -> AdapterError:
     """What is missing first is often contained in what is needed: so that one asks for rights once."""
     use = operation.uses[0]
     if not use.rights:

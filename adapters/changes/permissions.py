@@ -15,7 +15,7 @@ from ktui.adapters.changes.sentences import (
     GROUP_AUTHORIZATION_FAILED,
     TOPIC_AUTHORIZATION_FAILED,
 )
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 
 _CODES: Final = {
     SubjectKind.TOPIC: TOPIC_AUTHORIZATION_FAILED,

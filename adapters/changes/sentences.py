@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.common.errors import NotPermitted, Refused
-from ktui.adapters.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import AuthorizationError, RequestError
 
 UNKNOWN_TOPIC: Final = 3
 REQUEST_TIMED_OUT: Final = 7
@@ -30,13 +30,15 @@ LACKS_RIGHT: Final = frozenset(
 )
 
 
-def refusal_error(answer: ChangeResult, undone: str, own: str | None = None, *, needs: str = "") -> Refused:
+def refusal_error(
+    answer: ChangeResult, undone: str, own: str | None = None, *, needs: str = ""
+) -> RequestError:
     """The error for an answer whose code is not 0.
 
     `undone`: `orders was not created`, without a full stop. `own`: what the kind of change says to this code.
     `needs`: the rights, where that is what is missing.
     """
-    kind = NotPermitted if answer.code in LACKS_RIGHT else Refused
+    kind = AuthorizationError if answer.code in LACKS_RIGHT else RequestError
     error = kind(answer.code, answer.code_name, own or _sentence(answer, undone, needs))
     error.is_retriable = answer.code in (THROTTLED, NOT_CONTROLLER)
     return error

@@ -6,15 +6,15 @@ import shlex
 from collections.abc import Sequence
 
 from ktui.adapters.changes.spec import CreateTopic, format_assignment
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 
 
-def ktui_line(words: Sequence[str], target: Target) -> str:
+def ktui_line(words: Sequence[str], target: ConnectionConfig) -> str:
     """`ktui …` with the options that reach the same cluster."""
     return shlex.join(["ktui", *words, *_connection_words(target)])
 
 
-def kafka_line(words: Sequence[str], target: Target) -> str:
+def kafka_line(words: Sequence[str], target: ConnectionConfig) -> str:
     """One of Kafka's own tools, which is the first of the words."""
     servers = ",".join(str(address) for address in target.bootstrap_servers) or "HOST:PORT"
     connection = ["--bootstrap-server", servers]
@@ -28,7 +28,7 @@ def create_words(change: CreateTopic) -> tuple[str, ...]:
     return ("topic", "create", change.name, *shape_words(change))
 
 
-def create_line(change: CreateTopic, target: Target) -> str:
+def create_line(change: CreateTopic, target: ConnectionConfig) -> str:
     """`ktui topic create …` with the connection."""
     return ktui_line(create_words(change), target)
 
@@ -47,7 +47,7 @@ def shape_words(change: CreateTopic) -> list[str]:
     return words
 
 
-def _connection_words(target: Target) -> list[str]:
+def _connection_words(target: ConnectionConfig) -> list[str]:
     if target.name:
         return ["--profile", target.name, *target.typed_words]
     words = [*target.typed_words]

@@ -9,7 +9,7 @@ from typing import Final
 
 from ktui.adapters.changes.change import Change
 from ktui.adapters.cluster.topic_names import name_fault
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.typed.durations import duration_ms
 from ktui.adapters.typed.fields import Now
 from ktui.adapters.typed.sizes import size_bytes
@@ -42,9 +42,9 @@ class DeleteTopic(Change):
 
 
 def check_create(spec: CreateTopic) -> None:
-    """BadSettings says which value cannot be used, and why."""
+    """ConfigError says which value cannot be used, and why."""
     for fault in create_faults(spec).values():
-        raise BadSettings(fault)
+        raise ConfigError(fault)
 
 
 def create_faults(spec: CreateTopic) -> dict[str, str]:
@@ -99,11 +99,11 @@ def _assignment_fault(spec: CreateTopic) -> str | None:
 
 
 def parse_assignment(text: str) -> tuple[tuple[int, ...], ...]:
-    """`1:2,2:3` as kafka-topics takes it: partitions by comma, brokers by colon; BadSettings says what is wrong."""
+    """`1:2,2:3` as kafka-topics takes it: partitions by comma, brokers by colon; ConfigError says what is wrong."""
     try:
         return tuple(tuple(_broker_id(part) for part in row.split(":")) for row in text.split(","))
     except ValueError as error:
-        raise BadSettings(
+        raise ConfigError(
             f"Replica assignment {text!r}: {error}; write brokers by colon and partitions by comma, as 1:2,2:3."
         ) from None
 
@@ -113,7 +113,7 @@ def assignment_of(text: str, now: Now) -> tuple[tuple[int, ...], ...]:
     del now
     try:
         return parse_assignment(text)
-    except BadSettings as error:
+    except ConfigError as error:
         raise ValueError(str(error)) from None
 
 
@@ -130,21 +130,21 @@ def format_assignment(assignment: Iterable[Iterable[int]]) -> str:
 
 
 def parse_configs(pairs: Iterable[str]) -> dict[str, str]:
-    """`name=value` pairs; BadSettings names the one that is wrong or given twice."""
+    """`name=value` pairs; ConfigError names the one that is wrong or given twice."""
     configs: dict[str, str] = {}
     for pair in pairs:
         name, equals, value = pair.partition("=")
         name = name.strip()
         if not equals or not name:
-            raise BadSettings(f"Configuration {pair!r}: write NAME=VALUE.")
+            raise ConfigError(f"Configuration {pair!r}: write NAME=VALUE.")
         if name in configs:
-            raise BadSettings(f"Configuration {name} is given twice.")
+            raise ConfigError(f"Configuration {name} is given twice.")
         configs[name] = plain_value(name, value.strip())
         if name.endswith(".ms") and re.fullmatch(r"\d[\d.,]* ?[A-Za-z]+", configs[name]):
             try:
                 duration_ms(configs[name])
             except ValueError as error:
-                raise BadSettings(f"Configuration {name}={configs[name]}: {error}.") from None
+                raise ConfigError(f"Configuration {name}={configs[name]}: {error}.") from None
     return configs
 
 

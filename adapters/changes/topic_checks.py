@@ -8,14 +8,14 @@ from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC, UNKNOWN_TOPIC_ID
 from ktui.adapters.changes.topics.definition import topic_id_text
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.common.errors import NotPermitted, Refused
+from ktui.adapters.common.errors import AuthorizationError, RequestError
 
 _AGREE: Final = Patience(wait_s=10.0)
 """For brokers that learn of a new topic one after the other; late, when the controller has just moved."""
 
 
 async def topic_there(admin: AdminClient, name: str, topic_id: bytes | None = None) -> TopicSeen:
-    """Refused when there is no such topic (or another one of that name), NotPermitted when it may not be seen."""
+    """Raises RequestError if the topic is missing or was recreated, and AuthorizationError without Describe."""
     topic = await admin.topic(name)
     if topic is None:
         raise _none_there(name)
@@ -29,13 +29,13 @@ async def still_the_same(
 ) -> None:
     """For changes that Kafka takes by name only: the last look before, at several brokers, for one may lag behind.
 
-    Refused when it is another topic by now, or when the brokers do not come to agree on which one it is.
+    RequestError when it is another topic by now, or when the brokers do not come to agree on which one it is.
     """
     deadline = patience.deadline()
     while True:
         try:
             views = await admin.views(name)
-        except NotPermitted:
+        except AuthorizationError:
             return
         told = [topic for topic in views if topic is not None]
         others = [topic for topic in told if topic_id is not None and topic.id != topic_id]
@@ -47,18 +47,18 @@ async def still_the_same(
             raise made_anew(name, topic_id, others[0]) if others else _not_agreed(name)
 
 
-def _none_there(name: str) -> Refused:
+def _none_there(name: str) -> RequestError:
     text = f"There is no topic {name}, or this principal may not see it."
-    return Refused(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+    return RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
 
 
-def _not_agreed(name: str) -> Refused:
+def _not_agreed(name: str) -> RequestError:
     text = f"Not all brokers tell of {name}: it is being made or deleted at this moment. Nothing was sent."
-    return Refused(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+    return RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
 
 
-def made_anew(name: str, topic_id: bytes | None, other: TopicSeen) -> Refused:
-    return Refused(
+def made_anew(name: str, topic_id: bytes | None, other: TopicSeen) -> RequestError:
+    return RequestError(
         UNKNOWN_TOPIC_ID,
         "UNKNOWN_TOPIC_ID",
         f"Somebody has deleted {name} (id {topic_id_text(topic_id)}) meanwhile and made another "

@@ -11,9 +11,9 @@ from typing import TypeVar
 from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.topics.warnings import missing_brokers, named_brokers
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import AdapterError, NotPermitted
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.frozen import frozen
 
 T = TypeVar("T")
@@ -119,13 +119,13 @@ async def _look_created(
         if worst.leaderless:
             identity = await admin.identity()
             return Created(worst, _leaderless_reason(worst, identity.brokers))
-    except NotPermitted:
+    except AuthorizationError:
         reason = "its partitions may not be seen (needs the right Describe on the topic)"
         return Created(None, reason, is_final=True, is_hidden=True)
     except AdapterError as error:
         return Created(None, f"it cannot be seen: {error}")
-    admin.confirm(Api.CREATE_TOPICS)
-    admin.confirm(Api.CREATE_PARTITIONS)
+    admin.confirm(ApiKey.CREATE_TOPICS)
+    admin.confirm(ApiKey.CREATE_PARTITIONS)
     return Created(worst, None, is_final=True)
 
 
@@ -155,7 +155,7 @@ async def _look_deleted(
         views = [topic for topic in await admin.views(name) if topic is not None]
         if not all(_is_other(topic, topic_id) for topic in views):
             return Deleted(False, "some brokers still tell of it")
-        admin.confirm(Api.DELETE_TOPICS)
+        admin.confirm(ApiKey.DELETE_TOPICS)
         topic = views[0] if views else None
         identity = await admin.identity()
         if identity.mode in (Mode.KRAFT, Mode.MIGRATING) or topic is not None:

@@ -11,9 +11,9 @@ from typing import Any, cast
 
 from ktui.adapters.changes.admin_client import AdminClient, Identity
 from ktui.adapters.changes.operator import Operator
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import BadSettings
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import ConfigError
 
 AskId = Callable[[], Awaitable[str | None]]
 """Of the Kafka cluster behind it, as a worker tells it."""
@@ -23,7 +23,7 @@ async def _nobody_tells() -> None:
     return None
 
 
-def operator_without_cluster(target: Target, cluster_id: AskId = _nobody_tells) -> Operator:
+def operator_without_cluster(target: ConnectionConfig, cluster_id: AskId = _nobody_tells) -> Operator:
     return Operator(cast(AdminClient, _NoCluster(cluster_id)), target)
 
 
@@ -35,4 +35,4 @@ class _NoCluster:
         return Identity(await self._cluster_id(), Mode.UNKNOWN, {}, "nobody")
 
     def __getattr__(self, question: str) -> Any:
-        raise BadSettings("no cluster given: name brokers with -b HOST:PORT or ZooKeeper with -z HOST:PORT")
+        raise ConfigError("no cluster given: name brokers with -b HOST:PORT or ZooKeeper with -z HOST:PORT")

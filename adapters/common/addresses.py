@@ -7,7 +7,7 @@ import re
 from dataclasses import dataclass
 from typing import Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 
 _BETWEEN: Final = re.compile(r"[\s,;\ufeff\u200b]+")
 """With the marks without a width that come along with texts from files and pages."""
@@ -27,15 +27,15 @@ class Address:
 
 
 def parse_addresses(text: str, what: str) -> tuple[Address, ...]:
-    """`h:p,[v6]:p` to addresses; BadSettings names the part that is wrong and `what` it belongs to."""
+    """`h:p,[v6]:p` to addresses; ConfigError names the part that is wrong and `what` it belongs to."""
     parts = separate(text)
     if not parts:
-        raise BadSettings(f"{what}: no address given; write HOST:PORT")
+        raise ConfigError(f"{what}: no address given; write HOST:PORT")
     return tuple(_parse_one(part, what) for part in parts)
 
 
 def parse_place(text: str, what: str) -> tuple[str, int | None]:
-    """HOST or HOST:PORT; None: no port is written. BadSettings."""
+    """HOST or HOST:PORT; None: no port is written. ConfigError."""
     has_port = ":" in text.rpartition("]")[2]
     address = _parse_one(text if has_port else f"{text}:1", what)
     return address.host, address.port if has_port else None
@@ -56,17 +56,17 @@ def separate(text: str) -> list[str]:
 
 def _parse_one(part: str, what: str) -> Address:
     if _QUOTES.intersection(part):
-        raise BadSettings(f"{what}: {part}: leave out the quotes; write HOST:PORT")
+        raise ConfigError(f"{what}: {part}: leave out the quotes; write HOST:PORT")
     bare = part.split("://", 1)[-1]
     host, colon, port = bare.rpartition(":")
     if not colon or not host:
-        raise BadSettings(f"{what}: {part!r} has no port; write HOST:PORT")
+        raise ConfigError(f"{what}: {part!r} has no port; write HOST:PORT")
     if not port.isascii() or not port.isdigit() or not 0 < int(port) < 65536:
-        raise BadSettings(f"{what}: {part!r}: the port must be a number from 1 to 65535")
+        raise ConfigError(f"{what}: {part!r}: the port must be a number from 1 to 65535")
     if host.startswith("[") and host.endswith("]"):
         host = host[1:-1]
     elif ":" in host:
-        raise BadSettings(f"{what}: {part!r}: write an IPv6 address as [ADDRESS]:PORT")
+        raise ConfigError(f"{what}: {part!r}: write an IPv6 address as [ADDRESS]:PORT")
     if not _HOST.fullmatch(host):
-        raise BadSettings(f"{what}: {part!r}: {host!r} is not the name of a host; write HOST:PORT")
+        raise ConfigError(f"{what}: {part!r}: {host!r} is not the name of a host; write HOST:PORT")
     return Address(host, int(port))

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from enum import StrEnum
 
+from ktui import old_names_of
+
 
 class ConnectStep(StrEnum):
     """How far a connection came."""
@@ -88,11 +90,11 @@ class NobodyReached(ConnectFailed):
         self.args = ("no address can be reached: " + "; ".join(shown),)
 
 
-class NoAnswer(AdapterError):
+class NoResponseError(AdapterError):
     """A connected peer did not answer in time, or the connection broke while waiting."""
 
 
-class ConnectionBroke(NoAnswer):
+class ConnectionBroke(NoResponseError):
     """The connection broke after a request was sent: whether it took effect is not known."""
 
 
@@ -106,7 +108,7 @@ class NotSupported(AdapterError):
     is_retriable = False
 
 
-class Refused(AdapterError):
+class RequestError(AdapterError):
     """The cluster answered with an error code."""
 
     def __init__(self, code: int, name: str, message: str | None = None) -> None:
@@ -115,7 +117,7 @@ class Refused(AdapterError):
         self.name = name
 
 
-class NothingToDo(Refused):
+class NothingToDo(RequestError):
     """What was asked for is so already; nothing was sent."""
 
     is_retriable = False
@@ -124,23 +126,23 @@ class NothingToDo(Refused):
         super().__init__(0, "NOTHING_TO_DO", sentence)
 
 
-class NotPermitted(Refused):
+class AuthorizationError(RequestError):
     """The principal lacks a right; the text names it as far as it is known."""
 
     is_retriable = False
 
 
-class BadAnswer(AdapterError):
+class ProtocolError(AdapterError):
     """Bytes that are not what the protocol says."""
 
 
-class BadSettings(AdapterError):
+class ConfigError(AdapterError):
     """A file, an option or a value that cannot be used: says which and why."""
 
     is_retriable = False
 
 
-class NeedsLogin(BadSettings):
+class NeedsLogin(ConfigError):
     """A secret is to be had from a person only, and nobody may be asked; says which."""
 
 
@@ -185,3 +187,6 @@ class UnknownOutcome(AdapterError):
     """A change was sent, the connection broke, and whether it took effect could not be established."""
 
     is_retriable = False
+
+
+__getattr__ = old_names_of(__name__)

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import UTF_8_MARK, is_utf_16, quote_complaint, read_data, text_of
 from ktui.frozen import frozen
 
@@ -41,15 +41,15 @@ def plain_key(key: str) -> str:
 
 
 def plain_value(entry: PropertyEntry, where: str) -> str:
-    """The trimmed value. BadSettings, which begins with `where`, for one in quotes of a word processor."""
+    """The trimmed value. ConfigError, which begins with `where`, for one in quotes of a word processor."""
     value = trimmed(entry.value)
     if value and quote_complaint(value[0]) and quote_complaint(value[-1]):
-        raise BadSettings(f"{where}: {quote_complaint(value[0], 'leave both out')}")
+        raise ConfigError(f"{where}: {quote_complaint(value[0], 'leave both out')}")
     return value
 
 
 def read_properties(path: str | Path) -> Mapping[str, PropertyEntry]:
-    """Entries by key; the last of several wins. Raises BadSettings when the file cannot be read or parsed.
+    """Entries by key; the last of several wins. Raises ConfigError when the file cannot be read or parsed.
 
     Java reads ISO-8859-1; UTF-8 is tried first, since a password beyond ASCII is more often written in that today.
     """
@@ -105,7 +105,7 @@ def _logical_lines(text: str) -> Iterator[tuple[int, str]]:
 def _unescaped(text: str, what: str, line: int) -> str:
     def replacement(match: re.Match[str]) -> str:
         if match["bad"]:
-            raise BadSettings(f"{what}: line {line}: \\u is not followed by four hexadecimal digits")
+            raise ConfigError(f"{what}: line {line}: \\u is not followed by four hexadecimal digits")
         if match["code"]:
             return chr(int(match["code"], 16))
         return _LETTERS.get(match["character"], match["character"])

@@ -7,7 +7,7 @@ from collections import Counter
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text
 
 _SHOWN: Final = 80
@@ -15,7 +15,7 @@ _SHOWN: Final = 80
 
 
 def read_json(path: str | Path) -> object:
-    """What the file holds; BadSettings names the file and the place."""
+    """What the file holds; ConfigError names the file and the place."""
     return json_in(read_text(path), path)
 
 
@@ -26,13 +26,13 @@ def json_in(text: str, path: str | Path, *, numbers_as_text: bool = False) -> ob
         document: object = json.loads(text, object_pairs_hook=_object, **kinds)
     except json.JSONDecodeError as error:
         place = f"line {error.lineno}, column {error.colno}"
-        raise BadSettings(f"{path} is not JSON: {place}: {_lower(error.msg)}.") from None
+        raise ConfigError(f"{path} is not JSON: {place}: {_lower(error.msg)}.") from None
     except _NamedTwice as error:
-        raise BadSettings(f"{path}: {error}.") from None
+        raise ConfigError(f"{path}: {error}.") from None
     except RecursionError:
-        raise BadSettings(f"{path} cannot be read: its lists or objects are nested too deeply.") from None
+        raise ConfigError(f"{path} cannot be read: its lists or objects are nested too deeply.") from None
     except ValueError:
-        raise BadSettings(f"{path} holds a number with too many digits.") from None
+        raise ConfigError(f"{path} holds a number with too many digits.") from None
     return document
 
 

@@ -8,7 +8,7 @@ import re
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 
 UTF_8_MARK: Final = codecs.BOM_UTF8
 """What Notepad and Excel put before a text in UTF-8."""
@@ -25,12 +25,12 @@ _poured: Final[dict[Path, bytes]] = {}
 
 
 def read_text(path: str | Path, *, largest: int = _LARGEST, otherwise: str | None = None) -> str:
-    """What a user's file holds, as `text_of` reads it. BadSettings names the file, the cause and what to do."""
+    """What a user's file holds, as `text_of` reads it. ConfigError names the file, the cause and what to do."""
     return text_of(read_data(path, largest=largest), str(path), otherwise=otherwise)
 
 
 def read_data(path: str | Path, *, largest: int = _LARGEST) -> bytes:
-    """The bytes of a user's file, `~` for the home folder. BadSettings also where there are more than `largest`."""
+    """The bytes of a user's file, `~` for the home folder. ConfigError also where there are more than `largest`."""
     try:
         file = Path(path).expanduser()
         with file.open("rb") as stream:
@@ -38,30 +38,30 @@ def read_data(path: str | Path, *, largest: int = _LARGEST) -> bytes:
         if file.is_fifo():
             data = _poured[file] = data or _poured.get(file, b"")
     except OSError as error:
-        raise BadSettings(f"{path} cannot be read: {(error.strerror or str(error)).lower()}") from None
+        raise ConfigError(f"{path} cannot be read: {(error.strerror or str(error)).lower()}") from None
     except (ValueError, RuntimeError):
-        raise BadSettings(f"{str(path)!r}: not a file name") from None
+        raise ConfigError(f"{str(path)!r}: not a file name") from None
     if len(data) > largest:
-        raise BadSettings(f"{path} is larger than {_size(largest)}, the limit for such a file")
+        raise ConfigError(f"{path} is larger than {_size(largest)}, the limit for such a file")
     return data
 
 
 def text_of(data: bytes, what: str, *, otherwise: str | None = None) -> str:
     r"""UTF-8, or UTF-16 with a mark, without the mark; each line ends with \n.
 
-    `otherwise` is the encoding of what is neither. BadSettings names `what`, and the line where there is one.
+    `otherwise` is the encoding of what is neither. ConfigError names `what`, and the line where there is one.
     """
     try:
         text = data.decode("utf-16" if data.startswith(_UTF_16_MARKS) else "utf-8-sig")
     except UnicodeDecodeError as error:
         if error.encoding.startswith("utf-16"):
-            raise BadSettings(f"{what} is damaged, or is not text; {_ADVICE}") from None
+            raise ConfigError(f"{what} is damaged, or is not text; {_ADVICE}") from None
         if otherwise is None:
             line = data.count(b"\n", 0, error.start) + 1
-            raise BadSettings(f"{what}: line {line}: not UTF-8; {_ADVICE}") from None
+            raise ConfigError(f"{what}: line {line}: not UTF-8; {_ADVICE}") from None
         text = data.decode(otherwise)
     if "\0" in text:
-        raise BadSettings(
+        raise ConfigError(
             f"{what} {'is saved as UTF-16; ' + _ADVICE if is_utf_16(data) else 'is not a text file'}"
         )
     return text.replace("\r\n", "\n").replace("\r", "\n")

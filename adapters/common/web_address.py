@@ -8,7 +8,7 @@ import urllib.parse
 from collections.abc import Iterable
 from typing import Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.frozen import frozen
 
@@ -32,14 +32,14 @@ def parse_web_addresses(texts: Iterable[str], what: str) -> tuple[WebAddress, ..
 
 
 def parse_web_address(text: str, what: str) -> WebAddress:
-    """BadSettings for what is not an http or https address; `what` begins its sentence."""
+    """ConfigError for what is not an http or https address; `what` begins its sentence."""
     try:
         parts = urllib.parse.urlsplit(text.strip())
         host = parts.hostname if parts.scheme in ("http", "https") and parts.port != 0 else None
     except ValueError:
         host = None
     if host is None:
-        raise BadSettings(what)
+        raise ConfigError(what)
     login = None
     if parts.username is not None:
         pair = f"{urllib.parse.unquote(parts.username)}:{urllib.parse.unquote(parts.password or '')}"

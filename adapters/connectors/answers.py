@@ -8,7 +8,13 @@ from collections.abc import Collection, Mapping
 from functools import cache
 from typing import Any, Final
 
-from ktui.adapters.common.errors import AdapterError, BadAnswer, ConnectionBroke, NotPermitted, Refused
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    ConnectionBroke,
+    ProtocolError,
+    RequestError,
+)
 from ktui.adapters.connectors.model import FAILED, SINK, Connector, Task
 from ktui.adapters.connectors.secrets import hidden, without_secrets
 from ktui.adapters.connectors.topic_pattern import topic_pattern
@@ -89,24 +95,24 @@ def refusal(url: str, code: int, body: bytes) -> AdapterError:
     match code:
         case 401:
             text = f"{url} wants a login: write http://NAME:PASSWORD@HOST:PORT, or another name and password."
-            return NotPermitted(code, "UNAUTHORIZED", text)
+            return AuthorizationError(code, "UNAUTHORIZED", text)
         case 403:
-            return NotPermitted(code, "FORBIDDEN", f"{url} does not permit it{words}")
+            return AuthorizationError(code, "FORBIDDEN", f"{url} does not permit it{words}")
         case 404:
-            return Refused(code, "NOT_FOUND", f"{url} does not know it{words}")
+            return RequestError(code, "NOT_FOUND", f"{url} does not know it{words}")
         case 409 if b"already exists" in body:
-            return Refused(code, "ALREADY_EXISTS", f"{url} has it already{words}")
+            return RequestError(code, "ALREADY_EXISTS", f"{url} has it already{words}")
         case 409 | 500 if code == 409 or b"rebalance is expected" in body:
             text = f"The workers of {url} are rebalancing; try again in some seconds."
-            return Refused(code, REBALANCING, text)
+            return RequestError(code, REBALANCING, text)
         case 500 if b"Request timed out" in body:
             return ConnectionBroke(f"{url} did not answer in time: its workers may be rebalancing")
         case 500 if b"forward" in body:
             text = f"{url} cannot reach the worker that leads, which has to decide it; try again when another one leads"
             return ConnectionBroke(text + words)
         case _ if 300 <= code < 400:
-            return BadAnswer(f"{url} sends one to another address (HTTP {code}): give that one.")
-    return Refused(code, f"HTTP_{code}", f"{url} says HTTP {code}{words}")
+            return ProtocolError(f"{url} sends one to another address (HTTP {code}): give that one.")
+    return RequestError(code, f"HTTP_{code}", f"{url} says HTTP {code}{words}")
 
 
 def _words(body: bytes) -> str:

@@ -9,8 +9,8 @@ from itertools import chain
 from typing import Any, Final, TypeVar
 
 from ktui import old_names_of
-from ktui.adapters.common.errors import AdapterError, BadSettings, NoAnswer, Refused
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, RequestError
 from ktui.adapters.connectors.model import NO_ADDRESS, Connector, each_cluster_once, told_apart
 from ktui.adapters.connectors.worker import NOT_FOUND, Worker
 from ktui.frozen import frozen
@@ -32,10 +32,10 @@ class ConnectorsAnswer:
         return "; ".join(str(error) for _, error in self.silent) or None
 
 
-def workers_of(target: Target) -> tuple[Worker, ...]:
-    """One for each cluster; BadSettings where none was named."""
+def workers_of(target: ConnectionConfig) -> tuple[Worker, ...]:
+    """One for each cluster; ConfigError where none was named."""
     if not target.connect:
-        raise BadSettings(NO_ADDRESS)
+        raise ConfigError(NO_ADDRESS)
     tls = target.trust(*(address.url for address in target.connect))
     needs_words = target.connect_is_typed or len(target.connect) > 1
     return tuple(
@@ -63,7 +63,7 @@ async def ask_all(workers: Sequence[Worker]) -> ConnectorsAnswer:
 async def worker_with(
     workers: Sequence[Worker], name: str, tells: Callable[[str], None] = lambda note: None
 ) -> Worker:
-    """The one whose cluster has the connector. Refused: none has it, or several.
+    """The one whose cluster has the connector. RequestError: none has it, or several.
 
     `tells` is called with a note for each worker that does not say whether its cluster has one of that name too.
     """
@@ -78,11 +78,13 @@ async def worker_with(
         return having[0]
     if having:
         urls = " and at ".join(worker.url for worker in having)
-        raise Refused(0, "NOT_ONE", f"There is a connector {name} at {urls}: name one with --kafka-connect.")
+        raise RequestError(
+            0, "NOT_ONE", f"There is a connector {name} at {urls}: name one with --kafka-connect."
+        )
     for _, said in answers:
         if isinstance(said, AdapterError) and not _is_absent(said):
             raise said
-    raise Refused(NOT_FOUND, "NOT_FOUND", f"There is no connector {name} at {_either(workers)}.")
+    raise RequestError(NOT_FOUND, "NOT_FOUND", f"There is no connector {name} at {_either(workers)}.")
 
 
 async def _are_one_cluster(workers: Sequence[Worker]) -> bool:
@@ -92,9 +94,9 @@ async def _are_one_cluster(workers: Sequence[Worker]) -> bool:
 
 
 def only_one(workers: Sequence[Worker]) -> Worker:
-    """For what is in no cluster yet. BadSettings where there are several."""
+    """For what is in no cluster yet. ConfigError where there are several."""
     if len(workers) > 1:
-        raise BadSettings(f"Which cluster is it for? Name one with --kafka-connect: {_either(workers)}.")
+        raise ConfigError(f"Which cluster is it for? Name one with --kafka-connect: {_either(workers)}.")
     return workers[0]
 
 
@@ -103,14 +105,14 @@ async def worker_for_new(workers: Sequence[Worker]) -> Worker:
     return workers[0] if len(workers) > 1 and await _are_one_cluster(workers) else only_one(workers)
 
 
-def worker_at(target: Target, url: str | None) -> Worker:
-    """The one with this address; the first without one. BadSettings."""
+def worker_at(target: ConnectionConfig, url: str | None) -> Worker:
+    """The one with this address; the first without one. ConfigError."""
     workers = workers_of(target)
     return next((worker for worker in workers if worker.url == url), workers[0])
 
 
 def _is_absent(said: AdapterError) -> bool:
-    return isinstance(said, Refused) and said.code == NOT_FOUND
+    return isinstance(said, RequestError) and said.code == NOT_FOUND
 
 
 def _either(workers: Sequence[Worker]) -> str:
@@ -140,7 +142,7 @@ async def _answers(
             answers.append((worker, task.result()))
         else:
             task.cancel()
-            late = NoAnswer(f"{worker.url} did not answer within {LATE_S:g} s after another one")
+            late = NoResponseError(f"{worker.url} did not answer within {LATE_S:g} s after another one")
             answers.append((worker, late))
     return answers
 

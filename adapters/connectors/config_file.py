@@ -7,7 +7,7 @@ import re
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import read_properties
 from ktui.adapters.common.json_file import json_in, read_json
 from ktui.adapters.common.secret import Secret
@@ -22,15 +22,15 @@ _BEFORE_JSON: Final = re.compile(r"(?:\s*+(?://|#|```)[^\n]*+|\s*+/\*(?:(?!\*/).
 
 
 def read_config(path: str | Path) -> Values:
-    """The whole of a connector, without its name, which the command gives. BadSettings says what is wrong."""
+    """The whole of a connector, without its name, which the command gives. ConfigError says what is wrong."""
     values = read_settings(path)
     if "connector.class" not in values:
-        raise BadSettings(f"{path} does not say which connector it is for: connector.class is missing.")
+        raise ConfigError(f"{path} does not say which connector it is for: connector.class is missing.")
     return values
 
 
 def read_initial_state(path: str | Path) -> str | None:
-    """Of a new connector, where the file says it: workers from 3.7 on take it beside `config`. BadSettings."""
+    """Of a new connector, where the file says it: workers from 3.7 on take it beside `config`. ConfigError."""
     if not _is_json(path):
         return None
     document = read_json(path)
@@ -39,7 +39,7 @@ def read_initial_state(path: str | Path) -> str | None:
         return None
     state = str(told).upper()
     if state not in INITIAL_STATES:
-        raise BadSettings(f"{path}: {_INITIAL_STATE} must be {' or '.join(INITIAL_STATES)}, not {told}.")
+        raise ConfigError(f"{path}: {_INITIAL_STATE} must be {' or '.join(INITIAL_STATES)}, not {told}.")
     return state
 
 
@@ -50,28 +50,28 @@ def read_settings(path: str | Path) -> Values:
     else:
         found = {name: entry.value for name, entry in read_properties(path).items()}
     if found.keys() >= {"apiVersion", "spec"}:
-        raise BadSettings(f"{path} is YAML for Kubernetes: write its class and config as JSON or properties.")
+        raise ConfigError(f"{path} is YAML for Kubernetes: write its class and config as JSON or properties.")
     return {name: Secret(value) for name, value in found.items() if name != "name"}
 
 
 def _is_json(path: str | Path) -> bool:
     text = read_text(path, otherwise="latin-1")
     if _BEFORE_JSON.match(text):
-        raise BadSettings(f"{path} is JSON with a comment or a fence before it: take out all before the {{.")
+        raise ConfigError(f"{path} is JSON with a comment or a fence before it: take out all before the {{.")
     return text.lstrip().startswith(("{", "["))
 
 
 def settings_of_json(text: str, path: str | Path) -> dict[str, str]:
-    """The settings alone, or under `config` as workers take and tell them. BadSettings begins with `path`."""
+    """The settings alone, or under `config` as workers take and tell them. ConfigError begins with `path`."""
     document = json_in(text, path, numbers_as_text=True)
     inner = document.get("config") if isinstance(document, dict) else None
     settings = inner if isinstance(inner, dict) else document
     if not isinstance(settings, dict):
-        raise BadSettings(f"{path} holds no JSON object with the settings of a connector.")
+        raise ConfigError(f"{path} holds no JSON object with the settings of a connector.")
     found = {}
     for name, value in settings.items():
         if isinstance(value, dict | list):
-            raise BadSettings(f"{path}: {name} must be a text, a number, true or false.")
+            raise ConfigError(f"{path}: {name} must be a text, a number, true or false.")
         if value is not None:
             found[name] = value if isinstance(value, str) else json.dumps(value)
     return found

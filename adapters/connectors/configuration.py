@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping
 from dataclasses import field
 from typing import Any, Final
 
-from ktui.adapters.common.errors import BadSettings, Refused
+from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.common.masking import MASK
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.secrets import has_stars_for_secrets, hidden, without_secrets
@@ -33,14 +33,14 @@ class Configuration:
         return {name: told[name] for name in chosen}
 
     def changed(self, sets: Values, deletes: Collection[str] = ()) -> Values:
-        """With other values, as `meant` by them. BadSettings."""
+        """With other values, as `meant` by them. ConfigError."""
         kept = {name: value for name, value in self.values.items() if name not in deletes}
         return {**kept, **self.meant(sets)}
 
     def meant(self, sets: Values) -> Values:
         """One that is given as it is shown is the one that there is.
 
-        BadSettings where *** stands for nothing that is known.
+        ConfigError where *** stands for nothing that is known.
         """
         shown, told = self.shown(), self.shown(sets)
         values = {}
@@ -50,7 +50,7 @@ class Configuration:
             is_hidden = has_stars_for_secrets(text) or (text == MASK and isinstance(told[name], Secret))
             was_hidden = name in self.values and str(shown[name]) != self.values[name].reveal()
             if not is_same and (is_hidden or (was_hidden and MASK in text)):
-                raise BadSettings(
+                raise ConfigError(
                     f"{name} holds ***, which stands for a value that is not known: write it out."
                 )
             values[name] = self.values[name] if is_same else value
@@ -66,7 +66,7 @@ class Setting:
     complaint: str | None = None
 
 
-class InvalidConfiguration(Refused):
+class InvalidConfiguration(RequestError):
     """The connector does not take it; `settings`: those with a complaint."""
 
     def __init__(self, undone: str, settings: Collection[Setting]) -> None:

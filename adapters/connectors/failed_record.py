@@ -8,17 +8,17 @@ import re
 from collections.abc import AsyncIterator, Callable, Mapping
 from typing import Final, NamedTuple
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.fetch import FetchedTopic
+from ktui.adapters.client.requests.list_offsets import OffsetSpec
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.groups.model import PartitionOffset, PartKey
 from ktui.adapters.groups.one_look import GroupReader
-from ktui.adapters.records.batches.fetch import FetchedTopic
 from ktui.adapters.records.reading.lookup import Lookup
 from ktui.adapters.records.reading.next_record import fetched_records
-from ktui.adapters.requests.list_offsets import At
 
 _TOPIC: Final = r"'?(?P<topic>[\w.-]+)'?"
 _NAMED: Final = tuple(
@@ -103,7 +103,10 @@ async def _unread(
         if found is None:
             continue
         leaders = {part.index: part.leader for part in found.partitions}
-        starts, ends = await lookup.offsets(leaders, At.EARLIEST), await lookup.offsets(leaders, At.LATEST)
+        starts, ends = (
+            await lookup.offsets(leaders, OffsetSpec.EARLIEST),
+            await lookup.offsets(leaders, OffsetSpec.LATEST),
+        )
         for index, leader in leaders.items():
             start, end = starts[index], ends[index]
             if isinstance(start, AdapterError) or isinstance(end, AdapterError):

@@ -11,9 +11,9 @@ from dataclasses import replace
 from typing import Final
 from urllib.parse import urlsplit
 
+from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.link import Lane
 from ktui.adapters.connectors.model import RUNNING, UNASSIGNED, Connector
 from ktui.adapters.groups.requests.connect_groups import PROTOCOL, connect_workers
 from ktui.adapters.groups.requests.list_groups import list_groups

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.json_file import read_json
 from ktui.adapters.connectors.secrets import without_logins
 from ktui.adapters.routes.masked import masked
@@ -64,18 +64,18 @@ def offsets_in(document: Any) -> tuple[SourceOffset, ...]:
 
 
 def read_offsets(path: str | Path) -> tuple[SourceOffset, ...]:
-    """Of a file as `ktui connector offsets --json` writes it. BadSettings."""
+    """Of a file as `ktui connector offsets --json` writes it. ConfigError."""
     document = read_json(path)
     try:
         found = offsets_in(document)
     except (LookupError, TypeError, AttributeError):
         found = ()
     if not found:
-        raise BadSettings(
+        raise ConfigError(
             f'{path} holds no offsets: {{"offsets": [{{"partition": {{…}}, "offset": {{…}}}}]}}.'
         )
     if _HIDDEN in json.dumps(document):
-        raise BadSettings(f"{path} holds ***, which stands for a login that is not known: write it out.")
+        raise ConfigError(f"{path} holds ***, which stands for a login that is not known: write it out.")
     return found
 
 
@@ -86,16 +86,16 @@ def shown(offsets: Iterable[SourceOffset]) -> dict[str, Any]:
 
 
 def parse_offsets(typed: Iterable[str]) -> Sequence[SourceOffset]:
-    """TOPIC:PARTITION=OFFSET of a sink: what it reads next. BadSettings."""
+    """TOPIC:PARTITION=OFFSET of a sink: what it reads next. ConfigError."""
     found: dict[Fields, SourceOffset] = {}
     for text in typed:
         match = _TYPED.fullmatch(text)
         if match is None:
-            raise BadSettings(f"{text!r} is not an offset: write TOPIC:PARTITION=OFFSET.")
+            raise ConfigError(f"{text!r} is not an offset: write TOPIC:PARTITION=OFFSET.")
         partition = {_TOPIC: match[1], _PARTITION: int(match[2])}
         one = SourceOffset(partition, {_OFFSET: int(match[3])})
         if one.place in found:
-            raise BadSettings(f"{one.where} gets two offsets: give one --offset for it.")
+            raise ConfigError(f"{one.where} gets two offsets: give one --offset for it.")
         found[one.place] = one
     return tuple(found.values())
 

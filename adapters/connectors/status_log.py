@@ -13,17 +13,17 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.fetch import FetchedTopic
+from ktui.adapters.client.requests.list_offsets import OffsetSpec
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.connectors.state_times import Part, with_times
-from ktui.adapters.records.batches.fetch import FetchedTopic
 from ktui.adapters.records.partitioning.partitioners import partition_of
 from ktui.adapters.records.reading.lookup import Lookup
 from ktui.adapters.records.reading.next_record import fetched_records
-from ktui.adapters.requests.list_offsets import At
 
 _NAMES: Final = re.compile(r"connect.*status", re.IGNORECASE)
 _MOST_TOPICS: Final = 5
@@ -81,8 +81,8 @@ async def _read_topic(pool: BrokerPool, name: str, wanted: Mapping[bytes, _Wante
     try:
         topic = await lookup.find()
         leaders = {} if topic is None else {part.index: part.leader for part in topic.partitions}
-        starts = await lookup.offsets(leaders, At.EARLIEST)
-        ends = await lookup.offsets(leaders, At.LATEST)
+        starts = await lookup.offsets(leaders, OffsetSpec.EARLIEST)
+        ends = await lookup.offsets(leaders, OffsetSpec.LATEST)
     except AdapterError:
         return {}
     by_partition: defaultdict[int, dict[bytes, _Wanted]] = defaultdict(dict)

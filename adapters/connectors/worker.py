@@ -16,7 +16,7 @@ from urllib.parse import quote
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.authentication.tls import web_context_of
 from ktui.adapters.common.daemon_thread import start
-from ktui.adapters.common.errors import BadAnswer, ConnectionBroke, NoAnswer, Refused
+from ktui.adapters.common.errors import ConnectionBroke, NoResponseError, ProtocolError, RequestError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.connectors.answers import NO_SUCH_CLASS, REBALANCING, connector_in, refusal, without_class
@@ -66,7 +66,7 @@ class Worker:
         tls: TlsSettings | None = None,
         words: tuple[str, ...] = (),
     ) -> None:
-        """`words`: the option that names it, where a command needs it. BadSettings for unusable certificates."""
+        """`words`: the option that names it, where a command needs it. ConfigError for unusable certificates."""
         self.url = address.url
         self.words = words
         self._timeout_s = timeout_s
@@ -80,7 +80,7 @@ class Worker:
         return await self._in_thread(self._all)
 
     async def connector(self, name: str) -> Connector:
-        """Refused when there is none of this name."""
+        """Raises RequestError if there is none of this name."""
         return await self._in_thread(partial(self._one, name))
 
     async def cluster_id(self) -> str | None:
@@ -93,7 +93,7 @@ class Worker:
         return await self._in_thread(self._kinds)
 
     async def configuration(self, name: str) -> Configuration:
-        """Refused when there is no connector of this name."""
+        """Raises RequestError if there is no connector of this name."""
         return await self._in_thread(partial(self._configuration, name))
 
     async def declared(self, values: Values) -> Configuration:
@@ -110,7 +110,7 @@ class Worker:
         return self._read(lambda: tuple(sorted(map(str, told[name]["topics"]))))
 
     async def offsets(self, name: str) -> tuple[SourceOffset, ...]:
-        """How far it has come. Refused by workers before 3.5."""
+        """How far it has come. RequestError by workers before 3.5."""
         told = await self._in_thread(partial(self._at, "GET", name, "/offsets"))
         return self._read(lambda: offsets_in(told))
 
@@ -119,7 +119,7 @@ class Worker:
         return await self._in_thread(partial(self._at, method, name, action, sent))
 
     async def create(self, name: str, values: Values, initial_state: str | None = None) -> None:
-        """Refused where there is one of this name."""
+        """Raises RequestError if there is one of this name."""
         beside = {} if initial_state is None else {"initial_state": initial_state}
         sent = Secret(json.dumps({"name": name, **beside, "config": _revealed(values)}))
         await self._in_thread(partial(self._insist, "POST", "/connectors", sent))
@@ -140,12 +140,12 @@ class Worker:
         while True:
             try:
                 return self._rest.ask(method, path, sent)
-            except Refused as refused:
+            except RequestError as refused:
                 if refused.name != REBALANCING or time.monotonic() > until:
                     raise refused if sent is None else self._without_sent(refused, sent) from None
             time.sleep(_PAUSE_S)
 
-    def _without_sent(self, refused: Refused, sent: Secret) -> Refused:
+    def _without_sent(self, refused: RequestError, sent: Secret) -> RequestError:
         """Workers quote the values that they refuse."""
         told = json.loads(sent.reveal())
         config = told.get("config", told)
@@ -156,25 +156,25 @@ class Worker:
         """Of one connector. The web server of workers from 4.0 on takes no address with some signs in it."""
         try:
             return self._insist(method, f"/connectors/{quote(name, safe='')}{action}", sent)
-        except Refused as refused:
+        except RequestError as refused:
             needed = _SINCE.get((method, action))
             if needed is not None and _is_no_such_path(refused):
                 text = f"{self.url} cannot do this: Kafka Connect {needed} or later is needed."
-                raise Refused(refused.code, "TOO_OLD", text) from None
+                raise RequestError(refused.code, "TOO_OLD", text) from None
             if not _NOT_IN_PATHS.intersection(name) or not _OF_WEB_SERVER.search(str(refused)):
                 raise
             text = f"{self.url} takes no / % or \\ in an address: {name} can only be seen in its list."
-            raise Refused(BAD_REQUEST, NOT_IN_PATH, text) from None
+            raise RequestError(BAD_REQUEST, NOT_IN_PATH, text) from None
 
     def _all(self) -> tuple[Connector, ...]:
         try:
             told = self._rest.ask("GET", _ALL)
-        except Refused as refused:
+        except RequestError as refused:
             if NO_SUCH_CLASS not in str(refused):
                 raise
             return self._each()
         if isinstance(told, list):
-            raise BadAnswer(f"{self.url} tells only names: Kafka Connect 2.3 or later is needed.")
+            raise ProtocolError(f"{self.url} tells only names: Kafka Connect 2.3 or later is needed.")
         return self._read(lambda: self._listing.read(told.values()))
 
     def _each(self) -> tuple[Connector, ...]:
@@ -183,7 +183,7 @@ class Worker:
         for name in self._read(lambda: list(map(str, self._rest.ask("GET", "/connectors")))):
             try:
                 found.append(self._one(name))
-            except Refused as refused:
+            except RequestError as refused:
                 if refused.code != NOT_FOUND:  # It was deleted meanwhile.
                     raise
         return tuple(found)
@@ -191,7 +191,7 @@ class Worker:
     def _one(self, name: str) -> Connector:
         try:
             info, status = self._about(name), self._about(name, "/status")
-        except Refused as refused:
+        except RequestError as refused:
             if NO_SUCH_CLASS in str(refused):
                 return without_class(name, str(refused), self.url)
             if refused.name != NOT_IN_PATH:
@@ -205,10 +205,12 @@ class Worker:
     def _about(self, name: str, part: str = "") -> Any:
         try:
             return self._at("GET", name, part)
-        except Refused as refused:
+        except RequestError as refused:
             if refused.code != NOT_FOUND:
                 raise
-            raise Refused(NOT_FOUND, refused.name, f"There is no connector {name} at {self.url}.") from None
+            raise RequestError(
+                NOT_FOUND, refused.name, f"There is no connector {name} at {self.url}."
+            ) from None
 
     def _made(self, info: Any, status: Any) -> Connector:
         declared = self._passwords(str(info["config"].get(_CLASS)))
@@ -227,14 +229,14 @@ class Worker:
         path = f"/connector-plugins/{quote(kind, safe='')}/config/validate"
         try:
             told = self._rest.ask("PUT", path, Secret(json.dumps({**_revealed(values), "name": name})))
-        except Refused as refused:
+        except RequestError as refused:
             if NO_SUCH_CLASS in str(refused):
                 return (
                     Setting(
                         _CLASS, complaint=f"the worker has none of this class; it has {self._classes()}."
                     ),
                 )
-            raise Refused(refused.code, refused.name, without_secrets(str(refused), shown)) from None
+            raise RequestError(refused.code, refused.name, without_secrets(str(refused), shown)) from None
         return self._read(lambda: settings_in(told, shown))
 
     def _classes(self) -> str:
@@ -249,7 +251,7 @@ class Worker:
         try:
             return make()
         except (LookupError, TypeError, ValueError, AttributeError):
-            raise BadAnswer(f"{self.url} does not answer as a worker of Kafka Connect does.") from None
+            raise ProtocolError(f"{self.url} does not answer as a worker of Kafka Connect does.") from None
 
     def _passwords(self, kind: str) -> frozenset[str] | None:
         """What connectors of this class declare as such; None: it cannot be asked now."""
@@ -257,17 +259,17 @@ class Worker:
             try:
                 told = self._rest.ask("GET", f"/connector-plugins/{quote(kind, safe='')}/config")
                 names = frozenset(str(each["name"]) for each in told if each["type"] == "PASSWORD")
-            except Refused as refused:
+            except RequestError as refused:
                 if refused.code != NOT_FOUND:
                     return None
                 names = frozenset()  # Workers before 3.2 do not tell it, nor those that lost the class.
-            except (NoAnswer, BadAnswer, LookupError, TypeError):
+            except (NoResponseError, ProtocolError, LookupError, TypeError):
                 return None
             self._declared[kind] = names
         return self._declared[kind]
 
 
-def _is_no_such_path(refused: Refused) -> bool:
+def _is_no_such_path(refused: RequestError) -> bool:
     """Of a connector that it does not have a worker says another sentence."""
     return refused.code == _NO_SUCH_METHOD or (
         refused.code == NOT_FOUND and "HTTP 404 Not Found" in str(refused)
@@ -297,7 +299,7 @@ class Rest:
     def __init__(
         self, address: WebAddress, timeout_s: float, via: Route | None, tls: TlsSettings | None
     ) -> None:
-        """BadSettings for certificates that cannot be used."""
+        """ConfigError for certificates that cannot be used."""
         self.url = address.url
         self._server = WebServer(address, timeout_s, via, web_context_of(tls), NoRedirects)
 
@@ -309,12 +311,12 @@ class Rest:
             with error:
                 raise refusal(self.url, error.code, error.read()) from None
         except urllib.error.URLError as error:
-            raise NoAnswer(f"No worker answers at {self.url}: {reason_of(error.reason)}.") from None
+            raise NoResponseError(f"No worker answers at {self.url}: {reason_of(error.reason)}.") from None
         except (OSError, UnicodeError, http.client.HTTPException) as error:
             raise ConnectionBroke(f"{self.url} did not answer: {reason_of(error)}.") from None
         try:
             return json.loads(body) if body else None
         except (ValueError, RecursionError):
-            raise BadAnswer(
+            raise ProtocolError(
                 f"{self.url} does not answer as a worker of Kafka Connect does: no JSON."
             ) from None

@@ -18,10 +18,10 @@ from hashlib import sha256
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
-from ktui.adapters.common.errors import BadSettings, NotPermitted
+from ktui.adapters.client.batches.walk import walk
+from ktui.adapters.common.errors import AuthorizationError, ConfigError
 from ktui.adapters.dead_letters.letter import LetterId
 from ktui.adapters.dead_letters.logs import Brokers, TopicLog
-from ktui.adapters.records.batches.walk import walk
 from ktui.adapters.records.reading.scan import Aborted
 from ktui.frozen import frozen
 
@@ -77,19 +77,19 @@ def journal_path(state_folder: Path, cluster_id: str | None, topic: str, topic_i
 
 
 def read_journal(path: Path) -> Sent:
-    """BadSettings: it is there and cannot be read, so it is not known what was sent."""
+    """ConfigError: it is there and cannot be read, so it is not known what was sent."""
     sent = Sent()
     try:
         *lines, _cut_off = path.read_bytes().split(b"\n")
     except FileNotFoundError:
         return sent
     except OSError as error:
-        raise BadSettings(f"{path} says what was sent back, and cannot be read: {error.strerror}.") from None
+        raise ConfigError(f"{path} says what was sent back, and cannot be read: {error.strerror}.") from None
     for number, line in enumerate(lines, 1):
         try:
             _take(sent, json.loads(line))
         except (ValueError, TypeError, KeyError):
-            raise BadSettings(
+            raise ConfigError(
                 f"{path} says what was sent back, and its line {number} is damaged. "
                 "Repair it, or remove the file: then every dead letter is sent again."
             ) from None
@@ -112,7 +112,7 @@ async def ending_of(brokers: Brokers, batch: Batch) -> Ending:
     _, partition, offset, producer_id = batch.written
     try:
         answer = await TopicLog(brokers, topic).fetched(partition, offset, 1)
-    except NotPermitted:
+    except AuthorizationError:
         return Ending.UNTOLD
     if answer is None:
         return Ending.UNTOLD

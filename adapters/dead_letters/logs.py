@@ -10,18 +10,18 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequenc
 from functools import partial
 from typing import Final, NamedTuple, Protocol, TypeVar
 
+from ktui.adapters.client.batches.walk import walk
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of, refusal
+from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, needs_read
+from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchOptions, PartitionFetch
+from ktui.adapters.client.requests.list_offsets import OffsetSpec, list_offsets
 from ktui.adapters.cluster.partitions import Partition
-from ktui.adapters.common.errors import AdapterError, LoginRefused, NotPermitted, Refused
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, LoginRefused, RequestError
 from ktui.adapters.common.steps import StepPace
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.protocol.error_codes import Code, name_of, refusal
-from ktui.adapters.records.batches.fetch import FetchedTopic, fetch, needs_read
-from ktui.adapters.records.batches.fetch_wire import FetchedPartition, PartitionFetch, Terms
-from ktui.adapters.records.batches.walk import walk
 from ktui.adapters.records.reading.next_record import Everything
 from ktui.adapters.records.reading.scan import Aborted, ScanJob, scan
 from ktui.adapters.records.record import Record
-from ktui.adapters.requests.list_offsets import At, list_offsets
 
 T = TypeVar("T")
 SMALL_BLOCK: Final = 1 << 16
@@ -107,7 +107,7 @@ class TopicLog:
             if partition not in self._leaders:
                 raise _no_topic(f"{self.name} has no partition {partition}.")
             if self._leaders[partition] < 0:
-                raise refusal(Code.LEADER_NOT_AVAILABLE, f"{self.name}-{partition} has no leader now")
+                raise refusal(ErrorCode.LEADER_NOT_AVAILABLE, f"{self.name}-{partition} has no leader now")
             return await self._brokers.at_broker(self._leaders[partition], ask, lane)
         except AdapterError:
             self._has_failed = True
@@ -128,8 +128,8 @@ class TopicLog:
 
     async def _spans_at(self, partitions: list[int]) -> Mapping[int, range | AdapterError]:
         async def ask(link: Link) -> Mapping[int, range | AdapterError]:
-            firsts = await list_offsets(link, {self.name: partitions}, At.EARLIEST)
-            ends = await list_offsets(link, {self.name: partitions}, At.LATEST, reads_committed=True)
+            firsts = await list_offsets(link, {self.name: partitions}, OffsetSpec.EARLIEST)
+            ends = await list_offsets(link, {self.name: partitions}, OffsetSpec.LATEST, reads_committed=True)
             return {one: _span(firsts[self.name][one], ends[self.name][one]) for one in partitions}
 
         try:
@@ -141,15 +141,20 @@ class TopicLog:
         """An answer and the partition in it; None: the log does not have this offset."""
 
         async def ask(link: Link) -> tuple[bytes, FetchedPartition] | None:
-            asks, terms = [PartitionFetch(partition, offset, size)], Terms(0, size, reads_committed=True)
+            asks, terms = (
+                [PartitionFetch(partition, offset, size)],
+                FetchOptions(0, size, reads_committed=True),
+            )
             answer = await fetch(link, FetchedTopic(self.name, self.id), asks, terms)
             for part in answer.parts:
                 if not part.error:
                     return answer.data, part
-                if part.error == Code.OFFSET_OUT_OF_RANGE:
+                if part.error == ErrorCode.OFFSET_OUT_OF_RANGE:
                     return None
                 raise needs_read(self.name, part.error)
-            raise refusal(Code.THROTTLING_QUOTA_EXCEEDED, "the broker holds its answers back for a quota")
+            raise refusal(
+                ErrorCode.THROTTLING_QUOTA_EXCEEDED, "the broker holds its answers back for a quota"
+            )
 
         return await retried(partial(self.at_leader, partition, ask, Lane.BULK), _NEW_LEADER_S)
 
@@ -201,7 +206,7 @@ class TopicLog:
         """Some records, and the offsets that are left."""
         try:
             block = await self.block(partition, offsets, size)
-        except NotPermitted:
+        except AuthorizationError:
             raise
         except AdapterError as error:
             self.faults[partition] = str(error)
@@ -229,10 +234,10 @@ class TopicLog:
         )
 
 
-def _span(first: int | Refused, end: int | Refused) -> range | Refused:
-    if isinstance(first, Refused):
+def _span(first: int | RequestError, end: int | RequestError) -> range | RequestError:
+    if isinstance(first, RequestError):
         return first
-    return end if isinstance(end, Refused) else range(first, end)
+    return end if isinstance(end, RequestError) else range(first, end)
 
 
 async def _topic_there(brokers: Brokers, name: str) -> LedTopic:
@@ -242,7 +247,9 @@ async def _topic_there(brokers: Brokers, name: str) -> LedTopic:
     return topic
 
 
-def _no_topic(sentence: str) -> Refused:
-    error = Refused(Code.UNKNOWN_TOPIC_OR_PARTITION, name_of(Code.UNKNOWN_TOPIC_OR_PARTITION), sentence)
+def _no_topic(sentence: str) -> RequestError:
+    error = RequestError(
+        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, name_of(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION), sentence
+    )
     error.is_retriable = False
     return error

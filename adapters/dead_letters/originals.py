@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui.adapters.common.errors import NotPermitted
+from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.dead_letters.letter import Letter, known_time
 from ktui.adapters.dead_letters.logs import SMALL_BLOCK, Brokers, TopicLog
 from ktui.adapters.records.record import Record
@@ -34,7 +34,7 @@ class Originals:
             return NOT_NAMED
         try:
             found = await self._at(topic, partition, offset)
-        except NotPermitted as error:
+        except AuthorizationError as error:
             found = self._logs[topic] = f"the original may not be read ({error})"
         if isinstance(found, Record) and _is_younger(found, letter.record):
             return GONE  # The topic was made anew.

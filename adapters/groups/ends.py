@@ -6,15 +6,15 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Final, NamedTuple, TypeVar
 
+from ktui.adapters.client.requests.offsets.pieces import in_pieces
+from ktui.adapters.client.requests.offsets.table import decode
+from ktui.adapters.client.requests.offsets.wire import EARLIEST, LATEST, MOST_PARTITIONS
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.steps import StepPace, Steps, at_once, in_steps, portions
 from ktui.adapters.groups.model import PartitionOffset, PartKey
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.rates.sampling.offsets_line import OffsetsLine, OffsetsLinks, Request
-from ktui.adapters.requests.offsets.pieces import in_pieces
-from ktui.adapters.requests.offsets.table import decode
-from ktui.adapters.requests.offsets.wire import EARLIEST, LATEST, MOST_PARTITIONS
 
 T = TypeVar("T")
 

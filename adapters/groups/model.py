@@ -8,6 +8,7 @@ from enum import StrEnum
 from operator import attrgetter
 from typing import Final, NamedTuple
 
+from ktui import old_names_of
 from ktui.adapters.common.steps import Steps, at_once, portions
 from ktui.frozen import frozen
 
@@ -92,7 +93,7 @@ class Member:
 
 
 @frozen
-class GroupSeen:
+class GroupDescription:
     """A group as it was described."""
 
     name: str
@@ -266,7 +267,7 @@ class GroupDetail:
     """What is known of one group beyond the list. What is said of all partitions together is of the committed ones."""
 
     name: str
-    seen: GroupSeen | None = None
+    seen: GroupDescription | None = None
     """None: not described yet, or not permitted."""
     parts: tuple[GroupPart, ...] | None = None
     """By topic and index; None: not read."""
@@ -367,3 +368,6 @@ class TopicReaders:
     is_complete: bool = False
     reasons: tuple[str, ...] = field(default=())
     """Why some could not be asked."""
+
+
+__getattr__ = old_names_of(__name__)

@@ -8,10 +8,13 @@ from collections import defaultdict
 from collections.abc import Awaitable, Iterable, Mapping, Sequence
 from typing import Final, TypeVar
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
+from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import AdapterError, NoAnswer, Refused
-from ktui.adapters.connections.link import Lane
+from ktui.adapters.common.errors import AdapterError, NoResponseError, RequestError
 from ktui.adapters.groups.availability import FAULT, Availability
 from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.ends import Parts, by_leaders, joined, places_in, ranges_of_all
@@ -21,10 +24,7 @@ from ktui.adapters.groups.past.habits import HabitTurns, ReadHabits
 from ktui.adapters.groups.reading import AT_ONCE, batches, read_groups, readers_among
 from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.adapters.groups.unread import first_records
-from ktui.adapters.protocol.error_codes import Code, name_of
-from ktui.adapters.protocol.topic_settings import TOPIC_NAMES
 from ktui.adapters.rates.sampling.offsets_line import OffsetsLinks
-from ktui.adapters.requests.topic_settings import fetch_topic_settings
 
 T = TypeVar("T")
 
@@ -34,7 +34,7 @@ MOST_READ: Final = 1_000
 """Records are read for this many groups, to say since when they wait."""
 _PAUSE_S: Final = 0.2
 """Before a coordinator is asked again that has not loaded its groups yet."""
-_STARTING: Final = frozenset({Code.COORDINATOR_LOAD_IN_PROGRESS, Code.COORDINATOR_NOT_AVAILABLE})
+_STARTING: Final = frozenset({ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.COORDINATOR_NOT_AVAILABLE})
 LOOKS: Final = 6
 """At least this many looks make a trend."""
 
@@ -75,12 +75,12 @@ class GroupReader:
         return {group.name: group for group in sorted(found, key=lambda group: group.name)}
 
     async def find(self, name: str) -> GroupListed:
-        """Refused when there is no such group, or its coordinator does not answer."""
+        """Raises RequestError if there is no such group, or its coordinator does not answer."""
         groups = await self.list_all()
         if name in groups:
             return groups[name]
         if Availability(self._snapshot).is_offline(name):
-            raise NoAnswer(offline_group(name))
+            raise NoResponseError(offline_group(name))
         raise no_such_group(name, self.faults)
 
     async def details(
@@ -181,7 +181,7 @@ class GroupReader:
         while True:
             try:
                 return await list_groups(link, broker)
-            except Refused as refused:
+            except RequestError as refused:
                 if refused.code not in _STARTING or time.monotonic() + _PAUSE_S > until:
                     raise
             await asyncio.sleep(_PAUSE_S)
@@ -231,12 +231,12 @@ def offline_group(name: str) -> str:
     return f"cannot read group {name}: its partition of __consumer_offsets has no leader (see `ktui status`)"
 
 
-def no_such_group(name: str, faults: Sequence[Fault]) -> Refused:
+def no_such_group(name: str, faults: Sequence[Fault]) -> RequestError:
     """Says so, and who could not be asked."""
     silent = ", ".join(fault.where for fault in faults if (fault.what, fault.where) != FAULT)
     doubt = f" ({silent} did not answer)" if silent else ""
-    code = Code.GROUP_ID_NOT_FOUND
-    return Refused(
+    code = ErrorCode.GROUP_ID_NOT_FOUND
+    return RequestError(
         code, name_of(code), f"there is no group {name}, or this principal may not Describe it{doubt}"
     )
 

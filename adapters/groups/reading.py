@@ -7,10 +7,11 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final, TypeVar
 
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.errors import AdapterError, NotSupported, Refused
-from ktui.adapters.connections.link import Link
-from ktui.adapters.groups.model import EMPTY_STATES, GroupListed, GroupSeen, GroupType, Member
+from ktui.adapters.common.errors import AdapterError, NotSupported, RequestError
+from ktui.adapters.groups.model import EMPTY_STATES, GroupDescription, GroupListed, GroupType, Member
 from ktui.adapters.groups.past.partition_of import OFFSETS
 from ktui.adapters.groups.requests.describe_groups import describe_groups
 from ktui.adapters.groups.requests.group_offsets import (
@@ -19,7 +20,6 @@ from ktui.adapters.groups.requests.group_offsets import (
     fetch_share_offsets,
     hidden_topics,
 )
-from ktui.adapters.protocol.error_codes import Code
 from ktui.frozen import frozen
 
 T = TypeVar("T")
@@ -35,7 +35,7 @@ _NAMED: Final = 3
 class GroupTold:
     """One group, as far as it may be seen."""
 
-    seen: GroupSeen | None
+    seen: GroupDescription | None
     offsets: CommittedOffsets | None
     """Committed ones by topic and index; None: not read."""
     reason: str | None = None
@@ -102,7 +102,7 @@ def _within(told: GroupTold, topics: TopicMap) -> GroupTold:
 async def _read(
     link: Link, kind: GroupType, names: Sequence[str], *, with_members: bool
 ) -> dict[str, GroupTold]:
-    described: dict[str, GroupSeen | Refused | NotSupported]
+    described: dict[str, GroupDescription | RequestError | NotSupported]
     try:
         described = {}
         for some in batches(names, _DESCRIBED) if with_members else ():
@@ -147,7 +147,7 @@ def _partial(told: GroupTold, hidden: frozenset[str]) -> GroupTold:
 
 async def offsets_of(
     link: Link, kind: GroupType, names: Sequence[str], parts: Mapping[str, Sequence[int]] | None = None
-) -> Mapping[str, CommittedOffsets | Refused | NotSupported]:
+) -> Mapping[str, CommittedOffsets | RequestError | NotSupported]:
     """Committed offsets of these groups, or of these partitions alone; a share group's are always all."""
     try:
         if kind is GroupType.SHARE:
@@ -158,15 +158,15 @@ async def offsets_of(
 
 
 def _told(
-    seen: GroupSeen | AdapterError | None, offsets: CommittedOffsets | AdapterError | None
+    seen: GroupDescription | AdapterError | None, offsets: CommittedOffsets | AdapterError | None
 ) -> GroupTold:
     errors = [error for error in (seen, offsets) if isinstance(error, AdapterError)]
     return GroupTold(
-        seen if isinstance(seen, GroupSeen) else None,
+        seen if isinstance(seen, GroupDescription) else None,
         offsets if isinstance(offsets, dict) else None,
         str(errors[0]) if errors else None,
-        any(isinstance(error, Refused) and error.code == Code.NOT_COORDINATOR for error in errors),
-        is_partial=isinstance(seen, Refused) and seen.code == Code.TOPIC_AUTHORIZATION_FAILED,
+        any(isinstance(error, RequestError) and error.code == ErrorCode.NOT_COORDINATOR for error in errors),
+        is_partial=isinstance(seen, RequestError) and seen.code == ErrorCode.TOPIC_AUTHORIZATION_FAILED,
     )
 
 
@@ -196,4 +196,4 @@ async def _holders(link: Link, kind: GroupType, names: Sequence[str], topic: str
         described = await describe_groups(link, kind, names)
     except NotSupported:
         return set()
-    return {n for n, seen in described.items() if isinstance(seen, GroupSeen) and seen.reads(topic)}
+    return {n for n, seen in described.items() if isinstance(seen, GroupDescription) and seen.reads(topic)}

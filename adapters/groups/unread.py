@@ -12,17 +12,17 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
+from ktui.adapters.client.batches.plain_records import plain_records
+from ktui.adapters.client.batches.walk import HEADER_BYTES, RecordBatch, walk
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.protocol.compression import decompress
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.requests.fetch import FetchedTopic, fetch
+from ktui.adapters.client.requests.fetch_wire import FetchOptions, PartitionFetch
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.errors import BadAnswer, NotSupported
-from ktui.adapters.connections.link import Lane, Link
+from ktui.adapters.common.errors import NotSupported, ProtocolError
 from ktui.adapters.groups.model import PartitionOffset
-from ktui.adapters.protocol.compression import decompress
-from ktui.adapters.protocol.error_code_list import Code
 from ktui.adapters.rates.sampling.offsets_line import OffsetsLinks
-from ktui.adapters.records.batches.fetch import FetchedTopic, fetch
-from ktui.adapters.records.batches.fetch_wire import PartitionFetch, Terms
-from ktui.adapters.records.batches.plain_records import plain_records
-from ktui.adapters.records.batches.walk import HEADER_BYTES, RecordBatch, walk
 from ktui.adapters.records.reading.scan import Aborted
 
 
@@ -56,7 +56,7 @@ _AT_ONCE: Final = 20 * _PLACES
 """For which questions are made before the first of them is asked."""
 _REQUESTS: Final = 16
 """Sent together: a broker answers them one after the other."""
-_NOW: Final = Terms(max_wait_ms=0, max_bytes=1 << 20, reads_committed=False, min_bytes=0)
+_NOW: Final = FetchOptions(max_wait_ms=0, max_bytes=1 << 20, reads_committed=False, min_bytes=0)
 
 
 async def first_records(
@@ -124,7 +124,7 @@ async def _ask(link: Link, question: _Question) -> tuple[Found, list[_Question]]
     over: dict[PartitionOffset, int] = {}
     for part in answer.parts:
         place = by_partition[part.partition]
-        if part.error == Code.TOPIC_AUTHORIZATION_FAILED:
+        if part.error == ErrorCode.TOPIC_AUTHORIZATION_FAILED:
             found[place] = FirstRecord(place.offset, None, None)
         if part.error:
             continue
@@ -134,7 +134,7 @@ async def _ask(link: Link, question: _Question) -> tuple[Found, list[_Question]]
         seen = [batch for batch in batches if not aborted.hides(batch)]
         try:
             record = _first_of(answer.data, seen, place.offset)
-        except (BadAnswer, NotSupported):
+        except (ProtocolError, NotSupported):
             found[place] = FirstRecord(place.offset, None, part.last_stable)
             continue
         if record is not None and not committed and _has_ended(seen, record[0], part.last_stable):
@@ -176,7 +176,7 @@ def _offsets_and_times(data: bytes, batch: RecordBatch) -> Iterator[tuple[int, i
     """One after the other: mostly the first is the one."""
     if batch.magic < 2:
         # Its reader takes long to load, and hardly anybody has such batches.
-        from ktui.adapters.records.batches.compiled_reader import chunks_of
+        from ktui.adapters.client.batches.compiled_reader import chunks_of
 
         return ((record.offset, record.timestamp) for some in chunks_of(data, batch) for record in some)
     body_at = batch.start + HEADER_BYTES

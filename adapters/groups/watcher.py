@@ -8,9 +8,10 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
 from typing import Final
 
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.requests.offsets.wire import MOST_PARTITIONS
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.ends import (
@@ -35,7 +36,6 @@ from ktui.adapters.groups.rounds import LATE_ROUND_S, LEAST_ROUND_S, Rounds
 from ktui.adapters.groups.unread import first_records
 from ktui.adapters.groups.view import NOTHING, GroupsView, Wanted
 from ktui.adapters.rates.sampling.offsets_line import OffsetsLinks
-from ktui.adapters.requests.offsets.wire import MOST_PARTITIONS
 
 LIST_S: Final = 10.0
 GROUPS_S: Final = 5.0

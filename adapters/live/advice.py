@@ -10,8 +10,8 @@ from ktui.adapters.common.errors import (
     AdvertisedNameFailed,
     ConnectFailed,
     ConnectStep,
-    NoAnswer,
-    Refused,
+    NoResponseError,
+    RequestError,
     WrongCluster,
     ZooKeeperFailed,
 )
@@ -120,9 +120,9 @@ def with_advice(error: AdapterError) -> str:
     if isinstance(error, ConnectFailed):
         is_advertised = isinstance(error, AdvertisedNameFailed)
         return f"{error}; try: {advice(error.step, error.reason, is_advertised=is_advertised)}"
-    if isinstance(error, Refused) and error.name == "MISMATCHED_ENDPOINT_TYPE":
+    if isinstance(error, RequestError) and error.name == "MISMATCHED_ENDPOINT_TYPE":
         return f"{error}; try: a broker's address with -b, a controller's with --bootstrap-controller"
-    helps = _by_words(str(error)) if isinstance(error, NoAnswer | WrongCluster) else None
+    helps = _by_words(str(error)) if isinstance(error, NoResponseError | WrongCluster) else None
     return f"{str(error).rstrip('.')}; try: {helps}" if helps else str(error)
 
 

@@ -6,22 +6,22 @@ from collections.abc import Awaitable, Callable
 from functools import partial
 from typing import TYPE_CHECKING
 
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.identity import ClusterIdentity
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.cluster_id import verified_pool
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import BadSettings, ConnectFailed, ConnectStep
-from ktui.adapters.connections.identity import ClusterIdentity
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.target import Target
-from ktui.adapters.requests.cluster_id import verified_pool
+from ktui.adapters.common.errors import ConfigError, ConnectFailed, ConnectStep
 
 if TYPE_CHECKING:
-    from ktui.adapters.connections.blocking.guard import Registrations
+    from ktui.adapters.client.connections.blocking.guard import Registrations
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 
 class BrokerLookup:
     """The connections to the brokers, and the way to find their addresses."""
 
-    def __init__(self, target: Target, pool: BrokerPool, zookeeper: ZooKeeperEntry | None) -> None:
+    def __init__(self, target: ConnectionConfig, pool: BrokerPool, zookeeper: ZooKeeperEntry | None) -> None:
         self.target = target
         self.pool = pool
         self.zookeeper = zookeeper
@@ -43,11 +43,11 @@ class BrokerLookup:
         await self.pool.close()
 
 
-def reach(target: Target, pool: BrokerPool | None = None) -> BrokerLookup:
-    """No network is touched; BadSettings for files and values that cannot be used."""
+def reach(target: ConnectionConfig, pool: BrokerPool | None = None) -> BrokerLookup:
+    """No network is touched; ConfigError for files and values that cannot be used."""
     pool = pool or verified_pool(target)
     if target.zookeeper is None and not target.bootstrap_servers:
-        raise BadSettings("no brokers given: controllers do not tell where the brokers are; add -b HOST:PORT")
+        raise ConfigError("no brokers given: controllers do not tell where the brokers are; add -b HOST:PORT")
     entry = None if target.zookeeper is None else ZooKeeperEntry(target, str(pool.security.protocol))
     if entry is not None:
         pool.guard.read_registrations = entry.registrations
@@ -57,7 +57,7 @@ def reach(target: Target, pool: BrokerPool | None = None) -> BrokerLookup:
 class ZooKeeperEntry:
     """What `--zookeeper` and its options say."""
 
-    def __init__(self, target: Target, protocol: str) -> None:
+    def __init__(self, target: ConnectionConfig, protocol: str) -> None:
         from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
         from ktui.adapters.zookeeper.connection.zk_config import zk_config_for
 

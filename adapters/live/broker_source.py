@@ -7,13 +7,13 @@ from collections.abc import Awaitable, Callable, Collection, Mapping
 from functools import cached_property
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import SourceName
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.source import Sink
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.target import Target
 from ktui.adapters.polling.advertised import AdvertisedPoller
 from ktui.adapters.polling.brokers import BrokersPoller
 from ktui.adapters.polling.certificates import CertificatesPoller
@@ -51,7 +51,7 @@ class PollSource:
 
     def __init__(
         self,
-        target: Target,
+        target: ConnectionConfig,
         pool: BrokerPool,
         controllers: BrokerPool,
         snapshot: Callable[[], ClusterSnapshot] = ClusterSnapshot,

@@ -11,27 +11,27 @@ from typing import Final
 
 from ktui.adapters.authentication.certificate_times import Lifetime
 from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.client.connections.identity import ClusterIdentity
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.reasons import first_request_failed
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.cluster_id import read_cluster_id
+from ktui.adapters.client.requests.describe_cluster import ClusterDescription, describe_cluster
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
+    AuthorizationError,
     ClusterMismatch,
     ConnectFailed,
     ConnectStep,
     LoginHeldBack,
-    NotPermitted,
 )
-from ktui.adapters.connections.connection import ConnectionOpener
-from ktui.adapters.connections.identity import ClusterIdentity
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.reasons import first_request_failed
-from ktui.adapters.connections.target import Target
 from ktui.adapters.polling.releases import mode_of, release_of
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.requests.api_versions import api_versions
-from ktui.adapters.requests.cluster_id import read_cluster_id
-from ktui.adapters.requests.describe_cluster import ClusterDescription, describe_cluster
 from ktui.frozen import frozen
 
 BOOTSTRAP: Final = "bootstrap"
@@ -106,8 +106,8 @@ class OwnCertificate:
 Finding = Reached | Rights | OwnCertificate
 
 
-async def check_up(target: Target, cluster_id: str | None = None) -> AsyncIterator[Finding]:
-    """Each bootstrap address, then what the cluster says, then each broker that it advertises. BadSettings.
+async def check_up(target: ConnectionConfig, cluster_id: str | None = None) -> AsyncIterator[Finding]:
+    """Each bootstrap address, then what the cluster says, then each broker that it advertises. ConfigError.
 
     Before all that the client's own certificate, if it has one. All addresses must lead to the expected cluster,
     else to `cluster_id` (from ZooKeeper), else to the cluster of the first bootstrap address that reports one.
@@ -154,7 +154,9 @@ def _compared(reached: Reached, identity: ClusterIdentity) -> Reached:
     return reached if mismatch is None else replace(reached, mismatch=mismatch)
 
 
-async def _foreign_controllers(target: Target, pool: BrokerPool, identity: ClusterIdentity) -> list[Reached]:
+async def _foreign_controllers(
+    target: ConnectionConfig, pool: BrokerPool, identity: ClusterIdentity
+) -> list[Reached]:
     """Return the controllers that the user named and that belong to another cluster."""
     if not target.bootstrap_controllers:
         return []
@@ -229,4 +231,4 @@ async def _described(pool: BrokerPool, timeout_s: float) -> ClusterDescription |
 
 
 def _why(error: AdapterError) -> str:
-    return f"permission: {error}" if isinstance(error, NotPermitted) else str(error)
+    return f"permission: {error}" if isinstance(error, AuthorizationError) else str(error)

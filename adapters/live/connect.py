@@ -10,12 +10,12 @@ from functools import cached_property, partial
 from typing import TYPE_CHECKING
 
 from ktui.adapters.changes.lock import Lock
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import Source
 from ktui.adapters.common.errors import ConnectStep, WrongCluster, ZooKeeperFailed
 from ktui.adapters.common.web_address import parse_web_addresses
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.broker_lookup import reach
 from ktui.adapters.live.broker_source import PollSource
@@ -40,7 +40,7 @@ if TYPE_CHECKING:
 class Cluster:
     """Connections and sources of one cluster, used from one event loop, and the picture that they make."""
 
-    target: Target
+    target: ConnectionConfig
     pool: BrokerPool
     controllers: BrokerPool
     poll: PollSource
@@ -230,7 +230,7 @@ def require_one_cluster(poll: PollSource, zookeeper: ZooKeeperSource | None) -> 
 
 
 def make_cluster(
-    target: Target,
+    target: ConnectionConfig,
     pictures: PictureMaker | None = None,
     *,
     with_log_dirs: bool = True,
@@ -240,7 +240,7 @@ def make_cluster(
     ahead: HeadStart | None = None,
     follows_replacement: bool = False,
 ) -> Cluster:
-    """No network is touched; BadSettings for files and values that cannot be used. The rest is as for `PollSource`.
+    """No network is touched; ConfigError for files and values that cannot be used. The rest is as for `PollSource`.
 
     `follows_replacement`: continue with another cluster that takes over the bootstrap address. Only for unattended
     callers that change nothing.

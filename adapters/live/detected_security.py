@@ -7,12 +7,12 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.authentication.security import Security, SecurityProtocol, TlsSettings
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.race import first_success
+from ktui.adapters.client.requests.sasl_handshake import enabled_mechanisms
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep, NotSupported
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.race import first_success
-from ktui.adapters.requests.sasl_handshake import offered_logins
 from ktui.adapters.routes.route import Route
 from ktui.frozen import frozen
 
@@ -47,7 +47,7 @@ def has_chroot(text: str) -> bool:
 async def find_entrance(
     text: str, tls: TlsSettings, via: Route | None = None, *, timeout_s: float
 ) -> DetectedSecurity:
-    """At addresses of brokers, or of ZooKeeper, with a chroot or without. BadSettings, ConnectFailed."""
+    """At addresses of brokers, or of ZooKeeper, with a chroot or without. ConfigError, ConnectFailed."""
     if has_chroot(text):
         return await _by_zookeeper(text, tls, via, timeout_s)
     brokers = parse_addresses(text, "address")
@@ -111,7 +111,7 @@ async def _at(
 async def _mechanisms(broker: Address, security: Security, timeout_s: float) -> tuple[str, ...]:
     pool = BrokerPool((broker,), security)
     try:
-        return await offered_logins(pool.link(broker, Lane.READ, timeout_s=timeout_s))
+        return await enabled_mechanisms(pool.link(broker, Lane.READ, timeout_s=timeout_s))
     except NotSupported:
         return ()
     finally:

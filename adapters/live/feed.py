@@ -14,9 +14,9 @@ from math import inf
 from typing import TypeVar
 
 from ktui.adapters.changes.lock import Lock
-from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.common.yield_to_screen import ScreenPriority, yielding_loop
-from ktui.adapters.connections.target import Target
 from ktui.adapters.groups.view import Wanted
 from ktui.adapters.live.connect import Cluster, make_cluster
 from ktui.adapters.live.picture import ClusterPicture, OnPicture, PictureMaker
@@ -29,8 +29,8 @@ T = TypeVar("T")
 class Feed:
     """One cluster, live. Made and used by the thread of the terminal; works on its own."""
 
-    def __init__(self, target: Target) -> None:
-        """BadSettings for files and values that cannot be used; nothing is connected yet."""
+    def __init__(self, target: ConnectionConfig) -> None:
+        """ConfigError for files and values that cannot be used; nothing is connected yet."""
         self.screen = ScreenPriority()
         pictures = PictureMaker(self._hand_on, screen=self.screen, is_beside=True)
         pictures.problems.unclean.keep_s = inf  # in the console, a person dismisses it
@@ -139,7 +139,7 @@ class Feed:
             self._waiting.append(lambda: _pass_result(self.submit(work), outcome))
             return outcome
         if loop is None or loop.is_closed():
-            outcome.set_exception(NoAnswer("the console is closing"))
+            outcome.set_exception(NoResponseError("the console is closing"))
             return outcome
 
         async def on_the_loop() -> T:

@@ -9,12 +9,12 @@ from contextlib import asynccontextmanager
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.model import INTERNAL_TOPIC, BrokerState, ClusterSnapshot, Fault, Mode
 from ktui.adapters.cluster.problems.brokers import mismatched
 from ktui.adapters.cluster.served import ServedTopics
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer, WrongCluster
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoResponseError, WrongCluster
 from ktui.adapters.live.connect import Cluster, make_cluster, require_one_cluster
 from ktui.adapters.live.picture import PictureMaker
 from ktui.adapters.polling.head_start import HeadStart
@@ -50,7 +50,7 @@ class OpenCluster:
         self._running = asyncio.create_task(cluster.run(with_connectors=with_connectors))
 
     @property
-    def target(self) -> Target:
+    def target(self) -> ConnectionConfig:
         return self._cluster.target
 
     @property
@@ -69,7 +69,7 @@ class OpenCluster:
         """The newest picture, once every question has been answered or refused.
 
         When time is up before, it is partial, and faults name what is missing. ConnectFailed when no broker (nor
-        ZooKeeper) can be reached, WrongCluster, NoAnswer when time is up and not even the brokers are known.
+        ZooKeeper) can be reached, WrongCluster, NoResponseError when time is up and not even the brokers are known.
         """
         is_late = False
         first_round = asyncio.create_task(self._cluster.poll.first_round())
@@ -82,7 +82,7 @@ class OpenCluster:
             self._pictures.flush()  # a question that hangs holds back what others brought
             self._raise_if_hopeless()
             if not self._pictures.snapshot().brokers_loaded:
-                silence = NoAnswer(f"no complete answer within {self.target.timeout_s:g} s")
+                silence = NoResponseError(f"no complete answer within {self.target.timeout_s:g} s")
                 raise self._cluster.poll.last_error() or silence from None
             is_late = True
         finally:
@@ -172,7 +172,7 @@ class OpenCluster:
         except TimeoutError:
             self._raise_if_hopeless()
             if not self._pictures.snapshot().brokers_loaded:
-                silence = NoAnswer(f"no answer within {self.target.timeout_s:g} s")
+                silence = NoResponseError(f"no answer within {self.target.timeout_s:g} s")
                 raise self._cluster.poll.last_error() or silence from None
         return self._pictures.snapshot()
 
@@ -232,16 +232,16 @@ class OpenCluster:
 
 
 def with_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:
-    """Raise NoAnswer if the topics were not read, so that the caller does not conclude that there are none."""
+    """Raise NoResponseError if the topics were not read, so that the caller does not conclude that there are none."""
     if snapshot.is_loaded:
         return snapshot
     reasons = [f": {fault.reason}" for fault in snapshot.faults if fault.what == TOPICS]
-    raise NoAnswer("the topics are not known" + "".join(reasons[:1]))
+    raise NoResponseError("the topics are not known" + "".join(reasons[:1]))
 
 
 @asynccontextmanager
 async def open_cluster(
-    target: Target,
+    target: ConnectionConfig,
     *,
     with_log_dirs: bool = False,
     with_settings: bool = False,

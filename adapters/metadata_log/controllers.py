@@ -8,12 +8,12 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Final
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.describe_quorum import describe_quorum
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.link import Lane
 from ktui.adapters.polling.configured import configured_controllers, voters_in
 from ktui.adapters.polling.poller import PollState
-from ktui.adapters.requests.describe_quorum import describe_quorum
 
 __all__ = ["AGAIN_S", "Controllers", "voters_in"]
 AGAIN_S: Final = 10.0

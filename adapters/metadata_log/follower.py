@@ -8,13 +8,20 @@ from collections import deque
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.metadata_log import (
+    FetchedLog,
+    SnapshotId,
+    SnapshotSlice,
+    fetch_log,
+    fetch_snapshot,
+)
 from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, Gap, SourceName, Stamp
 from ktui.adapters.cluster.model import Controller
 from ktui.adapters.cluster.source import Sink
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.common.garbage import MANY, WORTH_KEEPING, kept
 from ktui.adapters.common.steps import in_steps
-from ktui.adapters.connections.link import Link
 from ktui.adapters.metadata_log.decoding.batches import (
     SIZE_TOLD,
     Damaged,
@@ -27,13 +34,6 @@ from ktui.adapters.metadata_log.image import MetadataImage
 from ktui.adapters.metadata_log.leading import Leading
 from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.polling.poller import PollState
-from ktui.adapters.requests.metadata_log import (
-    FetchedLog,
-    SnapshotId,
-    SnapshotSlice,
-    fetch_log,
-    fetch_snapshot,
-)
 
 WAIT_S: Final = 1.0
 """An idle log grows twice a second; after this long without an answer we ask the leader for a sign of life."""
@@ -192,7 +192,7 @@ class LogFollower:
         try:
             tail.read(fetched.records)
         except Damaged as damage:
-            raise BadAnswer(f"metadata log: {damage}") from damage
+            raise ProtocolError(f"metadata log: {damage}") from damage
         return tail.committed(fetched.high_watermark)
 
     def _leader(self, stamp: Stamp) -> Sequence[ClusterEvent]:
@@ -259,7 +259,7 @@ class Tail:
 async def load_snapshot(
     fetch: FetchSlice, image: MetadataImage, on_received: Callable[[], None] = lambda: None
 ) -> int:
-    """Fill an image that is empty; returns the bytes read. Raises BadAnswer for a snapshot that is not whole.
+    """Fill an image that is empty; returns the bytes read. Raises ProtocolError for a snapshot that is not whole.
 
     `on_received` is called when all of it is there: the last of it is still to be decoded.
     """
@@ -269,7 +269,7 @@ async def load_snapshot(
         while True:
             part = await arriving
             if part.position != position or (not part.records and position < part.size):
-                raise BadAnswer("FetchSnapshot: the answer does not go on where it was asked to")
+                raise ProtocolError("FetchSnapshot: the answer does not go on where it was asked to")
             position += len(part.records)
             if position < part.size:
                 arriving = asyncio.ensure_future(fetch(position))
@@ -282,7 +282,7 @@ async def load_snapshot(
     finally:
         arriving.cancel()
     if pending or last is None or not last.is_control:
-        raise BadAnswer("FetchSnapshot: the snapshot has no end")
+        raise ProtocolError("FetchSnapshot: the snapshot has no end")
     return position
 
 
@@ -305,7 +305,7 @@ async def _load(
         try:
             batch, position = batch_at(data, position)
         except Damaged as damage:
-            raise BadAnswer(f"FetchSnapshot: {damage}") from damage
+            raise ProtocolError(f"FetchSnapshot: {damage}") from damage
         if batch is None:
             return bytes(data[position:]), last
         await in_steps(image.loading(batch))

@@ -5,13 +5,19 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Final, TypeVar
 
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.metadata_log import Leader, LeaderMoved, NotALog
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer, NobodyReached, Refused
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.connections.pool import BrokerPool
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConnectFailed,
+    NobodyReached,
+    NoResponseError,
+    RequestError,
+)
 from ktui.adapters.metadata_log.controllers import Controllers
-from ktui.adapters.protocol.error_codes import Code
-from ktui.adapters.requests.metadata_log import Leader, LeaderMoved, NotALog
 
 T = TypeVar("T")
 
@@ -34,7 +40,7 @@ class Leading:
     async def ask(self, question: Callable[[Link, int], Awaitable[T]], *, wait_s: float = 0.0) -> T:
         """Put a question (a link and the leader epoch go in) to the leader, looking for it where needed.
 
-        Raises the last error when a whole round found nobody: ConnectFailed, NoAnswer, NotPermitted, Refused.
+        Raises the last error if a whole round finds no leader: ConnectFailed, NoResponseError or RequestError.
         """
         waiting = [self.address] if self.address else []
         waiting += [each for each in await self._controllers.find() if each not in waiting]
@@ -53,11 +59,11 @@ class Leading:
             except LeaderMoved as moved:
                 failures.append(moved)
                 self._turn(moved.leader, address, waiting)
-            except (ConnectFailed, NoAnswer, NotALog) as failure:
+            except (ConnectFailed, NoResponseError, NotALog) as failure:
                 failures.append(failure)
                 self._leave(address)
-            except Refused as refusal:
-                if refusal.code != Code.INCONSISTENT_CLUSTER_ID:
+            except RequestError as refusal:
+                if refusal.code != ErrorCode.INCONSISTENT_CLUSTER_ID:
                     raise
                 failures.append(refusal)  # this address is another cluster's by now, the others may not be
                 self._leave(address)
@@ -101,7 +107,7 @@ class Leading:
 
 def _says_nothing_of_it(failure: AdapterError) -> bool:
     """Whether no controller of the cluster was reached."""
-    is_foreign = isinstance(failure, Refused) and failure.code == Code.INCONSISTENT_CLUSTER_ID
+    is_foreign = isinstance(failure, RequestError) and failure.code == ErrorCode.INCONSISTENT_CLUSTER_ID
     return is_foreign or isinstance(failure, ConnectFailed)
 
 
@@ -110,9 +116,9 @@ def _worst(failures: list[AdapterError]) -> AdapterError:
     reached = [failure for failure in failures if not isinstance(failure, ConnectFailed)]
     unreached = [failure for failure in failures if isinstance(failure, ConnectFailed)]
     if any(isinstance(failure, LeaderMoved) for failure in reached):
-        return NoAnswer(NO_LEADER)
+        return NoResponseError(NO_LEADER)
     if reached:
         return reached[-1]
     if len(unreached) == 1:
         return unreached[0]
-    return NobodyReached(unreached) if unreached else NoAnswer("no controller is known")
+    return NobodyReached(unreached) if unreached else NoResponseError("no controller is known")

@@ -10,10 +10,11 @@ from collections.abc import Collection, Sequence
 from contextlib import suppress
 from typing import Final
 
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp, TopicsReplaced
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.source import Sink
-from ktui.adapters.common.errors import AdapterError, NotPermitted, NotSupported, Refused
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupported, RequestError
 from ktui.adapters.common.garbage import keep_what_is_loaded
 from ktui.adapters.metadata_log.controllers import Controllers
 from ktui.adapters.metadata_log.follower import LogFollower
@@ -21,7 +22,6 @@ from ktui.adapters.metadata_log.leading import Leading
 from ktui.adapters.metadata_log.state import ClusterState
 from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.polling.poller import PollState
-from ktui.adapters.protocol.error_codes import Code
 
 log = logging.getLogger(__name__)
 
@@ -67,7 +67,7 @@ class MetadataLogSource:
             except _Unreadable as error:
                 self._give_up(str(error))
                 await self._rest_until_others_are_written()
-            except (NotPermitted, NotSupported) as error:
+            except (AuthorizationError, NotSupported) as error:
                 self._give_up(str(error))
                 await self._rest(REFUSED_PAUSE_S)
             except AdapterError as error:
@@ -130,7 +130,7 @@ class MetadataLogSource:
 
     def _note_failure(self, error: AdapterError) -> None:
         log.info("metadata log: %s", error)
-        if isinstance(error, Refused) and error.code == Code.INCONSISTENT_CLUSTER_ID:
+        if isinstance(error, RequestError) and error.code == ErrorCode.INCONSISTENT_CLUSTER_ID:
             self._follower.must_load = True
             self._give_up("these controllers belong to another cluster")
             return

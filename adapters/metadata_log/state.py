@@ -7,6 +7,12 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Final, assert_never
 
+from ktui.adapters.client.protocol.topic_settings import (
+    BROKER_NAMES,
+    TOPIC_NAMES,
+    broker_settings,
+    topic_settings,
+)
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topics import UNKNOWN_SETTINGS, TopicSettings
 from ktui.adapters.metadata_log.decoding.batch_decoder import NO_TYPE
@@ -36,7 +42,6 @@ from ktui.adapters.metadata_log.decoding.records import (
 from ktui.adapters.metadata_log.journal import ConfigResource, Journal
 from ktui.adapters.metadata_log.members import Members
 from ktui.adapters.metadata_log.topics_image import TopicsImage
-from ktui.adapters.protocol.topic_settings import BROKER_NAMES, TOPIC_NAMES, broker_settings, topic_settings
 
 _MIGRATING: Final = (1, 2)
 _NEEDED: Final = frozenset(

@@ -14,7 +14,7 @@ from typing import Any, Final
 from urllib.parse import quote, unquote
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.metrics.packed import Packed, as_gzip, pack
 from ktui.adapters.metrics.text import CONTENT_TYPE, PackedPage, answer
 
@@ -31,7 +31,7 @@ Pages = Mapping[str, Callable[[], PackedPage]]
 
 
 class MetricsServer(socketserver.ThreadingTCPServer):
-    """Listens as soon as it is created; an empty host means every IPv4 and IPv6 address. Raises BadSettings."""
+    """Listens as soon as it is created; an empty host means every IPv4 and IPv6 address. Raises ConfigError."""
 
     allow_reuse_address = True
     daemon_threads = True
@@ -48,7 +48,7 @@ class MetricsServer(socketserver.ThreadingTCPServer):
             super().__init__((host, address.port), _Handler)
         except (OSError, TypeError) as error:
             reason = (getattr(error, "strerror", None) or str(error)).lower()
-            raise BadSettings(
+            raise ConfigError(
                 f"nothing can listen at {address}: {reason}; --listen names another place"
             ) from None
 

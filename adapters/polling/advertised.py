@@ -12,9 +12,9 @@ from contextlib import suppress
 from functools import partial
 from typing import Final
 
+from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.cluster.model import UNREACHABLE_LISTENERS
 from ktui.adapters.common.errors import AdapterError, ClusterMismatch, ConnectFailed
-from ktui.adapters.connections.race import first_success
 from ktui.adapters.polling.mode_and_log_dirs import ModePoller
 from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
 

@@ -10,19 +10,25 @@ from functools import partial
 from typing import Final
 
 from ktui import old_names_of
-from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified
-from ktui.adapters.cluster.model import OTHER_CLUSTER, Broker, BrokerState, Mode
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ClusterMismatch, ConnectFailed, NoAnswer, WrongCluster
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.connections.race import first_success
-from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
-from ktui.adapters.requests.api_versions import api_versions
-from ktui.adapters.requests.describe_cluster import (
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.race import first_success
+from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.describe_cluster import (
     ClusterDescription,
     DescribedBroker,
     describe_cluster,
 )
+from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified
+from ktui.adapters.cluster.model import OTHER_CLUSTER, Broker, BrokerState, Mode
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ClusterMismatch,
+    ConnectFailed,
+    NoResponseError,
+    WrongCluster,
+)
+from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
 
 PERIOD_S: Final = 1.0
 FOREIGN: Final = OTHER_CLUSTER[1]
@@ -59,7 +65,7 @@ class BrokersPoller(Poller):
     def on_failure(self, error: AdapterError) -> None:
         self.last_error = error
         is_foreign = isinstance(error, WrongCluster)
-        blocks = is_foreign or isinstance(error, ConnectFailed | NoAnswer)
+        blocks = is_foreign or isinstance(error, ConnectFailed | NoResponseError)
         where = FOREIGN if is_foreign else self.where
         self.state.failed(self.what, where, str(error), blocks=blocks)
         self.state.forget(self.what, (where,))
@@ -146,7 +152,7 @@ class BrokersPoller(Poller):
     async def _describe(self, link: Link) -> ClusterDescription:
         answer = await describe_cluster(link)
         if not answer.brokers and self.state.mode is not Mode.KRAFT:
-            raise NoAnswer("the broker that was asked is only starting")  # KAFKA-7924
+            raise NoResponseError("the broker that was asked is only starting")  # KAFKA-7924
         return answer
 
     def _check(self, cluster_id: str | None) -> None:

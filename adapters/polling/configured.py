@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.common.addresses import Address, parse_addresses
-from ktui.adapters.common.errors import AdapterError, BadSettings, NoAnswer
-from ktui.adapters.connections.link import Lane
+from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError
 from ktui.adapters.polling.poller import QUICK_S, PollState
-from ktui.adapters.requests.broker_configs import describe_broker_configs
 
 _VOTERS: Final = "controller.quorum.voters"
 _BOOTSTRAP: Final = "controller.quorum.bootstrap.servers"
@@ -26,7 +26,7 @@ class Configured(NamedTuple):
 
 async def configured_controllers(state: PollState) -> Configured:
     """Raises why no broker tells of any."""
-    error: AdapterError = NoAnswer("no broker tells where the controllers are")
+    error: AdapterError = NoResponseError("no broker tells where the controllers are")
     for broker in _brokers(state):
         link = state.pool.link(broker, Lane.BULK, timeout_s=QUICK_S)
         try:
@@ -59,5 +59,5 @@ def voters_in(text: str) -> dict[int, Address]:
 def _addresses_in(text: str) -> tuple[Address, ...]:
     try:
         return parse_addresses(text, _BOOTSTRAP) if text.strip() else ()
-    except BadSettings:
+    except ConfigError:
         return ()

@@ -14,25 +14,25 @@ from math import inf
 from typing import Final
 
 from ktui import old_names_of
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.describe_cluster import cluster_of_controller
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, in_steps
+from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
 from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, QuorumObserved
 from ktui.adapters.cluster.model import Controller, Mode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
+    AuthorizationError,
     ClusterMismatch,
     ConnectFailed,
-    NotPermitted,
     NotSupported,
-    Refused,
+    RequestError,
 )
-from ktui.adapters.connections.link import Lane
 from ktui.adapters.polling.configured import configured_controllers
 from ktui.adapters.polling.mismatches import RECHECK_PERIOD_S
 from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
-from ktui.adapters.requests.describe_cluster import cluster_of_controller
-from ktui.adapters.requests.describe_quorum import QuorumAnswer, describe_quorum
-from ktui.adapters.requests.metadata.decoder import MetadataDecoder, in_steps
-from ktui.adapters.requests.metadata.request import RawMetadata, fetch_metadata
 
 PERIOD_S: Final = 1.0
 SEARCH_PERIOD_S: Final = 0.25
@@ -49,7 +49,7 @@ LOOK_UP_AGAIN_S: Final = 10.0
 WITNESSES: Final = 3
 """Brokers that are asked at once."""
 
-_FINAL: Final = (NotPermitted, NotSupported)
+_FINAL: Final = (AuthorizationError, NotSupported)
 """Refusals that asking again does not change."""
 _ADDRESS_FAULT: Final = "controller address"
 NO_LEADER: Final = "no quorum leader"
@@ -67,7 +67,7 @@ class ControllerPoller(Poller):
     is_vital = True
 
     def __init__(
-        self, state: PollState, on_quorum: Callable[[QuorumAnswer | None], None] = lambda answer: None
+        self, state: PollState, on_quorum: Callable[[QuorumResponse | None], None] = lambda answer: None
     ) -> None:
         """`on_quorum` is called with every answer of a leader, and with None while there is none."""
         super().__init__(state)
@@ -80,7 +80,7 @@ class ControllerPoller(Poller):
         """When the cluster id of each named controller is due to be checked again."""
         self.foreign: dict[Address, str] = {}
         """Controllers that the user named and that are another cluster's, with a sentence."""
-        self._last: QuorumAnswer | None = None
+        self._last: QuorumResponse | None = None
         self._last_of: str | None = None
         """The cluster that the last answer was of, as far as brokers had told."""
         self._last_metadata: RawMetadata | None = None
@@ -88,7 +88,7 @@ class ControllerPoller(Poller):
         """Set once it was told who it is, or why nobody knows."""
         self._favourite: ControllerNode | None = None
         self._answered_at = time.monotonic()
-        self._pending: dict[ControllerNode, asyncio.Task[QuorumAnswer]] = {}
+        self._pending: dict[ControllerNode, asyncio.Task[QuorumResponse]] = {}
         self._refusals: dict[ControllerNode, AdapterError] = {}
         self._rounds = 0
         self._direct_tried_at: dict[Address, float] = {}
@@ -235,13 +235,13 @@ class ControllerPoller(Poller):
         self._rounds += 1
         return [*dict.fromkeys(controllers), *(up[shift:] + up[:shift])[:WITNESSES]]
 
-    async def _describe(self, node: ControllerNode) -> QuorumAnswer:
+    async def _describe(self, node: ControllerNode) -> QuorumResponse:
         if isinstance(node, Address):
             return await self._describe_directly(node)
         timeout_s = QUICK_S if node == self._favourite else FORWARDED_S
         return await describe_quorum(self.state.pool.link(node, Lane.FORWARD, timeout_s=timeout_s))
 
-    async def _describe_directly(self, address: Address) -> QuorumAnswer:
+    async def _describe_directly(self, address: Address) -> QuorumResponse:
         """Report a controller address that leads to another cluster. Brokers forward the request instead."""
         link = self.state.controllers.link(address, Lane.READ, timeout_s=DIRECT_S, is_urgent=True)
         try:
@@ -255,10 +255,10 @@ class ControllerPoller(Poller):
         self.state.works(_ADDRESS_FAULT, str(address))
         return answer
 
-    def _take(self, answer: QuorumAnswer, node: ControllerNode) -> None:
+    def _take(self, answer: QuorumResponse, node: ControllerNode) -> None:
         last = self._last if self._last_of == self.state.cluster_id else None
         if last is not None and answer.quorum.leader_epoch < last.quorum.leader_epoch:
-            raise Refused(74, "FENCED_LEADER_EPOCH", "told of a leader of the past")
+            raise RequestError(74, "FENCED_LEADER_EPOCH", "told of a leader of the past")
         self._last, self._last_of, self._favourite = answer, self.state.cluster_id, node
         self.state.has_no_quorum = False
         self._on_quorum(answer)
@@ -283,7 +283,7 @@ class ControllerPoller(Poller):
         else:
             self._tell(*events)
 
-    def _prefer_direct(self, answer: QuorumAnswer) -> None:
+    def _prefer_direct(self, answer: QuorumResponse) -> None:
         """Ask the leader itself from now on, if it can be reached: no broker has to forward."""
         endpoint = self._endpoints.get(answer.quorum.leader_id)
         if endpoint is None or endpoint == self._favourite:
@@ -294,7 +294,7 @@ class ControllerPoller(Poller):
             task = self._pending[endpoint] = asyncio.create_task(self._describe(endpoint))
             task.add_done_callback(lambda done: self._adopt(endpoint, done))
 
-    def _adopt(self, endpoint: Address, task: asyncio.Task[QuorumAnswer]) -> None:
+    def _adopt(self, endpoint: Address, task: asyncio.Task[QuorumResponse]) -> None:
         if self._pending.get(endpoint) is task:
             del self._pending[endpoint]
         if task.cancelled():
@@ -326,7 +326,7 @@ class ControllerPoller(Poller):
         refusals = list(self._refusals.values())
         denied = next((r for r in refusals if isinstance(r, _FINAL)), None)
         if denied is not None:
-            return "needs Describe on Cluster" if isinstance(denied, NotPermitted) else str(denied)
+            return "needs Describe on Cluster" if isinstance(denied, AuthorizationError) else str(denied)
         reached = [r for r in refusals if not isinstance(r, ConnectFailed)]
         if reached or self._pending:
             return NO_LEADER

@@ -5,10 +5,10 @@ from __future__ import annotations
 from typing import Final
 
 from ktui import old_names_of
-from ktui.adapters.common.errors import AdapterError, NoAnswer, NotPermitted
-from ktui.adapters.connections.link import Lane
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.broker_defaults import describe_broker_defaults
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
 from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
-from ktui.adapters.requests.broker_defaults import describe_broker_defaults
 
 PERIOD_S: Final = 600.0
 SEARCH_PERIOD_S: Final = 1.0
@@ -26,7 +26,7 @@ class DefaultsPoller(Poller):
         self._are_told = False
 
     def on_failure(self, error: AdapterError) -> None:
-        self._are_told = isinstance(error, NotPermitted)
+        self._are_told = isinstance(error, AuthorizationError)
         super().on_failure(error)
 
     def period_s(self) -> float:
@@ -34,7 +34,7 @@ class DefaultsPoller(Poller):
 
     async def ask(self) -> None:
         await self.state.is_oriented.wait()
-        error: AdapterError = NoAnswer("no broker is up")
+        error: AdapterError = NoResponseError("no broker is up")
         for broker in self.state.nearest_first(self.state.up)[:ASKED]:
             link = self.state.pool.link(broker, Lane.BULK, timeout_s=QUICK_S)
             try:

@@ -5,11 +5,11 @@ from __future__ import annotations
 import asyncio
 from typing import Final
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.cluster.events import LogDirsObserved
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.link import Lane
 from ktui.adapters.polling.poller import QUICK_S, Poller
-from ktui.adapters.requests.log_dirs import describe_log_dirs
 
 PERIOD_S: Final = 30.0
 

@@ -11,6 +11,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.requests.describe_cluster import controllers_by_id
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse
+from ktui.adapters.client.requests.metadata_log import known_leader
 from ktui.adapters.cluster.events import ControllersAsked
 from ktui.adapters.cluster.model import AskedController, Quorum
 from ktui.adapters.cluster.problems.quorum_lag import is_caught_up
@@ -20,15 +24,11 @@ from ktui.adapters.common.errors import (
     ClusterMismatch,
     ConnectFailed,
     ConnectStep,
-    NoAnswer,
+    NoResponseError,
     WayFailed,
 )
-from ktui.adapters.connections.link import Lane, Link
 from ktui.adapters.polling.configured import configured_controllers
 from ktui.adapters.polling.poller import Poller, PollState
-from ktui.adapters.requests.describe_cluster import controllers_by_id
-from ktui.adapters.requests.describe_quorum import QuorumAnswer
-from ktui.adapters.requests.metadata_log import known_leader
 
 PERIOD_S: Final = 1.0
 ANSWER_S: Final = 1.0
@@ -61,7 +61,7 @@ class EachControllerPoller(Poller):
     def period_s(self) -> float:
         return PERIOD_S
 
-    def learn(self, answer: QuorumAnswer | None) -> None:
+    def learn(self, answer: QuorumResponse | None) -> None:
         """What the leader says of all; None: there is no leader."""
         was_troubled, self._has_leader = self.is_troubled, answer is not None
         self.is_troubled = answer is None or _lacks_somebody(answer.quorum)
@@ -72,7 +72,7 @@ class EachControllerPoller(Poller):
         if self.is_troubled is not was_troubled:
             self.hurry()
 
-    def _take(self, answer: QuorumAnswer) -> None:
+    def _take(self, answer: QuorumResponse) -> None:
         now, quorum = time.time(), answer.quorum
         told = {voter.id: _address(answer, voter.id) for voter in quorum.voters}
         self._voters = {voter: address or self._voters.get(voter) for voter, address in told.items()}
@@ -164,19 +164,19 @@ def is_there(error: AdapterError) -> bool | None:
         return None
     if isinstance(error, ConnectFailed):
         return error.step is not ConnectStep.CONNECT and not error.is_silent
-    return not isinstance(error, NoAnswer)
+    return not isinstance(error, NoResponseError)
 
 
 def why(error: AdapterError) -> str:
     """Without the address, which is told beside it."""
     if isinstance(error, ConnectFailed):
         return SILENT if error.is_silent else error.reason
-    return SILENT if isinstance(error, NoAnswer) else str(error)
+    return SILENT if isinstance(error, NoResponseError) else str(error)
 
 
 def _lacks_somebody(quorum: Quorum) -> bool:
     return any(voter.id != quorum.leader_id and not is_caught_up(voter) for voter in quorum.voters)
 
 
-def _address(answer: QuorumAnswer, controller: int) -> Address | None:
+def _address(answer: QuorumResponse, controller: int) -> Address | None:
     return next(iter(answer.listeners.get(controller, {}).values()), None)

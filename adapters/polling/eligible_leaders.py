@@ -11,6 +11,8 @@ from collections.abc import Callable, Mapping
 from math import inf
 from typing import Final
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.topic_partitions import PAGE, describe_partitions_of
 from ktui.adapters.cluster.elections import CandidatesByTopic, LeaderCandidates
 from ktui.adapters.cluster.events import EligibleLeadersObserved
 from ktui.adapters.cluster.health import PartitionClass
@@ -18,9 +20,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.errors import NotSupported
-from ktui.adapters.connections.link import Lane
 from ktui.adapters.polling.poller import Poller, PollState
-from ktui.adapters.requests.topic_partitions import PAGE, describe_partitions_of
 
 PERIOD_S: Final = 1.0
 REFRESH_S: Final = 5.0

@@ -9,11 +9,11 @@ import asyncio
 from dataclasses import dataclass
 from typing import Final
 
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.target import Target
-from ktui.adapters.requests.cluster_id import verified_pool
-from ktui.adapters.requests.metadata.request import RawMetadata, fetch_metadata
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.cluster_id import verified_pool
+from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
 
 PATIENCE_S: Final = 0.1
 """Who takes longer to connect is waited for by those who need the answer."""
@@ -29,8 +29,8 @@ class HeadStart:
     topics: asyncio.Task[RawMetadata]
 
 
-async def head_start(target: Target) -> HeadStart | None:
-    """Ask; None where another source tells of the topics. BadSettings for files that cannot be used."""
+async def head_start(target: ConnectionConfig) -> HeadStart | None:
+    """Ask; None where another source tells of the topics. ConfigError for files that cannot be used."""
     if target.live_log or not target.bootstrap_servers:
         return None
     pool = verified_pool(target)

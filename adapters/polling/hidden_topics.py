@@ -12,12 +12,12 @@ from math import inf
 from time import monotonic
 from typing import Final
 
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.metadata.missing import MissingNames, missing_names
 from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD
-from ktui.adapters.common.errors import AdapterError, NotPermitted, NotSupported
-from ktui.adapters.connections.link import Lane, Link
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupported
 from ktui.adapters.polling.poller import QUICK_S, PollState
-from ktui.adapters.requests.log_dirs import describe_log_dirs
-from ktui.adapters.requests.metadata.missing import MissingNames, missing_names
 
 LOOK_S: Final = 10.0
 SMALL_BYTES: Final = 100_000
@@ -93,7 +93,7 @@ class HiddenTopics:
             if is_large and self.counts_at_any_size:
                 await self._note_disks()
             await self._find(told, may_ask=may_ask)
-        except NotPermitted:
+        except AuthorizationError:
             self._tell(is_any, None)
         except AdapterError:
             return  # who answers nothing now is told elsewhere
@@ -129,7 +129,7 @@ class HiddenTopics:
         self.names.update((await self.sort_out(untold - self.names)).hidden)
 
     async def _note_disks(self) -> None:
-        """Ask the brokers that have not told theirs yet. NotPermitted."""
+        """Ask the brokers that have not told theirs yet. AuthorizationError."""
         unknown = [broker for broker in self._state.up if broker not in self._state.on_disk]
         answers = await asyncio.gather(*(self._ask_disks(broker, LARGE_DISKS_S) for broker in unknown))
         self._state.on_disk |= {
@@ -137,7 +137,7 @@ class HiddenTopics:
         }
 
     async def _names_on_disk(self, *, may_ask: bool) -> list[Collection[str]]:
-        """By broker, of those that told it to somebody else before, or tell it now. NotPermitted."""
+        """By broker, of those that told it to somebody else before, or tell it now. AuthorizationError."""
         up, known = self._state.up, self._state.on_disk
         if may_ask:
             unknown = [broker for broker in up if broker not in known]
@@ -149,7 +149,7 @@ class HiddenTopics:
         link = self._state.pool.link(broker, Lane.BULK, timeout_s=timeout_s)
         try:
             return (await describe_log_dirs(link)).replica_bytes.keys()
-        except NotPermitted:
+        except AuthorizationError:
             raise
         except AdapterError as error:
             self._failures[broker] = error

@@ -7,11 +7,11 @@ from math import inf
 from time import monotonic
 from typing import Final
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.internal_topics import REPLICATION_SETTINGS, uncreatable_topics
 from ktui.adapters.cluster.model import INTERNAL_TOPIC, VERSIONS, ClusterSnapshot
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer
-from ktui.adapters.connections.link import Lane
+from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoResponseError
 from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
-from ktui.adapters.requests.internal_topics import REPLICATION_SETTINGS, uncreatable_topics
 
 PERIOD_S: Final = 2.0
 RECHECK_S: Final = 600.0
@@ -52,7 +52,7 @@ class InternalTopicsPoller(Poller):
         self._checked = missing, up, count
         try:
             reasons = await self._reasons(missing, count) if missing else {}
-        except (ConnectFailed, NoAnswer):
+        except (ConnectFailed, NoResponseError):
             self._due_at = monotonic() + RECHECK_FAULT_S
             return
         except AdapterError:

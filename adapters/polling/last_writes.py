@@ -8,12 +8,12 @@ from itertools import islice
 from operator import attrgetter
 from typing import Final, Protocol
 
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.requests.last_write import last_writes_ms
 from ktui.adapters.cluster.partitions import led_by
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, NotSupported
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.requests.last_write import last_writes_ms
 
 MOST: Final = 2_000
 """How many partitions we ask for at once: a leader reads a segment of each."""

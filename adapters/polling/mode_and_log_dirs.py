@@ -10,16 +10,16 @@ from math import inf
 from time import monotonic
 from typing import Final
 
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.response_times import timed
+from ktui.adapters.client.requests.api_versions import ApiVersions, api_versions
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.reassignments import list_reassignments
 from ktui.adapters.cluster.events import ClusterIdentified, LogDirsObserved, MovingChanged, VersionsInferred
 from ktui.adapters.cluster.model import REASSIGNMENTS, VERSIONS, ClusterSnapshot, Mode
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer, NotPermitted
-from ktui.adapters.connections.answer_times import timed
-from ktui.adapters.connections.link import Lane, Link
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConnectFailed, NoResponseError
 from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
 from ktui.adapters.polling.releases import metadata_version_text, mode_of, release_of
-from ktui.adapters.requests.api_versions import ApiVersions, api_versions
-from ktui.adapters.requests.log_dirs import describe_log_dirs
-from ktui.adapters.requests.reassignments import list_reassignments
 
 MOVING_PERIOD_S: Final = 5.0
 KIND_PERIOD_S: Final = 30.0
@@ -79,7 +79,7 @@ class MovesPoller(Poller):
             return self.state.any_broker(Lane.FORWARD)
         await self.state.is_controller_told.wait()
         if self.state.controller_id is None:
-            raise NoAnswer("no controller to ask")
+            raise NoResponseError("no controller to ask")
         return self.state.pool.link(self.state.controller_id, Lane.FORWARD, timeout_s=QUICK_S)
 
 
@@ -127,7 +127,9 @@ class EachBrokerPoller(Poller):
                 await self.ask_one(broker)
             except AdapterError as error:
                 note = (
-                    self._silent.add if isinstance(error, ConnectFailed | NoAnswer) else self._silent.discard
+                    self._silent.add
+                    if isinstance(error, ConnectFailed | NoResponseError)
+                    else self._silent.discard
                 )
                 note(broker)
                 self.state.failed(self.what, where, str(error))
@@ -250,7 +252,7 @@ class LogDirsPoller(EachBrokerPoller):
                 answer = await describe_log_dirs(
                     self.state.pool.link(broker, Lane.BULK, timeout_s=LOG_DIRS_S)
                 )
-        except NotPermitted:
+        except AuthorizationError:
             self.state.may_see_disks = False
             raise
         self.state.may_see_disks = True

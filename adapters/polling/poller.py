@@ -12,14 +12,14 @@ from math import ceil
 from time import monotonic
 from typing import Final
 
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.lane import LaneTraffic
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp
 from ktui.adapters.cluster.model import Broker, BrokerState, Mode
 from ktui.adapters.cluster.source import Sink
-from ktui.adapters.common.errors import AdapterError, NoAnswer
-from ktui.adapters.connections.lane import LaneTraffic
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.polling.log_coverage import LogStanding
 
 log = logging.getLogger(__name__)
@@ -41,7 +41,7 @@ SAVED_S: Final = 5.0
 class PollState:
     """What the questions of one source share: connections, what is known so far, and where answers go."""
 
-    target: Target
+    target: ConnectionConfig
     pool: BrokerPool
     controllers: BrokerPool
     """Connections to controllers, which may need other credentials."""
@@ -215,7 +215,7 @@ class Poller(ABC):
             try:
                 await self.ask()
             except AdapterError as error:
-                if isinstance(error, NoAnswer) and not has_failed:
+                if isinstance(error, NoResponseError) and not has_failed:
                     has_failed = True
                     continue
                 self.on_failure(error)

@@ -9,10 +9,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.requests.api_versions import ApiVersions
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.link import VersionRange
-from ktui.adapters.requests.api_versions import ApiVersions
 
 METADATA_VERSION: Final = "metadata.version"
 _VOTE: Final = 52
@@ -68,7 +68,7 @@ _CONTROLLER_MARKS: Final = (
 _UNMARKED: Final[Mapping[str, str]] = {"3.3": "3.3-3.4"}
 """KRaft brokers of these releases answer alike."""
 _UNMARKED_CONTROLLERS: Final[Mapping[str, str]] = {"3.7": "3.7-3.8"}
-_ZOOKEEPER_3_4: Final = Mark("3.4", Api.LEADER_AND_ISR, 7)
+_ZOOKEEPER_3_4: Final = Mark("3.4", ApiKey.LEADER_AND_ISR, 7)
 _NEWEST: Final[Mapping[int, int]] = {
     0: 13,
     1: 18,
@@ -90,7 +90,7 @@ def release_of(ranges: Mapping[int, VersionRange]) -> str | None:
     """ "4.4", "3.3-3.4" where two cannot be told apart, "before 2.4", "newer than 4.4"; None without any range."""
     if not ranges:
         return None
-    is_controller = _VOTE in ranges and Api.METADATA not in ranges
+    is_controller = _VOTE in ranges and ApiKey.METADATA not in ranges
     marks = _CONTROLLER_MARKS if is_controller else _BROKER_MARKS
     if _is_newer(ranges):
         return f"newer than {marks[-1].release}"
@@ -99,7 +99,7 @@ def release_of(ranges: Mapping[int, VersionRange]) -> str | None:
         return f"before {marks[0].release}"
     if is_controller:
         return _UNMARKED_CONTROLLERS.get(release, release)
-    if release == "3.3" and Api.LEADER_AND_ISR in ranges:
+    if release == "3.3" and ApiKey.LEADER_AND_ISR in ranges:
         return _ZOOKEEPER_3_4.release if _is_met(_ZOOKEEPER_3_4, ranges) else release
     return _UNMARKED.get(release, release)
 
@@ -140,8 +140,8 @@ def metadata_version_text(level: int) -> str:
 
 def mode_of(versions: ApiVersions) -> Mode:
     """What kind of cluster one node thinks it is in. While migrating, brokers of both kinds are there at once."""
-    if Api.LEADER_AND_ISR in versions.ranges or Api.UPDATE_METADATA in versions.ranges:
+    if ApiKey.LEADER_AND_ISR in versions.ranges or ApiKey.UPDATE_METADATA in versions.ranges:
         return Mode.ZOOKEEPER
-    if Api.DESCRIBE_QUORUM in versions.ranges or METADATA_VERSION in versions.finalized_features:
+    if ApiKey.DESCRIBE_QUORUM in versions.ranges or METADATA_VERSION in versions.finalized_features:
         return Mode.KRAFT
     return Mode.UNKNOWN

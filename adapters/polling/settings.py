@@ -14,16 +14,16 @@ from math import ceil
 from typing import Final
 
 from ktui import old_names_of
+from ktui.adapters.client.connections.blocking.classify import is_zookeeper_broker
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.cluster.events import SettingsChanged
 from ktui.adapters.cluster.min_isr import any_strict
 from ktui.adapters.cluster.model import MIN_ISR, NOT_REPORTED, Mode
-from ktui.adapters.common.errors import AdapterError, NotPermitted, Refused, RequestWithheld
-from ktui.adapters.connections.blocking.classify import is_zookeeper_broker
-from ktui.adapters.connections.link import Lane, Link
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError, RequestWithheld
 from ktui.adapters.polling.poller import Poller, PollState
-from ktui.adapters.protocol.error_code_list import Code
-from ktui.adapters.protocol.topic_settings import TOPIC_NAMES
-from ktui.adapters.requests.topic_settings import fetch_topic_settings
 
 PERIOD_S: Final = 1.0
 AGAIN_S: Final = 600.0
@@ -40,7 +40,7 @@ BRIEF_LANES: Final = (Lane.BULK, Lane.WHOLE)
 AT_ONCE: Final = 3
 """Questions under way: a broker begins with the next one while we take in what it said."""
 ANSWER_S: Final = 10.0
-_NOT_REPORTED: Final = Refused(0, "NOT_REPORTED", NOT_REPORTED)
+_NOT_REPORTED: Final = RequestError(0, "NOT_REPORTED", NOT_REPORTED)
 
 
 class SettingsPoller(Poller):
@@ -65,7 +65,7 @@ class SettingsPoller(Poller):
         """Whether a request of this round was withheld. The remaining batches then wait for the next round."""
         self._not_heard_of: dict[str, None] = {}
         """Topics that are so new that the broker that was asked did not know them: they are due in the next round."""
-        self._refused: dict[str, Refused] = {}
+        self._refused: dict[str, RequestError] = {}
         self._asked: set[str] = set()
         """Topics of questions that are under way, without those that were deleted or made anew meanwhile."""
         self._urgent: frozenset[str] = frozenset()
@@ -186,7 +186,7 @@ class SettingsPoller(Poller):
             self._refused.pop(name, None)
         self._known.update(dict.fromkeys(asked))
         for name in asked.intersection(refusals):
-            if refusals[name].code == Code.UNKNOWN_TOPIC_OR_PARTITION:
+            if refusals[name].code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
                 self._not_heard_of[name] = None
             else:
                 self._refused[name] = refusals[name]
@@ -228,7 +228,7 @@ class SettingsPoller(Poller):
         if not self._refused:
             self.state.works(self.what, "topics")
             return
-        denied = [refusal for refusal in self._refused.values() if isinstance(refusal, NotPermitted)]
+        denied = [refusal for refusal in self._refused.values() if isinstance(refusal, AuthorizationError)]
         reason = str(next(iter(denied or self._refused.values())))
         self.state.failed(self.what, "topics", f"{len(self._refused)} or more topics: {reason}")
 

@@ -9,13 +9,13 @@ import asyncio
 from collections.abc import Callable, Collection, Sequence
 from typing import Final
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.client.requests.topic_configs import BATCH, describe_topic_configs
 from ktui.adapters.cluster.model import THROTTLE
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer, Refused
-from ktui.adapters.connections.link import Lane
+from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoResponseError, RequestError
 from ktui.adapters.polling.poller import Poller, PollState
-from ktui.adapters.requests.broker_configs import describe_broker_configs
-from ktui.adapters.requests.config_values import ConfigSource
-from ktui.adapters.requests.topic_configs import BATCH, describe_topic_configs
 
 PERIOD_S: Final = 60.0
 SOON_AGAIN_S: Final = 5.0
@@ -72,7 +72,7 @@ class ThrottlesPoller(Poller):
         link = self.state.pool.link(broker, Lane.BULK, timeout_s=ANSWER_S)
         try:
             told = await describe_broker_configs(link, broker, keys=tuple(RATES))
-        except (ConnectFailed, NoAnswer):
+        except (ConnectFailed, NoResponseError):
             return None
         except AdapterError:
             return frozenset()
@@ -87,7 +87,7 @@ class ThrottlesPoller(Poller):
         names, link = sorted(self._names()), self.state.any_broker(Lane.BULK, timeout_s=ANSWER_S)
         for start in range(0, len(names), BATCH):
             told = await describe_topic_configs(link, names[start : start + BATCH], lists)
-            values = [each for each in told.values() if not isinstance(each, Refused)]
+            values = [each for each in told.values() if not isinstance(each, RequestError)]
             if found := frozenset(key for each in values for key, value in each.items() if value.value):
                 return found
         return frozenset()

@@ -8,16 +8,16 @@ from collections.abc import Mapping, Sequence
 from dataclasses import field
 from typing import Protocol
 
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.list_offsets import OffsetSpec, list_offsets
+from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
+from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.cluster.partitions import led_by
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, NotSupported, Refused
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.requests.list_offsets import At, list_offsets
-from ktui.adapters.requests.topic_configs import describe_topic_configs_all
-from ktui.adapters.requests.topic_partitions import describe_topic_partitions
+from ktui.adapters.common.errors import AdapterError, NotSupported, RequestError
 from ktui.frozen import frozen
 
 
@@ -52,8 +52,8 @@ class TopicDetails:
 async def fetch_topic_details(pool: DetailLinks, topic: Topic, *, timeout_s: float) -> TopicDetails:
     """Ask everybody concerned at once; one broker that does not answer costs only its own partitions."""
     (earliest, early_faults), (latest, late_faults), eligible, configs = await asyncio.gather(
-        _offsets(pool, topic, At.EARLIEST, timeout_s),
-        _offsets(pool, topic, At.LATEST, timeout_s),
+        _offsets(pool, topic, OffsetSpec.EARLIEST, timeout_s),
+        _offsets(pool, topic, OffsetSpec.LATEST, timeout_s),
         _eligible(pool, topic.name, timeout_s),
         _configs(pool, topic.name, timeout_s),
     )
@@ -69,7 +69,7 @@ async def fetch_topic_details(pool: DetailLinks, topic: Topic, *, timeout_s: flo
 
 
 async def _offsets(
-    pool: DetailLinks, topic: Topic, at: At, timeout_s: float
+    pool: DetailLinks, topic: Topic, at: OffsetSpec, timeout_s: float
 ) -> tuple[dict[int, int], list[Fault]]:
     answers = await asyncio.gather(
         *(_offsets_at(pool, topic.name, leader, led, at, timeout_s) for leader, led in led_by(topic.table))
@@ -83,14 +83,14 @@ async def _offsets(
 
 
 async def _offsets_at(
-    pool: DetailLinks, name: str, leader: int, indexes: Sequence[int], at: At, timeout_s: float
+    pool: DetailLinks, name: str, leader: int, indexes: Sequence[int], at: OffsetSpec, timeout_s: float
 ) -> tuple[dict[int, int], Fault | None]:
     try:
         link = pool.link(leader, Lane.READ, timeout_s=timeout_s)
         told = (await list_offsets(link, {name: indexes}, at)).get(name, {})
     except AdapterError as error:
         return {}, _fault("offsets", f"{name}, broker {leader}", error)
-    refused = [value for value in told.values() if isinstance(value, Refused)]
+    refused = [value for value in told.values() if isinstance(value, RequestError)]
     found = {index: value for index, value in told.items() if isinstance(value, int)}
     return found, _fault("offsets", f"{name}, broker {leader}", refused[0]) if refused else None
 

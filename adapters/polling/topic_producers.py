@@ -12,14 +12,14 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field
 from typing import Final, Protocol
 
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.requests.describe_producers import ActiveProducer, describe_producers
+from ktui.adapters.client.requests.transactions import Transaction
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.cluster.partitions import led_by
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, NotSupported, Refused
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.requests.describe_producers import ActiveProducer, describe_producers
-from ktui.adapters.requests.transactions import Transaction
+from ktui.adapters.common.errors import AdapterError, NotSupported, RequestError
 from ktui.adapters.transactions.diagnosis import Diagnosis, PartitionProducer, diagnose
 from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionStatus, TransactionVerdict
 from ktui.frozen import frozen
@@ -143,6 +143,6 @@ async def _at_leader(
         return NotSupported("Brokers before Kafka 2.8 do not tell who writes to a topic.")
     except AdapterError as error:
         return error
-    known = {index: one for (_, index), one in told.items() if not isinstance(one, Refused)}
-    refused = next((one for one in told.values() if isinstance(one, Refused)), None)
+    known = {index: one for (_, index), one in told.items() if not isinstance(one, RequestError)}
+    refused = next((one for one in told.values() if isinstance(one, RequestError)), None)
     return known if known or refused is None else refused

@@ -10,19 +10,24 @@ from functools import lru_cache
 from typing import Final
 
 from ktui import old_names_of
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.protocol.error_codes import sentence_of
+from ktui.adapters.client.requests.metadata.decoder import (
+    MetadataDecoder,
+    WholeMetadata,
+    in_steps,
+    topics_part,
+)
+from ktui.adapters.client.requests.metadata.missing import MissingNames
+from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata
 from ktui.adapters.cluster.events import Standing, TopicsReplaced, TopicState
 from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD
 from ktui.adapters.cluster.partitions import NO_LEADER, Column, column, raw_column
 from ktui.adapters.cluster.replica_sets import replicas_of
-from ktui.adapters.common.errors import AdapterError, NoAnswer, NotSupported
-from ktui.adapters.connections.link import Lane
+from ktui.adapters.common.errors import AdapterError, NoResponseError, NotSupported
 from ktui.adapters.polling.head_start import FIRST_WHOLE_S
 from ktui.adapters.polling.hidden_topics import HiddenTopics
 from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
-from ktui.adapters.protocol.error_codes import sentence_of
-from ktui.adapters.requests.metadata.decoder import MetadataDecoder, WholeMetadata, in_steps, topics_part
-from ktui.adapters.requests.metadata.missing import MissingNames
-from ktui.adapters.requests.metadata.request import RawMetadata, fetch_metadata
 
 PERIOD_S: Final = 1.0
 BYTES_PER_S: Final = 1_000_000
@@ -188,7 +193,7 @@ class TopicsPoller(Poller):
         return FIRST_WHOLE_S if self._took_s is None else QUICK_S + SLOWER * self._took_s
 
     def on_failure(self, error: AdapterError) -> None:
-        if isinstance(error, NoAnswer) and self._took_s is not None:
+        if isinstance(error, NoResponseError) and self._took_s is not None:
             self._took_s = min(2 * self._took_s + QUICK_S, FIRST_WHOLE_S)
         super().on_failure(error)
 

@@ -9,7 +9,7 @@ from typing import Any
 from ktui import old_names_of
 from ktui.adapters.cluster.events import ClusterEvent
 from ktui.adapters.cluster.reducer_memory import Memory
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 from ktui.adapters.recordings.event_codec import read_event, write_event
 from ktui.adapters.recordings.payload import Blobs, join, split
@@ -75,7 +75,7 @@ class RatesMoment:
     blobs: Sequence[bytes]
 
     def apply(self, state: RatesState) -> None:
-        """BadAnswer for what cannot be read."""
+        """ProtocolError for what cannot be read."""
         read_moment(state, self.written, self.blobs)
 
 
@@ -126,7 +126,7 @@ def write_opening(
 
 
 def read_opening(at: float, payload: bytes) -> Opening:
-    """BadAnswer for a payload that cannot be read."""
+    """ProtocolError for a payload that cannot be read."""
     document, blobs = split(payload)
     try:
         events = [read_event(written, blobs) for written in document["events"]]
@@ -138,7 +138,7 @@ def read_opening(at: float, payload: bytes) -> Opening:
         shown.take(document.get("shown", {}), blobs)
         return Opening(at, str(document["name"]), str(document["program"]), memory, rates, pulse, shown)
     except (TypeError, KeyError, AttributeError) as error:
-        raise BadAnswer(f"the state of a recording cannot be read: {error}") from error
+        raise ProtocolError(f"the state of a recording cannot be read: {error}") from error
 
 
 class StepsWriter:
@@ -171,14 +171,14 @@ class StepsWriter:
 
 
 def read_batch(at: float, written: Any, blobs: Sequence[bytes]) -> Batch:
-    """BadAnswer for an event that cannot be read."""
+    """ProtocolError for an event that cannot be read."""
     events = [read_event(each, blobs) for each in written]
     known = tuple(event for event in events if event is not None)
     return Batch(at, known, len(events) - len(known))
 
 
 def read_steps(payload: bytes) -> Iterator[Step]:
-    """BadAnswer for a payload that cannot be read; steps of kinds that this program does not know are left out."""
+    """ProtocolError for a payload that cannot be read; steps of kinds that this program does not know are left out."""
     document, blobs = split(payload)
     try:
         for at, kind, written in document:
@@ -191,7 +191,7 @@ def read_steps(payload: bytes) -> Iterator[Step]:
             elif kind == "pulse":
                 yield HealthRecorded(float(at), from_plain(written, SourceHealth))
     except (TypeError, ValueError, AttributeError) as error:
-        raise BadAnswer(f"the steps of a recording cannot be read: {error}") from error
+        raise ProtocolError(f"the steps of a recording cannot be read: {error}") from error
 
 
 __getattr__ = old_names_of(__name__)

@@ -18,7 +18,7 @@ from ktui.adapters.cluster.events import (
     TopicState,
 )
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.recordings.payload import Blobs
 from ktui.adapters.recordings.plain import from_plain, to_plain
 from ktui.adapters.recordings.tables import Tables, from_little_endian, little_endian, native, portable
@@ -48,7 +48,7 @@ def write_event(event: ClusterEvent, blobs: Blobs) -> list[Any]:
 
 
 def read_event(written: Any, blobs: Sequence[bytes]) -> ClusterEvent | None:
-    """None for a kind of event that this program does not know; BadAnswer for one that is damaged."""
+    """None for a kind of event that this program does not know; ProtocolError for one that is damaged."""
     try:
         name, fields = written
         kind = KINDS.get(name)
@@ -64,7 +64,7 @@ def read_event(written: Any, blobs: Sequence[bytes]) -> ClusterEvent | None:
             return SettingsChanged(from_plain(fields["stamp"], Stamp), read_settings(fields["settings"]))
         return from_plain(fields, kind)
     except (TypeError, ValueError, KeyError, IndexError) as error:
-        raise BadAnswer(f"an event cannot be read: {error}") from error
+        raise ProtocolError(f"an event cannot be read: {error}") from error
 
 
 def _harmless(key: str, value: str | None) -> str | None:
@@ -95,7 +95,7 @@ def read_topics(written: Any, blobs: Sequence[bytes]) -> tuple[TopicState, ...]:
     tables = native(Tables(written["counts"], written["sets"], blobs[written["columns"]]))
     names, ids = written["names"], blobs[written["ids"]]
     if len(names) != len(tables) or len(ids) != ID_BYTES * len(names):
-        raise BadAnswer("topics and their tables do not fit together")
+        raise ProtocolError("topics and their tables do not fit together")
     without_id, internal, deleting = (set(written[key]) for key in ("without_id", "internal", "deleting"))
     moving = {place: tuple(indexes) for place, indexes in written["moving"]}
     return tuple(
@@ -138,7 +138,7 @@ def read_sizes(written: Any, blobs: Sequence[bytes]) -> dict[str, dict[int, int]
     first = written["blobs"]
     indexes, values = from_little_endian("i", blobs[first]), from_little_endian("q", blobs[first + 1])
     if not len(indexes) == len(values) == sum(written["counts"]):
-        raise BadAnswer("sizes and their partitions do not fit together")
+        raise ProtocolError("sizes and their partitions do not fit together")
     sizes, start = {}, 0
     for name, count in zip(written["names"], written["counts"], strict=True):
         sizes[name] = dict(zip(indexes[start : start + count], values[start : start + count], strict=True))

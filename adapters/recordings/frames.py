@@ -26,7 +26,7 @@ import zlib
 from enum import IntEnum
 from typing import Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.frozen import frozen
 
 Buffer = bytes | mmap.mmap
@@ -71,18 +71,18 @@ def file_header() -> bytes:
 
 
 def check_file_header(head: bytes, name: str) -> None:
-    """BadSettings, with a sentence, for anything but a recording of this version."""
+    """ConfigError, with a sentence, for anything but a recording of this version."""
     if not head:
-        raise BadSettings(f"{name} is empty: nothing was recorded")
+        raise ConfigError(f"{name} is empty: nothing was recorded")
     if not head.startswith(MAGIC[: len(head)]):
-        raise BadSettings(f"{name} is not a recording of ktui")
+        raise ConfigError(f"{name} is not a recording of ktui")
     if len(head) < FILE_HEADER_BYTES:
-        raise BadSettings(f"{name} ends within its header: nothing was recorded")
+        raise ConfigError(f"{name} ends within its header: nothing was recorded")
     _, version, _ = _FILE.unpack_from(head)
     if _CRC.unpack_from(head, _FILE.size)[0] != zlib.crc32(head[: _FILE.size]):
-        raise BadSettings(f"{name} begins like a recording of ktui, but its header is damaged")
+        raise ConfigError(f"{name} begins like a recording of ktui, but its header is damaged")
     if version != VERSION:
-        raise BadSettings(
+        raise ConfigError(
             f"{name} has format {version}; this ktui reads format {VERSION}: play it with the one that made it"
         )
 

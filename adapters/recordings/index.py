@@ -8,7 +8,7 @@ import shlex
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.recordings.frames import (
     FILE_HEADER_BYTES,
     FRAME_HEADER_BYTES,
@@ -52,18 +52,18 @@ class ChapterIndex:
 
 
 def map_file(path: Path) -> Buffer:
-    """The bytes of a file; BadSettings for one that cannot be read."""
+    """The bytes of a file; ConfigError for one that cannot be read."""
     try:
         if path.is_dir():
             how = f"ktui replay --metadata-log {shlex.quote(str(path))}"
-            raise BadSettings(f"{path} is a folder: to play a metadata log, {how}")
+            raise ConfigError(f"{path} is a folder: to play a metadata log, {how}")
         with path.open("rb") as file:
             if not path.is_file():
-                raise BadSettings(f"{path} is not a file")
+                raise ConfigError(f"{path} is not a file")
             size = os.fstat(file.fileno()).st_size
             return mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ) if size else EMPTY
     except OSError as error:
-        raise BadSettings(f"{path}: {error.strerror or error}") from error
+        raise ConfigError(f"{path}: {error.strerror or error}") from error
 
 
 def find(buffer: Buffer, name: str) -> ChapterIndex:
@@ -71,7 +71,7 @@ def find(buffer: Buffer, name: str) -> ChapterIndex:
     check_file_header(buffer[:FILE_HEADER_BYTES], name)
     last = _whole_frame_before(buffer, len(buffer))
     if last is None:
-        raise BadSettings(f"{name} is a recording of ktui, but nothing of it can be read")
+        raise ConfigError(f"{name} is a recording of ktui, but nothing of it can be read")
     offset, header = last
     end, ends_at = offset + FRAME_HEADER_BYTES + header.size, header.at
     chapters: list[Chapter] = []
@@ -82,7 +82,7 @@ def find(buffer: Buffer, name: str) -> ChapterIndex:
             chapters.append(Chapter(offset, header.at, header.begins_anew))
         found = _state_before(buffer, offset, header)
     if not chapters:
-        raise BadSettings(f"{name} is a recording of ktui, but no beginning of a chapter in it can be read")
+        raise ConfigError(f"{name} is a recording of ktui, but no beginning of a chapter in it can be read")
     return ChapterIndex(tuple(reversed(chapters)), end, ends_at, len(buffer))
 
 

@@ -15,7 +15,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import read_properties
 from ktui.adapters.metadata_log.decoding.batches import Damaged, LogBatch, batch_at
 from ktui.frozen import frozen
@@ -71,13 +71,13 @@ class SegmentSpan:
 
 
 def find_files(folder: Path) -> MetadataFiles:
-    """BadSettings, with a sentence, for a folder without a metadata log."""
+    """ConfigError, with a sentence, for a folder without a metadata log."""
     inner = folder / FOLDER
     place = inner if inner.is_dir() else folder
     try:
         names = sorted(path for path in place.iterdir() if path.is_file())
     except OSError as error:
-        raise BadSettings(f"{folder}: {error.strerror or error}") from error
+        raise ConfigError(f"{folder}: {error.strerror or error}") from error
     found = ((path, _SEGMENT.fullmatch(path.name)) for path in names)
     segments = tuple(Segment(path, int(match[1])) for path, match in found if match)
     found = ((path, _CHECKPOINT.fullmatch(path.name)) for path in names)
@@ -85,16 +85,16 @@ def find_files(folder: Path) -> MetadataFiles:
         Checkpoint(path, int(match[1]), int(match[2])) for path, match in found if match and int(match[1])
     )
     if not segments and not checkpoints:
-        raise BadSettings(f"{folder} holds no metadata log: neither a segment nor a checkpoint is in it")
+        raise ConfigError(f"{folder} holds no metadata log: neither a segment nor a checkpoint is in it")
     return MetadataFiles(place, segments, checkpoints, _cluster_id(place.parent / "meta.properties"))
 
 
 def read_file(path: Path) -> bytes:
-    """BadSettings for one that cannot be read."""
+    """ConfigError for one that cannot be read."""
     try:
         return path.read_bytes()
     except OSError as error:
-        raise BadSettings(f"{path}: {error.strerror or error}") from error
+        raise ConfigError(f"{path}: {error.strerror or error}") from error
 
 
 def look_through(data: bytes, ends: set[int]) -> SegmentSpan:
@@ -131,6 +131,6 @@ def batches_from(data: bytes, offset: int) -> Iterator[LogBatch]:
 def _cluster_id(path: Path) -> str | None:
     try:
         entry = read_properties(path).get("cluster.id")
-    except BadSettings:
+    except ConfigError:
         return None
     return None if entry is None else entry.value

@@ -14,7 +14,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
 from ktui.adapters.cluster.reducer_memory import Memory
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.steps import at_once
 from ktui.adapters.metadata_log.decoding.batches import Damaged, LogBatch
 from ktui.adapters.metadata_log.image import MetadataImage
@@ -44,7 +44,7 @@ class _Start(NamedTuple):
 
 
 class MetadataFolder:
-    """BadSettings, with a sentence, when there is no metadata log in it or nothing of it can be played."""
+    """ConfigError, with a sentence, when there is no metadata log in it or nothing of it can be played."""
 
     def __init__(self, folder: Path) -> None:
         self._files = find_files(folder)
@@ -55,7 +55,7 @@ class MetadataFolder:
         self._first_at = self._ends_at = 0.0
         self._starts = self._found(self._files)
         if not self._starts:
-            raise BadSettings(
+            raise ConfigError(
                 f"{folder}: the log begins at offset {self._files.segments[0].base_offset:,}, and there is no "
                 "checkpoint to begin with"
             )
@@ -188,5 +188,5 @@ def _made_at(checkpoint: Checkpoint) -> float | None:
         return next(
             (batch.timestamp_ms / 1000 for batch in batches_from(read_file(checkpoint.path), 0)), None
         )
-    except (Damaged, BadSettings):
+    except (Damaged, ConfigError):
         return None

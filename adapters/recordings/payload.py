@@ -13,7 +13,7 @@ import struct
 from collections.abc import Callable, Sequence
 from typing import Any
 
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 
 Blobs = list[bytes]
 
@@ -26,16 +26,16 @@ def join(document: Any, blobs: Sequence[bytes]) -> bytes:
 
 
 def split(payload: bytes) -> tuple[Any, list[bytes]]:
-    """Document and blobs; BadAnswer for bytes that are not a payload."""
+    """Document and blobs; ProtocolError for bytes that are not a payload."""
     try:
         text_size, number = struct.unpack_from("<II", payload)
         sizes = struct.unpack_from(f"<{number}I", payload, 8) if number <= len(payload) // 4 else None
         if sizes is None or 8 + 4 * number + text_size + sum(sizes) != len(payload):
-            raise BadAnswer("the sizes in a frame do not add up")
+            raise ProtocolError("the sizes in a frame do not add up")
         start = 8 + 4 * number
         document = json.loads(payload[start : start + text_size])
     except (struct.error, ValueError) as error:
-        raise BadAnswer(f"a frame cannot be read: {error}") from error
+        raise ProtocolError(f"a frame cannot be read: {error}") from error
     blobs, start = [], start + text_size
     for size in sizes:
         blobs.append(payload[start : start + size])

@@ -16,7 +16,7 @@ from enum import Enum
 from functools import cache
 from typing import Any, Final, NamedTuple, TypeVar, Union, get_args, get_origin, get_type_hints
 
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 
 Plain = Any
 T = TypeVar("T")
@@ -40,12 +40,12 @@ def to_plain(value: object, hint: object | None = None) -> Plain:
 
 
 def from_plain(plain: Plain, hint: type[T]) -> T:
-    """BadAnswer for a value that is not what the type says."""
+    """ProtocolError for a value that is not what the type says."""
     kind: Any = hint
     try:
         value: T = codec(kind).read(plain)
     except (TypeError, ValueError, KeyError, AttributeError, IndexError) as error:
-        raise BadAnswer(f"not a {getattr(hint, '__name__', hint)}: {error}") from error
+        raise ProtocolError(f"not a {getattr(hint, '__name__', hint)}: {error}") from error
     return value
 
 

@@ -10,7 +10,7 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.cluster.events import Gap, SourceName, Stamp
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.live.reducer import Reducer
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 from ktui.adapters.recordings.documents import (
@@ -180,7 +180,7 @@ class Player:
 
     def _begins_at(self, chapter_at: float) -> bool:
         """False where its state is damaged: the chapter before knows how things stood."""
-        with suppress(BadAnswer):
+        with suppress(ProtocolError):
             self._begin(chapter_at)
             self.lacks_past = self.at == chapter_at
         return self.lacks_past
@@ -230,7 +230,7 @@ class Player:
         while self._next is not None and not isinstance(self._next, Opening):
             self._take()
         if self._next is None:
-            raise BadAnswer(self.tape.damage or f"{self.tape.name}: nothing of it can be read")
+            raise ProtocolError(self.tape.damage or f"{self.tape.name}: nothing of it can be read")
         self._take(is_first=True)
         self.at, self._known = self._last_at, None
 
@@ -268,7 +268,7 @@ class Player:
     def _move(self, step: RatesMoment) -> None:
         try:
             step.apply(self._rates)
-        except BadAnswer as error:
+        except ProtocolError as error:
             self._lost = str(error)
         self._view = None
 
@@ -276,7 +276,7 @@ class Player:
         before = self.shown.connectors().connectors
         try:
             self.shown.take(step.written, step.blobs)
-        except BadAnswer as error:
+        except ProtocolError as error:
             self._lost = str(error)
         if self.shown.connectors().connectors is not before:
             self._tell_connectors(step.at)

@@ -6,7 +6,7 @@ from array import array
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import Any, Final
 
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.rates.activity import ActivityChange
 from ktui.adapters.rates.exact import BrokerRates
 from ktui.adapters.rates.frames import TIERS, Filled, Frame, Wiped
@@ -36,7 +36,7 @@ def write_rates(view: RatesView, blobs: Blobs) -> Any:
 
 
 def read_rates(written: Any, blobs: Sequence[bytes]) -> RatesState:
-    """BadAnswer for what cannot be read."""
+    """ProtocolError for what cannot be read."""
     try:
         state = RatesState(
             topics=Moments.of(_read_picture(written["topics"], blobs)),
@@ -46,7 +46,7 @@ def read_rates(written: Any, blobs: Sequence[bytes]) -> RatesState:
         _read_heads(state, written)
         _read_books(state, written)
     except (TypeError, ValueError, KeyError, IndexError) as error:
-        raise BadAnswer(f"rates cannot be read: {error}") from error
+        raise ProtocolError(f"rates cannot be read: {error}") from error
     return state
 
 
@@ -66,7 +66,7 @@ def write_moment(
 
 
 def read_moment(state: RatesState, written: Any, blobs: Sequence[bytes]) -> None:
-    """Make the state that of the next view; BadAnswer for what cannot be read."""
+    """Make the state that of the next view; ProtocolError for what cannot be read."""
     try:
         _read_heads(state, written)
         _read_changes(state, state.topics, written["topics"], blobs)
@@ -76,7 +76,7 @@ def read_moment(state: RatesState, written: Any, blobs: Sequence[bytes]) -> None
         )
         _read_books(state, written)
     except (TypeError, ValueError, KeyError, IndexError) as error:
-        raise BadAnswer(f"rates cannot be read: {error}") from error
+        raise ProtocolError(f"rates cannot be read: {error}") from error
 
 
 # What there is one of
@@ -172,7 +172,7 @@ def _picture(picture: RatesSnapshot[Any], blobs: Blobs) -> Any:
 def _read_picture(written: Any, blobs: Sequence[bytes]) -> RatesSnapshot[Any]:
     tiers = tuple(_read_moments(each, blobs) for each in written["tiers"])
     if len(tiers) != len(TIERS):
-        raise BadAnswer(f"rates have {len(tiers)} resolutions instead of {len(TIERS)}")
+        raise ProtocolError(f"rates have {len(tiers)} resolutions instead of {len(TIERS)}")
     slots = _read_slots(written["slots"], are_totals=written["totals"])
     return RatesSnapshot(slots, tiers, _get(written["shown"], blobs))
 
@@ -188,7 +188,7 @@ def _moments(frames: Sequence[Frame], blobs: Blobs) -> Any:
 def _read_moments(written: Any, blobs: Sequence[bytes]) -> tuple[Frame, ...]:
     sizes, moments, values = written[0], _get(written[1], blobs, "d"), _get(written[2], blobs)
     if len(moments) != 2 * len(sizes) or len(values) != sum(sizes):
-        raise BadAnswer("moments of rates and their values do not fit together")
+        raise ProtocolError("moments of rates and their values do not fit together")
     frames, start = [], 0
     for number, size in enumerate(sizes):
         frames.append(Frame(moments[2 * number], moments[2 * number + 1], values[start : start + size]))
@@ -235,7 +235,7 @@ def _read_changes(state: RatesState, moments: Moments[Any], written: Any, blobs:
     slots_changed = from_little_endian("i", blobs[written["blobs"]])
     values, shown = _get(written["values"], blobs), _get(written["shown"], blobs)
     if slots_changed and not 0 <= min(slots_changed) <= max(slots_changed) < written["size"]:
-        raise BadAnswer("a rate belongs to nothing")
+        raise ProtocolError("a rate belongs to nothing")
     changed = zip(slots_changed, values, shown, strict=True)
     moments.push(state.at, state.clock, written["size"], changed, state.room)
 

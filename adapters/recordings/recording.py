@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.cluster.events import ClusterIdentified
-from ktui.adapters.common.errors import BadAnswer, BadSettings
+from ktui.adapters.common.errors import ConfigError, ProtocolError
 from ktui.adapters.recordings.documents import Broken, CaughtUp, Opening, Step, read_opening, read_steps
 from ktui.adapters.recordings.frames import FRAME_HEADER_BYTES, FrameKind, frame_header, payload_of
 from ktui.adapters.recordings.index import Chapter, find, map_file
@@ -20,7 +20,7 @@ MOST_RAW_BYTES: Final = 1 << 31
 
 
 class Recording:
-    """BadSettings, with a sentence, when the file is not a recording or nothing of it can be read."""
+    """ConfigError, with a sentence, when the file is not a recording or nothing of it can be read."""
 
     def __init__(self, path: Path) -> None:
         self._buffer = map_file(path)
@@ -36,11 +36,11 @@ class Recording:
 
     @property
     def name(self) -> str:
-        """BadSettings when no state can be read."""
+        """ConfigError when no state can be read."""
         if self._name is None:
             opening = next((s for s in self.steps(self.begins_at) if isinstance(s, Opening)), None)
             if opening is None:
-                raise BadSettings(f"{self._path}: no state in it can be read")
+                raise ConfigError(f"{self._path}: no state in it can be read")
             self._name = opening.name
         return self._name
 
@@ -49,7 +49,7 @@ class Recording:
         for chapter in reversed(self.index.chapters):
             try:
                 events = self._opening(chapter, MOST_RAW_BYTES).memory.events
-            except (BadAnswer, zlib.error):
+            except (ProtocolError, zlib.error):
                 continue
             told = (event.cluster_id for event in events if isinstance(event, ClusterIdentified))
             return next(told, None)
@@ -110,7 +110,7 @@ class Recording:
         if needs_opening or chapter.at == in_full_at:
             try:
                 opening = self._opening(chapter, MOST_RAW_BYTES)
-            except (BadAnswer, zlib.error) as error:
+            except (ProtocolError, zlib.error) as error:
                 yield self._broken(chapter.offset, chapter.at, f"its state cannot be read ({error})")
                 return True
             yield opening if needs_opening else CaughtUp(chapter.at, opening)
@@ -135,7 +135,7 @@ class Recording:
             try:
                 raw = stream.decompress(payload, MOST_RAW_BYTES)
                 yield from read_steps(raw) if skimmer is None else skimmer.frame(header, raw)
-            except (BadAnswer, zlib.error) as error:
+            except (ProtocolError, zlib.error) as error:
                 yield self._broken(place, at, str(error))
                 return True
             at, place = header.at, place + FRAME_HEADER_BYTES + header.size
@@ -146,7 +146,7 @@ class Recording:
         header = frame_header(self._buffer, chapter.offset)
         payload = None if header is None else payload_of(self._buffer, chapter.offset, header)
         if payload is None:
-            raise BadAnswer("its bytes are damaged")
+            raise ProtocolError("its bytes are damaged")
         return read_opening(chapter.at, zlib.decompressobj().decompress(payload, most))
 
     def _broken(self, place: int, at: float, why: str) -> Broken:

@@ -11,7 +11,7 @@ from concurrent.futures import Future
 from dataclasses import replace
 from typing import TYPE_CHECKING, Final, TypeVar
 
-from ktui.adapters.common.errors import AdapterError, NoAnswer
+from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.common.yield_to_screen import ScreenPriority
 from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView, Wanted
 from ktui.adapters.live.picture import ClusterPicture, OnPicture, prepared
@@ -119,7 +119,7 @@ class ReplayFeed:
     def submit(self, work: Callable[[Cluster], Awaitable[T]]) -> Future[T]:
         """Nothing can be asked of a recording."""
         failed: Future[T] = Future()
-        failed.set_exception(NoAnswer("this is a replay: what was not recorded cannot be asked for"))
+        failed.set_exception(NoResponseError("this is a replay: what was not recorded cannot be asked for"))
         return failed
 
     # The player

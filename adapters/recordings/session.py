@@ -10,10 +10,10 @@ from contextlib import asynccontextmanager
 from math import isinf
 from typing import Final
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.errors import NoAnswer, WrongCluster
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import NoResponseError, WrongCluster
 from ktui.adapters.groups.view import EMPTY_GROUPS, NOTHING
 from ktui.adapters.live.connect import Cluster, make_cluster
 from ktui.adapters.recordings.documents import SourceHealth
@@ -68,7 +68,7 @@ class Session:
                         raise error
                     await asyncio.sleep(LOOK_S)
         except TimeoutError:
-            silence = NoAnswer(f"no answer within {self._cluster.target.timeout_s:g} s")
+            silence = NoResponseError(f"no answer within {self._cluster.target.timeout_s:g} s")
             raise self._cluster.poll.last_error() or silence from None
 
     async def record(self, on_second: Callable[[], None], *, until: float | None = None) -> None:
@@ -137,7 +137,7 @@ async def record_into(
 
 
 @asynccontextmanager
-async def recording_session(target: Target, file: Store, name: str) -> AsyncIterator[Session]:
+async def recording_session(target: ConnectionConfig, file: Store, name: str) -> AsyncIterator[Session]:
     """Connect, and write and close again whatever happens."""
     cluster = make_cluster(target, follows_replacement=True)
     session = Session(cluster, file, name)

@@ -9,7 +9,7 @@ from typing import Any, Final, NamedTuple
 
 from ktui.adapters.cluster.partitions import Column, column, count, pack
 from ktui.adapters.cluster.replica_sets import number_of, replicas_of
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 
 SETS: Final = frozenset({Column.REPLICAS, Column.ISR, Column.OFFLINE})
 _INT: Final = array("i").itemsize
@@ -42,10 +42,10 @@ def portable(tables: Sequence[bytes]) -> Tables:
 
 
 def native(tables: Tables) -> list[bytes]:
-    """Tables of this process; BadAnswer when the parts do not fit."""
+    """Tables of this process; ProtocolError when the parts do not fit."""
     total = sum(tables.counts)
     if len(tables.columns) != total * _INT * len(Column) or min(tables.counts, default=0) < 0:
-        raise BadAnswer("the columns of a table do not have the length they should have")
+        raise ProtocolError("the columns of a table do not have the length they should have")
     numbers = [number_of(members) for members in tables.sets]
     columns: list[array[int]] = []
     for which in Column:
@@ -59,7 +59,7 @@ def native(tables: Tables) -> list[bytes]:
 
 def _numbered(places: array[int], numbers: Sequence[int]) -> array[int]:
     if places and not (min(places) >= 0 and max(places) < len(numbers)):
-        raise BadAnswer("a table names a replica set that is not there")
+        raise ProtocolError("a table names a replica set that is not there")
     return array("i", map(numbers.__getitem__, places))
 
 
@@ -79,12 +79,12 @@ def little_endian(values: array[Any]) -> bytes:
 
 
 def from_little_endian(typecode: str, data: bytes) -> array[Any]:
-    """The array again; BadAnswer when it is cut."""
+    """The array again; ProtocolError when it is cut."""
     values: array[Any] = array(typecode)
     try:
         values.frombytes(data)
     except ValueError as error:
-        raise BadAnswer(f"an array is cut: {error}") from error
+        raise ProtocolError(f"an array is cut: {error}") from error
     if sys.byteorder == "big":
         values.byteswap()
     return values

@@ -10,7 +10,7 @@ import zlib
 from pathlib import Path
 from typing import BinaryIO, Final, Protocol
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, FrameKind, file_header, frame
 from ktui.adapters.recordings.index import ChapterIndex
 from ktui.adapters.recordings.recording import Recording
@@ -63,7 +63,7 @@ class RecordingFile:
     """Appends frames. One writer at a time: the file is locked while it is open."""
 
     def __init__(self, path: Path, *, limit_bytes: int, mode: int = 0o600) -> None:
-        """A new file, or one to go on with. BadSettings, with a sentence, for any other; nothing of it is lost."""
+        """A new file, or one to go on with. ConfigError, with a sentence, for any other; nothing of it is lost."""
         self.path = path
         self.limit_bytes = limit_bytes
         self._mode = mode
@@ -84,11 +84,11 @@ class RecordingFile:
     def _opened(self) -> BinaryIO:
         is_there = self.path.exists()
         if is_there and not self.path.is_file():
-            raise BadSettings(f"{self.path} is not a file")
+            raise ConfigError(f"{self.path} is not a file")
         try:
             file = self.path.open("r+b" if is_there else "x+b", buffering=0)
         except OSError as error:
-            raise BadSettings(f"{self.path}: {error.strerror or error}") from error
+            raise ConfigError(f"{self.path}: {error.strerror or error}") from error
         return _locked(file, self.path)
 
     def _begin_or_go_on(self) -> None:
@@ -99,14 +99,14 @@ class RecordingFile:
                 self._append(file_header())
             except OSError as error:
                 self.close()
-                raise BadSettings(f"{self.path}: {error.strerror or error}") from error
+                raise ConfigError(f"{self.path}: {error.strerror or error}") from error
             return
         try:
             recording = Recording(self.path)
             self.cluster_id = recording.cluster_id()
-        except BadSettings as error:
+        except ConfigError as error:
             self._file.close()
-            raise BadSettings(f"{error}: it is left as it is, name another file") from error
+            raise ConfigError(f"{error}: it is left as it is, name another file") from error
         # Of the recording no more is kept: it would hold the bytes of the file when they have been dropped.
         self.earlier = recording.index
         self._chapters = [chapter.offset for chapter in self.earlier.chapters]
@@ -228,5 +228,5 @@ def _locked(file: BinaryIO, path: Path) -> BinaryIO:
         fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
     except OSError as error:
         file.close()
-        raise BadSettings(f"{path} is being written by another recorder") from error
+        raise ConfigError(f"{path} is being written by another recorder") from error
     return file

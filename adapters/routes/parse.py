@@ -6,7 +6,7 @@ import urllib.parse
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.routes.program import ProgramRoute
 from ktui.adapters.routes.proxies import HttpProxy, Proxy, ProxyLogin, SocksProxy
@@ -23,7 +23,7 @@ _LONGEST_SOCKS_LOGIN: Final = 255
 
 
 def parse_via(text: str) -> Route:
-    """BadSettings says what is wrong, and never a password."""
+    """ConfigError says what is wrong, and never a password."""
     text = text.strip()
     if text.startswith(PREFIX):
         return ssh_route(text)
@@ -35,7 +35,7 @@ def parse_via(text: str) -> Route:
 
 def _proxy(scheme: str, text: str) -> Route:
     if scheme not in _PROXIES:
-        raise BadSettings(f"--via: {scheme}:// is not known; there are socks5:// and http://")
+        raise ConfigError(f"--via: {scheme}:// is not known; there are socks5:// and http://")
     kind, usual_port = _PROXIES[scheme]
     try:
         parts = urllib.parse.urlsplit(text)
@@ -43,12 +43,12 @@ def _proxy(scheme: str, text: str) -> Route:
     except ValueError:
         host = None
     if not host or parts.path.strip("/") or parts.query or parts.fragment:
-        raise BadSettings(f"--via: write {scheme}://HOST:PORT or {scheme}://USER:PASSWORD@HOST:PORT")
+        raise ConfigError(f"--via: write {scheme}://HOST:PORT or {scheme}://USER:PASSWORD@HOST:PORT")
     login = None
     if parts.username is not None:
         user, password = (urllib.parse.unquote(part or "") for part in (parts.username, parts.password))
         if max(len(user.encode()), len(password.encode())) > _LONGEST_SOCKS_LOGIN:
-            raise BadSettings("--via: name or password is too long")
+            raise ConfigError("--via: name or password is too long")
         login = ProxyLogin(user, Secret(password))
     place = Address(host, port)
     return kind(f"{scheme}://{'***@' if login else ''}{place}", place, login)

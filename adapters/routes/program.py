@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.routes.carried import carry
 from ktui.adapters.routes.masked import masked
 from ktui.adapters.routes.route import HopFailed, Route
@@ -22,13 +22,13 @@ class ProgramRoute(Route):
     """One process a connection. The words go to it as they are: no shell reads them."""
 
     def __init__(self, command: str) -> None:
-        """BadSettings for what cannot be split into words, or does not say where host and port go."""
+        """ConfigError for what cannot be split into words, or does not say where host and port go."""
         try:
             self._words = shlex.split(command)
         except ValueError as error:
-            raise BadSettings(f"--via: {str(error).lower()} in the command") from None
+            raise ConfigError(f"--via: {str(error).lower()} in the command") from None
         if not all(any(part in word for word in self._words[1:]) for part in (HOST, PORT)):
-            raise BadSettings(
+            raise ConfigError(
                 "--via: write ssh:HOST, socks5://HOST:PORT, http://HOST:PORT, or a command with {host} and {port}"
             )
         super().__init__(Path(self._words[0]).name, masked(command))

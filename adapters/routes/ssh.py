@@ -17,7 +17,7 @@ from functools import cache
 from typing import Final
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.login_tries import Clock, LoginTries
 from ktui.adapters.routes.guard import ProgramGuard
 from ktui.adapters.routes.route import HopFailed, Route
@@ -40,10 +40,10 @@ _numbers: Final = itertools.count(1)
 
 @cache
 def ssh_route(text: str) -> SshRoute:
-    """Of `ssh:[USER@]HOST[:PORT]`; one for all that say the same, so that nobody logs in twice. BadSettings."""
+    """Of `ssh:[USER@]HOST[:PORT]`; one for all that say the same, so that nobody logs in twice. ConfigError."""
     found = _DESTINATION.fullmatch(text.removeprefix(PREFIX).removeprefix("//"))
     if found is None:
-        raise BadSettings("--via: write ssh:HOST, ssh:USER@HOST or ssh:USER@HOST:PORT")
+        raise ConfigError("--via: write ssh:HOST, ssh:USER@HOST or ssh:USER@HOST:PORT")
     host = found["name"] or found["v6"]
     port = ("-p", found["port"]) if found["port"] else ()
     return SshRoute(text, host, (*port, found["who"] + host))

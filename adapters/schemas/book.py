@@ -11,7 +11,7 @@ from typing import Any, Final, NamedTuple
 from uuid import UUID
 
 from ktui import old_names_of
-from ktui.adapters.common.errors import AdapterError, BadSettings
+from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.records.decoding.registry_client import Failed, SchemaId
 from ktui.adapters.schemas.difference import FieldChange, differences, version_fields
 from ktui.adapters.schemas.subjects import SchemaSubject, SubjectRegistry, SubjectVersion, Version, in_thread
@@ -189,7 +189,7 @@ def _read_page(
     before = max((each for each in subject.versions if each < number), default=None)
     changes = None
     if before is not None:
-        with contextlib.suppress(BadSettings):  # The text is shown all the same.
+        with contextlib.suppress(ConfigError):  # The text is shown all the same.
             changes = differences(version_fields(registry.version(name, before)), version_fields(version))
     try:
         users = registry.referring(wanted)

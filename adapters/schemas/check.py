@@ -8,7 +8,7 @@ from dataclasses import replace
 from itertools import chain
 from typing import Any, Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import commented_json
 from ktui.adapters.records.decoding.registry_client import Absent, Failed, Schema
 from ktui.adapters.schemas.avro_fields import avro_fields
@@ -44,7 +44,7 @@ class SchemaCheck:
 
 
 def check(registry: SubjectRegistry, subject: str, candidate: Candidate) -> SchemaCheck:
-    """Asks the registry about each version that the rule is about, the newest first. Failed, BadSettings."""
+    """Asks the registry about each version that the rule is about, the newest first. Failed, ConfigError."""
     try:
         newest = registry.version(subject)
     except Absent:
@@ -82,7 +82,7 @@ def _read_for_new_subject(registry: SubjectRegistry, subject: str, candidate: Ca
 
 
 def _refuse_what_is_no_schema(kind: str, text: str, uses: Sequence[SchemaReference]) -> None:
-    """BadSettings."""
+    """ConfigError."""
     fields_of(kind, text)
     if kind != "AVRO" or uses:
         return
@@ -93,7 +93,7 @@ def _refuse_what_is_no_schema(kind: str, text: str, uses: Sequence[SchemaReferen
     try:
         avro.parsed_schema(Schema(kind, text))
     except avro.FAILURES as error:
-        raise BadSettings(f"the schema cannot be read as AVRO: {error}") from None
+        raise ConfigError(f"the schema cannot be read as AVRO: {error}") from None
 
 
 def _blamed(
@@ -161,7 +161,7 @@ def _described(verdict: SchemaVerdict) -> str | None:
 def _difference(old: Version, new: Version) -> str | None:
     try:
         found = differences(version_fields(old), version_fields(new))
-    except BadSettings:
+    except ConfigError:
         return None
     if len(found) < 2:
         return found[0].sentence if found else None

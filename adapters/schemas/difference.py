@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import commented_json
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF
 from ktui.adapters.schemas.avro_fields import avro_fields, type_text
@@ -40,21 +40,21 @@ class FieldChange:
 
 
 def fields_of(kind: str, text: str) -> dict[str, Field]:
-    """By path, in the schema's order. BadSettings for what cannot be read."""
+    """By path, in the schema's order. ConfigError for what cannot be read."""
     try:
         return dict(_fields(kind, text))
     except ImportError:
-        raise BadSettings("Protobuf needs kafka-ktui[registry]") from None
+        raise ConfigError("Protobuf needs kafka-ktui[registry]") from None
     except RecursionError:
-        raise BadSettings("the schema is nested too deeply") from None
+        raise ConfigError("the schema is nested too deeply") from None
     except ValueError as error:
-        raise BadSettings(f"the schema cannot be read as {kind}: {error}") from None
+        raise ConfigError(f"the schema cannot be read as {kind}: {error}") from None
     except (LookupError, TypeError, AttributeError):
-        raise BadSettings(f"this is not a schema of the type {kind}") from None
+        raise ConfigError(f"this is not a schema of the type {kind}") from None
 
 
 def version_fields(version: Version) -> dict[str, Field]:
-    """With the schemas of other subjects that it refers to. BadSettings for what cannot be read."""
+    """With the schemas of other subjects that it refers to. ConfigError for what cannot be read."""
     uses = {f"reference {use.name}": Field(f"{use.subject} version {use.version}") for use in version.uses}
     return {**fields_of(version.kind, version.text), **uses}
 

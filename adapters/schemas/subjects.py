@@ -12,7 +12,7 @@ from uuid import UUID
 
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.errors import AdapterError, ConnectionBroke, Refused
+from ktui.adapters.common.errors import AdapterError, ConnectionBroke, RequestError
 from ktui.adapters.common.exact_json import exact_text, last_of_each
 from ktui.adapters.records.decoding import json_text
 from ktui.adapters.records.decoding.registry_client import (
@@ -54,7 +54,7 @@ class RegistryDeclined(RegistryFailed):
     """The registry answered with an error."""
 
 
-class NotInRegistry(Refused):
+class NotInRegistry(RequestError):
     """The registry answered, and does not have what was named."""
 
     def __init__(self, sentence: str) -> None:

@@ -8,14 +8,14 @@ from collections.abc import Callable, Collection
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.describe_quorum import describe_quorum
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
-from ktui.adapters.common.errors import AdapterError, NoAnswer, NotPermitted, NotSupported
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupported
 from ktui.adapters.common.steps import in_steps
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.requests.describe_quorum import describe_quorum
-from ktui.adapters.requests.metadata.decoder import MetadataDecoder
-from ktui.adapters.requests.metadata.request import fetch_metadata
 from ktui.adapters.stopping.agreed import Told
 from ktui.adapters.stopping.catching_up import Gaps, measure, with_pace
 from ktui.adapters.stopping.eligible import ask_eligible, with_eligible
@@ -69,7 +69,7 @@ class StopCheck:
     async def look(self) -> Judgement:
         """What this look and the one before it say; it takes two the first time, and after one that failed.
 
-        Raises NoAnswer if no broker responds.
+        Raises NoResponseError if no broker responds.
         """
         before, self._last = self._last, None
         age_s = time.time() - self._last_at
@@ -121,7 +121,7 @@ class StopCheck:
         has_answered = await asyncio.gather(*map(ask, up))
         answering = frozenset(broker for broker, is_heard in zip(up, has_answered, strict=True) if is_heard)
         if not answering:
-            raise NoAnswer("no broker answers")
+            raise NoResponseError("no broker answers")
         topics = await asyncio.to_thread(told.put_on, snapshot.topics)
         return replace(snapshot, topics=topics), answering, told.names
 
@@ -131,7 +131,7 @@ class StopCheck:
             return snapshot, None
         try:
             answer = await describe_quorum(self._pool.bootstrap_link(Lane.FORWARD, timeout_s=QUORUM_S))
-        except (NotPermitted, NotSupported) as error:
+        except (AuthorizationError, NotSupported) as error:
             # The pollers may still have it, straight from the controllers.
             polled = self._snapshot()
             snapshot = replace(snapshot, quorum=polled.quorum, has_no_controller=polled.has_no_controller)

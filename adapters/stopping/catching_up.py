@@ -8,13 +8,13 @@ from dataclasses import replace
 from itertools import islice
 from typing import Final, TypeAlias
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.response_times import timed
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.answer_times import timed
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.requests.log_dirs import describe_log_dirs
 from ktui.adapters.stopping.model import Judgement, Reason, Verdict
 from ktui.frozen import frozen
 

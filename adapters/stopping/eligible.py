@@ -10,10 +10,10 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Final, TypeAlias
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.requests.topic_partitions import describe_topic_partitions
 from ktui.adapters.stopping.model import Judgement, Reason, ReasonKind, Verdict
 from ktui.adapters.stopping.survey import joined, merged
 

@@ -9,15 +9,15 @@ from itertools import islice
 from math import inf
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
-from ktui.adapters.common.errors import AdapterError, NotPermitted, NotSupported
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.connections.pool import BrokerPool
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupported
 from ktui.adapters.polling.hidden_topics import hidden_count, sort_missing, unlisted_names
 from ktui.adapters.polling.releases import mode_of
-from ktui.adapters.requests.api_versions import api_versions
-from ktui.adapters.requests.log_dirs import describe_log_dirs
-from ktui.adapters.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.stopping.model import Unseen
 from ktui.adapters.stopping.preconditions import (
     VERIFIED,
@@ -36,7 +36,7 @@ LISTING_MAX_AGE_S: Final = 60.0
 LISTED_AT_ONCE: Final = 4
 PROBED_TOPICS: Final = 20
 """Topics per DescribeConfigs. The principal may lack the permission on some."""
-_PERMANENT: Final = (NotPermitted, NotSupported)
+_PERMANENT: Final = (AuthorizationError, NotSupported)
 _USE_ZOOKEEPER: Final = "pass -z to check ZooKeeper directly"
 
 

@@ -12,22 +12,22 @@ from uuid import uuid4
 
 from ktui.adapters.acls.model import ANY_NAME, Pattern, ResourceKind
 from ktui.adapters.acls.requests.acls import describe_acls
-from ktui.adapters.cluster.coordinator_partition import coordinator_partition
-from ktui.adapters.cluster.partitions import partitions
-from ktui.adapters.cluster.topic_names import TRANSACTION_TOPIC
-from ktui.adapters.common.errors import AdapterError, NotSupported, Refused
-from ktui.adapters.common.steps import in_steps
-from ktui.adapters.connections.link import Link
-from ktui.adapters.protocol.error_codes import Code, refusal
-from ktui.adapters.requests.describe_producers import ActiveProducer, describe_producers
-from ktui.adapters.requests.metadata.decoder import MetadataDecoder
-from ktui.adapters.requests.metadata.request import fetch_metadata
-from ktui.adapters.requests.transactions import (
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.requests.describe_producers import ActiveProducer, describe_producers
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.client.requests.transactions import (
     Transaction,
     describe_transactions,
     may_describe,
     transactions_of,
 )
+from ktui.adapters.cluster.coordinator_partition import coordinator_partition
+from ktui.adapters.cluster.partitions import partitions
+from ktui.adapters.cluster.topic_names import TRANSACTION_TOPIC
+from ktui.adapters.common.errors import AdapterError, NotSupported, RequestError
+from ktui.adapters.common.steps import in_steps
 from ktui.adapters.transactions.verdict import (
     NOT_QUERIED,
     CoordinatorView,
@@ -164,7 +164,7 @@ async def _coordinators(link: Link, topics: Collection[str]) -> tuple[_Leader, .
     try:
         raw = await fetch_metadata(link, sorted({TRANSACTION_TOPIC, *topics}))
         metadata = await in_steps(MetadataDecoder().named(raw))
-    except Refused as error:
+    except RequestError as error:
         return error
     for name, code in metadata.topic_errors.items():
         reason = refusal(code, needs=f"Describe on Topic {name}")
@@ -251,8 +251,8 @@ async def _acl_samples(link: Link) -> list[str]:
     """
     try:
         acls = await describe_acls(link, ResourceKind.TRANSACTIONAL_ID)
-    except Refused as error:
-        if error.code == Code.SECURITY_DISABLED:
+    except RequestError as error:
+        if error.code == ErrorCode.SECURITY_DISABLED:
             return []
         raise
     literals = {acl.name for acl in acls if acl.pattern == Pattern.LITERAL} - {ANY_NAME}

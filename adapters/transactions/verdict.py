@@ -14,8 +14,8 @@ from typing import TYPE_CHECKING, Final
 from ktui.frozen import frozen
 
 if TYPE_CHECKING:
-    from ktui.adapters.requests.describe_producers import ActiveProducer
-    from ktui.adapters.requests.transactions import Transaction
+    from ktui.adapters.client.requests.describe_producers import ActiveProducer
+    from ktui.adapters.client.requests.transactions import Transaction
 
 _ONGOING: Final = "Ongoing"
 _COMPLETING: Final = frozenset({"PrepareCommit", "PrepareAbort", "PrepareEpochFence"})

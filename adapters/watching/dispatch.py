@@ -11,13 +11,13 @@ from ktui.adapters.alerts.book import AlertBook
 from ktui.adapters.alerts.courier import Courier
 from ktui.adapters.alerts.receivers import Receiver
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 
 RELOAD_S: Final = 60.0
 """The pause before an unreadable address is read again."""
 
 Loaders: TypeAlias = Mapping[str, Callable[[], Receiver]]
-"""Functions that create a receiver, by the setting that names it. They may block and raise BadSettings."""
+"""Functions that create a receiver, by the setting that names it. They may block and raise ConfigError."""
 
 
 class Dispatch:
@@ -37,7 +37,7 @@ class Dispatch:
         self._couriers = {receiver.id: Courier(receiver, book, keep, say) for receiver in receivers}
         self._unloaded = dict(loaders)
         self._reloads = {setting: asyncio.Event() for setting in loaders}
-        self.errors: dict[str, BadSettings] = {}
+        self.errors: dict[str, ConfigError] = {}
         """Why receivers cannot be created, by setting."""
         self.has_tried = asyncio.Event()
         """Set once every loader has returned or failed."""
@@ -93,7 +93,7 @@ class Dispatch:
             outcome = await daemon_thread.start(self._unloaded[setting], "ktui-receiver")
             if isinstance(outcome, Receiver):
                 return outcome
-            if not isinstance(outcome, BadSettings):
+            if not isinstance(outcome, ConfigError):
                 raise outcome
             if str(outcome) != str(self.errors.get(setting)):
                 self._say(f"cannot send alerts to {setting}: {outcome}")

@@ -14,7 +14,7 @@ from typing import Any, Final, TypeVar
 from urllib.parse import quote
 
 from ktui.adapters.changes.audit import default_state_folder
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 
 log = logging.getLogger(__name__)
 
@@ -38,13 +38,13 @@ class Memory:
         return next(iter(self._failures.values()), None)
 
     def claim(self) -> int:
-        """For this process, until it ends or closes the descriptor. BadSettings: two would tell everything twice."""
+        """For this process, until it ends or closes the descriptor. ConfigError: two would tell everything twice."""
         try:
             self.folder.mkdir(parents=True, mode=0o700, exist_ok=True)
             lock = os.open(self.folder / "lock", os.O_RDWR | os.O_CREAT, 0o600)
         except OSError as error:
             why = f"{self.folder}: {_reason(error)}"
-            raise BadSettings(
+            raise ConfigError(
                 f"alerts cannot be remembered in {why}; set XDG_STATE_HOME to another folder"
             ) from None
         try:
@@ -52,7 +52,7 @@ class Memory:
         except OSError:
             os.close(lock)
             other = "end it, or give this one another XDG_STATE_HOME"
-            raise BadSettings(f"another ktui watch watches {self._cluster} already; {other}") from None
+            raise ConfigError(f"another ktui watch watches {self._cluster} already; {other}") from None
         return lock
 
     def read(self, name: str, parse: Callable[[Any], T]) -> T | None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from pathlib import Path
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.live.connect import Cluster
 from ktui.adapters.recordings.folders.places import folder_in
 from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
@@ -13,7 +13,7 @@ from ktui.adapters.recordings.session import record_into
 
 
 class Recording:
-    """In a folder of its own within `parent`. BadSettings at once where that cannot be written."""
+    """In a folder of its own within `parent`. ConfigError at once where that cannot be written."""
 
     def __init__(self, parent: Path, name: str, keeping: Keeping) -> None:
         self._name, self._keeping = name, keeping
@@ -26,7 +26,7 @@ class Recording:
         """Until it is cancelled; it may be run again after an error."""
         try:
             folder = RecordingFolder(self.path, self._keeping)
-        except BadSettings as error:
+        except ConfigError as error:
             self.failure = f"nothing is recorded: {error}"
             raise
         try:

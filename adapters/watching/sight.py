@@ -10,10 +10,10 @@ from math import inf, isinf
 from typing import Any, Final
 
 from ktui.adapters.alerts.causes import NO_ANSWER_YET
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.errors import BadSettings, ConnectFailed, ConnectStep, WrongCluster
+from ktui.adapters.common.errors import ConfigError, ConnectFailed, ConnectStep, WrongCluster
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.connect import Cluster, make_cluster
 from ktui.adapters.live.picture import ClusterPicture, PictureMaker
 from ktui.adapters.problems.book import NEWEST
@@ -37,7 +37,7 @@ class Sight:
     """`open_target` reads the settings anew each time, and may block."""
 
     def __init__(
-        self, open_target: Callable[[], Target], memory: Memory, beside: Beside, *, with_rates: bool
+        self, open_target: Callable[[], ConnectionConfig], memory: Memory, beside: Beside, *, with_rates: bool
     ) -> None:
         self._open_target = open_target
         self._memory = memory
@@ -48,7 +48,7 @@ class Sight:
         self._cluster: Cluster | None = None
         self._obstacle: str | None = None
         self.limits = NO_LIMITS
-        self.bad_settings: BadSettings | None = None
+        self.bad_settings: ConfigError | None = None
         self.has_tried = asyncio.Event()
         """To read the settings."""
 
@@ -117,9 +117,9 @@ class Sight:
     async def _try(self) -> float:
         """Returns, with the time until the next try, only where the brokers have never answered."""
         cluster = await daemon_thread.start(self._made, "ktui-settings")
-        self.bad_settings = cluster if isinstance(cluster, BadSettings) else None
+        self.bad_settings = cluster if isinstance(cluster, ConfigError) else None
         self.has_tried.set()
-        if isinstance(cluster, BadSettings):
+        if isinstance(cluster, ConfigError):
             self._obstacle = str(cluster)
             return RUN_AGAIN_S
         if isinstance(cluster, Exception):

@@ -15,7 +15,7 @@ from ktui.adapters.alerts.book import AlertBook, receipt_of
 from ktui.adapters.alerts.causes import NO_ANSWER_YET
 from ktui.adapters.alerts.model import BLIND, Alert, Sighting
 from ktui.adapters.alerts.receivers import Receiver
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.connect import Cluster
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.live.supervision import supervise_watch
@@ -48,7 +48,7 @@ class Orders:
     """What to watch, and whom to tell."""
 
     name: str
-    open_target: Callable[[], Target]
+    open_target: Callable[[], ConnectionConfig]
     receivers: Sequence[Receiver]
     annotate: causes.Annotate
     say: Callable[[str], None]
@@ -61,7 +61,7 @@ class Orders:
 
 
 class Watcher:
-    """BadSettings where its memory cannot be kept, or is another one's."""
+    """ConfigError where its memory cannot be kept, or is another one's."""
 
     def __init__(self, orders: Orders) -> None:
         self.orders = orders

@@ -7,7 +7,7 @@ import time
 from collections.abc import Iterable
 from typing import Final
 
-from ktui.adapters.common.errors import AdapterError, NoAnswer, NotPermitted
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
 from ktui.adapters.zookeeper.branch import Branch
 from ktui.adapters.zookeeper.connection.port import ZkSession
 from ktui.adapters.zookeeper.connection.wire import NO_AUTH, ZNode, nodes_of
@@ -53,7 +53,7 @@ class BranchFollower:
         self._wake.set()
 
     async def follow(self, session: ZkSession) -> None:
-        """Read everything, then what changes. Ends with NoAnswer when the connection breaks."""
+        """Read everything, then what changes. Ends with NoResponseError when the connection breaks."""
         self._is_told = all([await session.watch_tree(root) for root in self._branch.roots])
         self._must_read_all = True
         await self._after.wait()
@@ -62,7 +62,7 @@ class BranchFollower:
             try:
                 await self._read(session)
                 reason = self._reason()
-            except NoAnswer:
+            except NoResponseError:
                 raise
             except AdapterError as error:
                 reason = str(error)
@@ -90,7 +90,7 @@ class BranchFollower:
         async def names(path: str) -> Iterable[str]:
             try:
                 return await session.children(path) or ()
-            except NotPermitted:
+            except AuthorizationError:
                 self._hidden[path] = None
                 return ()
 

@@ -5,10 +5,10 @@ from __future__ import annotations
 import asyncio
 from typing import Final
 
+from ktui.adapters.client.connections.blocking.guard import Registrations
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectStep, NoAnswer, NotPermitted, ZooKeeperFailed
-from ktui.adapters.connections.blocking.guard import Registrations
+from ktui.adapters.common.errors import AuthorizationError, ConnectStep, NoResponseError, ZooKeeperFailed
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.port import OpenSession, SessionState, ZkSession
 from ktui.adapters.zookeeper.connection.session import KazooSession
@@ -56,7 +56,7 @@ async def look_up(
             return await _found(session, ensemble, security_protocol)
     except TimeoutError:
         raise session.failure or session.under_way() from None
-    except NotPermitted as error:
+    except AuthorizationError as error:
         raise ZooKeeperFailed(str(ensemble), ConnectStep.PERMISSION, str(error)) from error
     finally:
         await session.close()
@@ -68,7 +68,7 @@ async def read_registrations(session: ZkSession) -> Registrations:
     try:
         node, ids = await session.get(CLUSTER_ID), await session.children(BROKER_IDS)
         cluster_id = cluster_id_of(node.data) if node else None
-    except (NotPermitted, UnreadableNode):
+    except (AuthorizationError, UnreadableNode):
         return Registrations(None, None)
     return Registrations(cluster_id, frozenset(int(broker) for broker in ids or () if broker.isdecimal()))
 
@@ -78,7 +78,7 @@ async def _found(session: ZkSession, ensemble: Ensemble, protocol: str) -> Found
         await _connected(session)
         try:
             return await _read(session, ensemble, protocol)
-        except NoAnswer:
+        except NoResponseError:
             await asyncio.sleep(LOOK_S)
 
 

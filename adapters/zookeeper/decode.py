@@ -12,7 +12,7 @@ from binascii import Error as Base64Error
 from collections.abc import Mapping
 from typing import Any, Final
 
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.frozen import frozen
 
 CLUSTER_ID: Final = "/cluster/id"
@@ -32,7 +32,7 @@ _read: Final = json.JSONDecoder().raw_decode
 """What `json.loads` does once it has looked at what it was given: a third of its time for a topic."""
 
 
-class UnreadableNode(BadAnswer):
+class UnreadableNode(ProtocolError):
     """A node whose bytes are not what Kafka writes there."""
 
 

@@ -11,7 +11,7 @@ from typing import Final, TypeAlias
 from ktui.adapters.cluster.events import BrokersChanged, ClusterIdentified, ControllerChanged, Stamp
 from ktui.adapters.cluster.model import Broker, Controller, Migration, Mode
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, NoAnswer, NotPermitted
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
 from ktui.adapters.zookeeper.connection.port import ZkSession
 from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode, nodes_of
 from ktui.adapters.zookeeper.decode import (
@@ -81,7 +81,7 @@ class MembersFollower:
                 await self._is_read.wait()
 
     async def follow(self, session: ZkSession) -> None:
-        """Read everything, and again when a watch fires. Ends with NoAnswer when the connection breaks."""
+        """Read everything, and again when a watch fires. Ends with NoResponseError when the connection breaks."""
         while True:
             self._wake.clear()
             await self._part("brokers", self._read_brokers, session)
@@ -101,7 +101,7 @@ class MembersFollower:
         reason: str | None
         try:
             reason = await read(session)
-        except NoAnswer:
+        except NoResponseError:
             raise
         except AdapterError as error:
             reason = str(error)
@@ -264,7 +264,7 @@ async def _where_one_is(session: ZkSession) -> str:
     """A hint: folders beside that hold a cluster, in case the chroot was forgotten."""
     try:
         folders = (await session.children("/") or [])[:MOST_FOLDERS]
-    except NotPermitted:
+    except AuthorizationError:
         return ""
     nodes = nodes_of(await session.read_many([f"/{folder}{BROKER_IDS}" for folder in folders]))
     found = [f"/{folder}" for folder, node in zip(folders, nodes, strict=True) if not node.error]

@@ -10,11 +10,11 @@ import time
 from collections.abc import Callable, Collection, Coroutine
 from typing import Any, Final, NoReturn, Protocol
 
+from ktui.adapters.client.connections.blocking.guard import Registrations
 from ktui.adapters.cluster.events import Gap, SourceName
 from ktui.adapters.cluster.model import NO_ZOOKEEPER, ZOOKEEPER_IS_SILENT
 from ktui.adapters.cluster.source import Sink
-from ktui.adapters.common.errors import AdapterError, NoAnswer
-from ktui.adapters.connections.blocking.guard import Registrations
+from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.zookeeper.acl_branch import AclBranch
 from ktui.adapters.zookeeper.branch_follower import BranchFollower
 from ktui.adapters.zookeeper.cluster_lookup import read_registrations
@@ -120,7 +120,7 @@ class ZooKeeperSource:
         while not self._is_doubted.is_set():
             await self._one_session()
             await asyncio.sleep(AGAIN_S)
-        raise NoAnswer("something that it told was lost: all of it is read again")
+        raise NoResponseError("something that it told was lost: all of it is read again")
 
     def look_at(self, topics: Collection[str]) -> None:
         """These are read every period, however long a round of all topics takes."""
@@ -165,10 +165,10 @@ class ZooKeeperSource:
     async def registrations(self) -> Registrations:
         """Read from ZooKeeper now, to prove that it responds. Raises AdapterError if it does not."""
         if self._session is None:
-            raise NoAnswer("there is no ZooKeeper session")
+            raise NoResponseError("there is no ZooKeeper session")
         # The first connection may still be on its way past a dead server of the ensemble.
         if self._has_read and (reason := self._connection_reason(self._session)) is not None:
-            raise NoAnswer(reason)
+            raise NoResponseError(reason)
         return await read_registrations(self._session)
 
     async def pending_deletions(self) -> Collection[str] | None:
@@ -226,7 +226,7 @@ class ZooKeeperSource:
                 task.cancel()
                 await asyncio.gather(task, return_exceptions=True)
             error = None if task.cancelled() else task.exception()
-            if isinstance(error, NoAnswer):
+            if isinstance(error, NoResponseError):
                 await asyncio.sleep(LOOK_S)
             elif isinstance(error, AdapterError) and self._report is not None:
                 self._report.fault("answers", str(error))

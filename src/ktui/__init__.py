@@ -26,6 +26,9 @@ def old_names_of(module: str) -> Callable[[str], object]:
     """The `__getattr__` of a module in which names were others in released versions."""
 
     def find(name: str) -> object:
+        # Every `from module import name` looks up `__path__`, which must not load the table.
+        if name.startswith("__"):
+            raise AttributeError(f"module {module!r} has no attribute {name!r}")
         from ktui.old_names import renamed
 
         return renamed(module, name)

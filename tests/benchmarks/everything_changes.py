@@ -7,6 +7,8 @@ import struct
 from collections.abc import Iterator, Mapping
 from typing import Final
 
+from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
+from ktui.adapters.client.requests.metadata.request import RawMetadata
 from ktui.adapters.cluster.events import (
     BrokersChanged,
     ClusterIdentified,
@@ -21,8 +23,6 @@ from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.connectors.model import Connector, ConnectorsView, Task
 from ktui.adapters.groups.model import GroupDetail, GroupListed, GroupType, LagStatus
 from ktui.adapters.groups.view import GroupsView
-from ktui.adapters.protocol.primitive_types import uvarint_bytes
-from ktui.adapters.requests.metadata.request import RawMetadata
 from tests.adapters.groups.test_problems import detail, part
 
 TOPICS: Final = 10_000

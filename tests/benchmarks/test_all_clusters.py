@@ -18,9 +18,9 @@ import pytest
 from confluent_kafka import Consumer
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from ktui.adapters.connections.link import Lane
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.live.connect import Cluster
-from ktui.adapters.requests.describe_cluster import describe_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Mode, SandboxSpec
 from ktui.tui.clusters.known import KnownClusters

@@ -14,7 +14,7 @@ from confluent_kafka.admin import AdminClient
 from kio.index import load_request_schema
 from kio.serial import entity_reader
 
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.tui.views.overview.group_panel import ASKED
 from tests.integration.lone_node import LoneNode, lone_node
 from tests.integration.test_missing_permission import KINDS
@@ -92,21 +92,23 @@ def test_the_first_page(many: LoneNode, request: pytest.FixtureRequest, report: 
 
 def test_nothing_is_asked_for_that_is_not_shown(many: LoneNode, report: Report) -> None:
     with CuttingProxy(int(many.outer.rpartition(":")[2]), many.outer_port) as proxy:
-        proxy.listen_to(Api.LIST_GROUPS, Api.DESCRIBE_GROUPS, Api.CONSUMER_GROUP_DESCRIBE, Api.OFFSET_FETCH)
+        proxy.listen_to(
+            ApiKey.LIST_GROUPS, ApiKey.DESCRIBE_GROUPS, ApiKey.CONSUMER_GROUP_DESCRIBE, ApiKey.OFFSET_FETCH
+        )
         _, _, shown = first_page(many.outer)
         first = {f"group-{number:05d}" for number in range(ASKED)}
         heard = [read_request(request) for request in proxy.heard]
-    asked = {api: names for api, names in heard if api is not Api.LIST_GROUPS}
+    asked = {api: names for api, names in heard if api is not ApiKey.LIST_GROUPS}
     report("    asked for its page", ", ".join(f"{api.title} {len(names)}" for api, names in heard))
     assert shown <= first
-    assert asked == {Api.DESCRIBE_GROUPS: first, Api.OFFSET_FETCH: first}
+    assert asked == {ApiKey.DESCRIBE_GROUPS: first, ApiKey.OFFSET_FETCH: first}
     assert len(heard) == len(asked) + 1
 
 
-def read_request(request: bytes) -> tuple[Api, set[str]]:
+def read_request(request: bytes) -> tuple[ApiKey, set[str]]:
     """What is asked, and of which groups."""
     key, version, _, client_id_length = struct.unpack_from(">hhih", request)
-    api, schema = Api(key), load_request_schema(key, version)
+    api, schema = ApiKey(key), load_request_schema(key, version)
     start = struct.calcsize(">hhih") + client_id_length + bool(schema.__flexible__)
     asked, _ = entity_reader(schema)(request, start)
     groups = getattr(asked, "groups", ())

@@ -13,9 +13,9 @@ from io import BytesIO
 import pytest
 from aiokafka.protocol.metadata import MetadataResponse_v5
 
-from ktui.adapters.protocol.primitive_types import uvarint_bytes
-from ktui.adapters.requests.metadata.decoder import MetadataDecoder, WholeMetadata
-from ktui.adapters.requests.metadata.request import RawMetadata
+from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, WholeMetadata
+from ktui.adapters.client.requests.metadata.request import RawMetadata
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench

@@ -13,12 +13,12 @@ from typing import Any, Final
 import pytest
 from aiokafka.protocol.offset import OffsetRequest_v3, OffsetResponse_v3
 
+from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
+from ktui.adapters.client.requests.offsets.table import EndOffsets, decode
+from ktui.adapters.client.requests.offsets.template import RepeatedResponses
+from ktui.adapters.client.requests.offsets.wire import MOST_PARTITIONS, form_of
 from ktui.adapters.common.steps import Steps, at_once
-from ktui.adapters.protocol.primitive_types import uvarint_bytes
 from ktui.adapters.rates.sampling.offsets_line import Request
-from ktui.adapters.requests.offsets.table import EndOffsets, decode
-from ktui.adapters.requests.offsets.template import RepeatedAnswers
-from ktui.adapters.requests.offsets.wire import MOST_PARTITIONS, form_of
 from tests.support.figures import Report
 
 pytestmark = pytest.mark.bench
@@ -94,7 +94,7 @@ class Sweep:
         self.topics = [topics_of(number, per_topic) for number in range(REQUESTS)]
         self.answers = [answer(version, topics, rng) for topics in self.topics]
         self._requests = [Request(tuple(topics)) for topics in self.topics]
-        self._decoders = [RepeatedAnswers(version) for _ in self.topics]
+        self._decoders = [RepeatedResponses(version) for _ in self.topics]
 
     def run(self) -> list[EndOffsets]:
         """What is done once a second."""
@@ -124,7 +124,7 @@ def test_sweep_of_200_000_partitions(per_topic: int, report: Report) -> None:
     mine, on_same, aiokafka = cpu_ms(newest.run), cpu_ms(same.run), cpu_ms(same.by_aiokafka, rounds=1)
     assert sum(len(told.offsets) for told in newest.run()) == PARTITIONS
     steps = max(longest_step(decode(NEWEST, data)) for data in newest.answers)
-    learning = [RepeatedAnswers(NEWEST) for _ in newest.answers]
+    learning = [RepeatedResponses(NEWEST) for _ in newest.answers]
     for decoder, data in zip(learning, newest.answers, strict=True):
         at_once(decoder.decode(data))
     steps = max(

@@ -12,18 +12,18 @@ from typing import Final, cast
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import Lane, VersionRange
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.primitive_types import uvarint, uvarint_bytes
+from ktui.adapters.client.requests.offsets.wire import API_KEY, form_of
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import table_of
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.connections.link import Lane, VersionRange
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.target import Target
 from ktui.adapters.polling.poller import PollState
-from ktui.adapters.protocol.primitive_types import uvarint, uvarint_bytes
 from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
 from ktui.adapters.rates.sampling.poller import RatesPoller
-from ktui.adapters.requests.offsets.wire import API_KEY, form_of
 from tests.adapters.cluster.clusters import partition
 from tests.support.figures import Report
 
@@ -142,7 +142,7 @@ async def test_cost_at_the_defaults(
     snapshot = cluster(partitions, per_topic, brokers)
     names = [topic.name for topic in snapshot.topics]
     pool = MadeUpPool(set(random.Random(2).sample(names, min(active, len(names) // 2))))
-    poll = PollState(Target(), cast(BrokerPool, pool), cast(BrokerPool, pool), lambda events: None)
+    poll = PollState(ConnectionConfig(), cast(BrokerPool, pool), cast(BrokerPool, pool), lambda events: None)
     poll.watched = frozenset(names[:VISIBLE])
     rates = RatesPoller(poll, lambda: snapshot)
     quiet, step = IdleTopicsPoller(rates), LongestStep(pool)

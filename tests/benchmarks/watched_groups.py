@@ -10,14 +10,14 @@ from typing import Any, Final
 from kio.index import load_request_schema
 from kio.serial import entity_reader
 
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Lane, VersionRange
+from ktui.adapters.client.requests.offsets.wire import EARLIEST
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.link import Lane, VersionRange
-from ktui.adapters.requests.offsets.wire import EARLIEST
-from tests.adapters.connections.scripted_link import response
+from tests.adapters.client.connections.scripted_link import response
 from tests.benchmarks.test_rates_cost import cluster
 
-VERSIONS: Final = {Api.LIST_GROUPS: 5, Api.OFFSET_FETCH: 9, Api.LIST_OFFSETS: 11}
+VERSIONS: Final = {ApiKey.LIST_GROUPS: 5, ApiKey.OFFSET_FETCH: 9, ApiKey.LIST_OFFSETS: 11}
 PER_S: Final = 40
 """Records a second in each partition of every second topic."""
 LATE: Final = 10
@@ -94,14 +94,14 @@ class MadeUpBroker:
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         start = time.thread_time()
         asked, _ = entity_reader(load_request_schema(api_key, version))(body, 0)
-        answer = response(api_key, version, self._answer(Api(api_key), asked))
+        answer = response(api_key, version, self._answer(ApiKey(api_key), asked))
         self._cluster.own_s += time.thread_time() - start
         self._cluster.bytes += len(body) + len(answer) + 2 * struct.calcsize(">ihhi")
         return answer
 
-    def _answer(self, api: Api, asked: Any) -> Mapping[str, Any]:
-        if api is Api.LIST_GROUPS:
+    def _answer(self, api: ApiKey, asked: Any) -> Mapping[str, Any]:
+        if api is ApiKey.LIST_GROUPS:
             return self._cluster.list_groups(self._broker)
-        if api is Api.OFFSET_FETCH:
+        if api is ApiKey.OFFSET_FETCH:
             return {"groups": [self._cluster.committed(str(group.group_id)) for group in asked.groups]}
         return {"topics": [self._cluster.range_of(topic) for topic in asked.topics]}

@@ -12,8 +12,8 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.authentication.client_properties import read_security
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
-from ktui.adapters.connections.target import Target
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.listeners import FOLDER
 from ktui.adapters.sandbox.security.secured_files import passwords_of, servers_of_listener
@@ -81,9 +81,9 @@ class Secured:
         path.write_text(text)
         return path
 
-    def target(self, listener: str, config: Path | None) -> Target:
+    def target(self, listener: str, config: Path | None) -> ConnectionConfig:
         servers = parse_addresses(self.at(listener), "brokers")
-        return Target(bootstrap_servers=servers, security=read_security(config) if config else None)
+        return ConnectionConfig(bootstrap_servers=servers, security=read_security(config) if config else None)
 
     def words(self, listener: str, config: Path | None) -> list[str]:
         return ["-b", self.at(listener), *(["-c", str(config)] if config else [])]

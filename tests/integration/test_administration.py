@@ -22,7 +22,7 @@ from ktui.adapters.changes.operator import Operator
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.topics.definition import load_definition
-from ktui.adapters.common.errors import GuardRefused, Refused
+from ktui.adapters.common.errors import GuardRefused, RequestError
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.real import WITHIN_S, Real
 from tests.support.clients.independent import wait_until
@@ -260,7 +260,7 @@ async def test_what_is_done_by_name_spares_a_topic_made_anew(real: Real) -> None
         assert before is not None
         await told_by_all(operator, "anew", before.id)
         for plan in plans:
-            with pytest.raises(Refused, match="left alone"):
+            with pytest.raises(RequestError, match="left alone"):
                 await operator.apply(plan, typed=plan.confirmation.expected)
     assert len(real.client.topic("anew")) == 2
     assert real.client.settings("anew") == {}
@@ -270,6 +270,6 @@ async def test_what_is_done_by_name_spares_a_topic_made_anew(real: Real) -> None
 async def test_an_election_that_nobody_needs_is_refused(real: Real) -> None:
     await asyncio.to_thread(lambda: real.client.create("led", assignment=[[1, 2]]))
     async with real.operator() as operator:
-        with pytest.raises(Refused, match="preferred leader"):
+        with pytest.raises(RequestError, match="preferred leader"):
             await operator.plan(ElectLeaders({"led": (0,)}))
     await asyncio.to_thread(real.client.delete, "led")

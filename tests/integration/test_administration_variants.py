@@ -24,12 +24,12 @@ from kio.index import load_request_schema, load_response_schema
 from kio.serial import entity_reader, entity_writer
 
 from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.addresses import parse_addresses
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
-from tests.adapters.connections.scripted_link import made
+from tests.adapters.client.connections.scripted_link import made
 from tests.integration.lone_node import lone_node
 from tests.integration.real import WITHIN_S, Real
 from tests.integration.test_missing_permission import AUTHORIZERS, KINDS

@@ -11,30 +11,40 @@ from uuid import uuid4
 import pytest
 from confluent_kafka import Producer
 
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigType
+from ktui.adapters.client.requests.create_topics import NewTopic, create_topics
+from ktui.adapters.client.requests.delete_topics import OldTopic, delete_topics
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
+from ktui.adapters.client.requests.describe_quorum import NotQuorumLeader, describe_quorum
+from ktui.adapters.client.requests.list_offsets import OffsetSpec, list_offsets
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.metadata.decoder import (
+    MetadataDecoder,
+    NamedMetadata,
+    WholeMetadata,
+    in_steps,
+)
+from ktui.adapters.client.requests.metadata.layout import HIGHEST, LOWEST, layout_of
+from ktui.adapters.client.requests.metadata.request import (
+    API_KEY,
+    RawMetadata,
+    encode_metadata,
+    fetch_metadata,
+)
+from ktui.adapters.client.requests.reassignments import list_reassignments
+from ktui.adapters.client.requests.topic_configs import describe_topic_configs, describe_topic_configs_all
+from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.addresses import Address, parse_addresses
-from ktui.adapters.common.errors import NotSupported, Refused
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.connections.pool import BrokerPool
+from ktui.adapters.common.errors import NotSupported, RequestError
 from ktui.adapters.polling.releases import METADATA_VERSION, metadata_version_text, mode_of, release_of
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.requests.api_versions import api_versions
-from ktui.adapters.requests.broker_configs import describe_broker_configs
-from ktui.adapters.requests.config_values import ConfigSource, ConfigType
-from ktui.adapters.requests.create_topics import NewTopic, create_topics
-from ktui.adapters.requests.delete_topics import OldTopic, delete_topics
-from ktui.adapters.requests.describe_cluster import describe_cluster
-from ktui.adapters.requests.describe_quorum import NotQuorumLeader, describe_quorum
-from ktui.adapters.requests.list_offsets import At, list_offsets
-from ktui.adapters.requests.log_dirs import describe_log_dirs
-from ktui.adapters.requests.metadata.decoder import MetadataDecoder, NamedMetadata, WholeMetadata, in_steps
-from ktui.adapters.requests.metadata.layout import HIGHEST, LOWEST, layout_of
-from ktui.adapters.requests.metadata.request import API_KEY, RawMetadata, encode_metadata, fetch_metadata
-from ktui.adapters.requests.reassignments import list_reassignments
-from ktui.adapters.requests.topic_configs import describe_topic_configs, describe_topic_configs_all
-from ktui.adapters.requests.topic_partitions import describe_topic_partitions
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import (
     ClusterSeen,
@@ -248,7 +258,7 @@ async def test_eligible_leaders(cluster: Sandbox, pool: BrokerPool, topic: str) 
     assert rows == Librdkafka(cluster.bootstrap_servers).topic(topic)
     assert all(row.eligible == () for row in told.partitions)
     assert told.id == (await until_there(any_broker(pool), topic)).id
-    with pytest.raises(Refused, match="no such topic"):
+    with pytest.raises(RequestError, match="no such topic"):
         await describe_topic_partitions(any_broker(pool), f"{topic}-absent")
 
 
@@ -256,9 +266,9 @@ async def test_eligible_leaders(cluster: Sandbox, pool: BrokerPool, topic: str) 
 async def test_configurations(cluster: Sandbox, pool: BrokerPool, topic: str) -> None:
     absent, key = f"{topic}-absent", "min.insync.replicas"
     told = await describe_topic_configs(any_broker(pool, Lane.BULK), [topic, absent], [key])
-    assert isinstance(told[absent], Refused)
+    assert isinstance(told[absent], RequestError)
     values = told[topic]
-    assert not isinstance(values, Refused)
+    assert not isinstance(values, RequestError)
     assert set(values) == {key}
     assert (values[key].value, values[key].source, values[key].type) == (
         "2",
@@ -280,11 +290,11 @@ async def test_sizes_and_offsets(cluster: Sandbox, pool: BrokerPool, topic: str)
         producer.produce(topic, b"x" * 500, partition=2)
     assert producer.flush(TIMEOUT_S) == 0
     leader = Librdkafka(cluster.bootstrap_servers).topic(topic)[2].leader
-    assert await list_offsets(broker(pool, leader), {topic: [2]}, At.LATEST) == {topic: {2: 20}}
-    assert await list_offsets(broker(pool, leader), {topic: [2]}, At.EARLIEST) == {topic: {2: 0}}
+    assert await list_offsets(broker(pool, leader), {topic: [2]}, OffsetSpec.LATEST) == {topic: {2: 20}}
+    assert await list_offsets(broker(pool, leader), {topic: [2]}, OffsetSpec.EARLIEST) == {topic: {2: 0}}
     follower = next(number for number in (1, 2, 3) if number != leader)
-    refused = (await list_offsets(broker(pool, follower), {topic: [2]}, At.LATEST))[topic][2]
-    assert isinstance(refused, Refused)
+    refused = (await list_offsets(broker(pool, follower), {topic: [2]}, OffsetSpec.LATEST))[topic][2]
+    assert isinstance(refused, RequestError)
     told = await describe_log_dirs(broker(pool, leader, Lane.BULK))
     assert told.replica_bytes[topic][2] > 10_000
     assert set(told.replica_bytes[topic]) == set(range(6))

@@ -27,8 +27,8 @@ from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.registry import OPERATIONS
 from ktui.adapters.changes.watch import Patience
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import HOST, Mode, SandboxSpec
@@ -204,7 +204,7 @@ def crossed(clusters: Clusters, tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
     yield clusters
     assert contents(b) == before
     for keys in clusters.forward.requests[b]:
-        assert [key for key in keys if key != Api.API_VERSIONS] in ([], [Api.METADATA])
+        assert [key for key in keys if key != ApiKey.API_VERSIONS] in ([], [ApiKey.METADATA])
 
 
 def run(command: str) -> tuple[int, str]:

@@ -17,7 +17,7 @@ from confluent_kafka.admin import (  # type: ignore[attr-defined]
 )
 
 from ktui.adapters.acls.model import ResourceKind
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.tui.actions.permissions import READ_TOPIC, NeededRight
 from tests.integration.connect_worker import WithConnect
 from tests.integration.real import Real

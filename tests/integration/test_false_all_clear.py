@@ -9,9 +9,9 @@ import pytest
 from ktui.adapters.changes.dead_letters.writer import BatchWriter
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.watch import Patience
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.sandbox.spec import HOST, Mode
 from tests.integration.lone_node import LoneNode, lone_node
@@ -44,9 +44,11 @@ def test_commands_say_why_no_group_can_start(node: LoneNode, command: str) -> No
 
 
 async def test_a_transactional_producer_says_why_there_is_no_coordinator(node: LoneNode) -> None:
-    target = Target(bootstrap_servers=parse_addresses(node.inner, "-b"), timeout_s=SERVER_PATIENCE_S)
+    target = ConnectionConfig(
+        bootstrap_servers=parse_addresses(node.inner, "-b"), timeout_s=SERVER_PATIENCE_S
+    )
     async with open_cluster(target) as cluster:
         await cluster.reached()
         context = ApplyContext(cluster.operator.admin, Patience(), SERVER_PATIENCE_S, lambda _: None)
-        with pytest.raises(Refused, match=r"transaction\.state\.log\.replication\.factor is 3"):
+        with pytest.raises(RequestError, match=r"transaction\.state\.log\.replication\.factor is 3"):
             await BatchWriter(context, {}, "ktui-test").start()

@@ -12,11 +12,11 @@ from typing import Any, Final
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.cluster.events import ClusterEvent, Gap, TopicsReplaced
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import partitions
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.sandbox.cluster import Sandbox
@@ -32,7 +32,7 @@ AGREE_S: Final = 180.0
 ATTEMPTS: Final = 5
 
 
-def log_target(sandbox: Sandbox) -> Target:
+def log_target(sandbox: Sandbox) -> ConnectionConfig:
     return replace(target(sandbox.bootstrap_servers), live_log=True)
 
 

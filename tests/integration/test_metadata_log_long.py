@@ -98,10 +98,10 @@ def test_a_log_that_moved_past_us_is_exact_afterwards_with_a_gap(busy: Sandbox) 
 
 def log_start(sandbox: Sandbox) -> int:
     """Where the leader's log begins now."""
+    from ktui.adapters.client.connections.link import Lane
+    from ktui.adapters.client.connections.pool import BrokerPool
+    from ktui.adapters.client.requests.metadata_log import fetch_log
     from ktui.adapters.common.addresses import Address
-    from ktui.adapters.connections.link import Lane
-    from ktui.adapters.connections.pool import BrokerPool
-    from ktui.adapters.requests.metadata_log import fetch_log
 
     leader = quorum_leader(f"{sandbox.bootstrap_controllers}")
     port = next(node.port for node in sandbox.status().nodes if node.id == leader.id)

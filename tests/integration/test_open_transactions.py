@@ -15,7 +15,7 @@ import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
 from ktui.adapters.changes.dead_letters.requests import add_partitions, new_producer, produce
-from ktui.adapters.connections.link import Lane
+from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.records.writing.batch_bytes import ProducerId, batch_bytes
 from ktui.adapters.records.writing.new_records import NewRecord

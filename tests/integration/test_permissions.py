@@ -13,7 +13,7 @@ from confluent_kafka import Consumer, Producer, TopicPartition
 from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.changes.change import DocumentedChange
 from ktui.adapters.changes.registry import OPERATIONS
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.sandbox.spec import Mode
 from ktui.tui.actions.permissions import (
     DESCRIBE_GROUP,

@@ -26,10 +26,10 @@ from confluent_kafka.admin import (
     UserScramCredentialUpsertion,
 )
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.web_address import parse_web_addresses
-from ktui.adapters.connections.target import Target
 from ktui.adapters.groups.view import Wanted
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.problems.book import NOT_LOOKED
@@ -56,7 +56,7 @@ PLANTED: Final = "planted-7f3a"
 CI_S: Final = 120.0
 
 
-def target_of(sandbox: Sandbox, *, live_log: bool = False) -> Target:
+def target_of(sandbox: Sandbox, *, live_log: bool = False) -> ConnectionConfig:
     whole = target(
         sandbox.bootstrap_servers, controllers=sandbox.bootstrap_controllers, zookeeper=sandbox.zookeeper
     )
@@ -66,7 +66,7 @@ def target_of(sandbox: Sandbox, *, live_log: bool = False) -> Target:
 class Lived(Live):
     """Also remembers the last pictures: a recorder that is killed may be a moment behind."""
 
-    def __init__(self, of: Target) -> None:
+    def __init__(self, of: ConnectionConfig) -> None:
         self.pictures: deque[ClusterSnapshot] = deque(maxlen=50)
         super().__init__(of)
 

@@ -13,11 +13,11 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.authentication.client_properties import security_of
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectionBroke, ConnectStep
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.requests.metadata.request import fetch_metadata
 from ktui.adapters.sandbox.artifacts.downloads import class_path
 from ktui.adapters.sandbox.artifacts.java import find_java
 from ktui.adapters.sandbox.launch import Runtime, java_command, server_environment

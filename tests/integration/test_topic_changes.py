@@ -19,7 +19,7 @@ from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.topics.definition import load_definition
 from ktui.adapters.changes.watch import Patience, watch_deleted
-from ktui.adapters.common.errors import Refused
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.sandbox.cluster import Sandbox
 from ktui.adapters.sandbox.spec import Fault, Mode, SandboxSpec
@@ -183,7 +183,7 @@ async def test_a_topic_made_anew_while_the_name_is_typed_survives(real: Real) ->
         plan = await operator.plan(DeleteTopic("race"))
         await asyncio.to_thread(real.client.delete, "race")
         await asyncio.to_thread(wait_until, lambda: is_taken(real.client, "race", 2), WITHIN_S, "made anew")
-        with pytest.raises(Refused, match="left alone"):
+        with pytest.raises(RequestError, match="left alone"):
             await operator.apply(plan, typed="race")
     assert len(real.client.topic("race")) == 2
     real.client.delete("race")

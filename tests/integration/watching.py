@@ -9,7 +9,7 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.problems.book import ProblemsView
 from ktui.adapters.problems.model import Problem
 from ktui.adapters.sandbox.cluster import Sandbox
@@ -30,7 +30,7 @@ class Watcher:
     real: Real
     report: Report
     kind: str
-    of: Target
+    of: ConnectionConfig
     where: tuple[str, ...] = ()
     """Options of `ktui status` besides the brokers."""
     at: str | None = None
@@ -113,7 +113,9 @@ def row(problem: Problem) -> str:
     return f"{problem.severity} {problem.key}"
 
 
-def watching(cluster: Sandbox, of: Target, state: Path, report: Report, *where: str) -> Iterator[Watcher]:
+def watching(
+    cluster: Sandbox, of: ConnectionConfig, state: Path, report: Report, *where: str
+) -> Iterator[Watcher]:
     """For fixtures: of a cluster that is well."""
     kind = "ZooKeeper" if cluster.zookeeper else "KRaft"
     with Live(of) as live:

@@ -8,9 +8,9 @@ from collections.abc import Callable
 from types import TracebackType
 from typing import Self
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.addresses import parse_addresses
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.feed import Feed
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.rates.view import EMPTY_VIEW
@@ -20,8 +20,8 @@ from tests.support.patience import patient
 
 def target(
     brokers: str | None = None, *, controllers: str | None = None, zookeeper: str | None = None
-) -> Target:
-    return Target(
+) -> ConnectionConfig:
+    return ConnectionConfig(
         bootstrap_servers=parse_addresses(brokers, "brokers") if brokers else (),
         bootstrap_controllers=parse_addresses(controllers, "controllers") if controllers else (),
         zookeeper=zookeeper,
@@ -31,7 +31,7 @@ def target(
 class Live:
     """Use as a context manager; `wait` for a fact."""
 
-    def __init__(self, of: Target) -> None:
+    def __init__(self, of: ConnectionConfig) -> None:
         self.feed = Feed(of)
         self.snapshot, self.rates, self.timeline = ClusterSnapshot(), EMPTY_VIEW, EMPTY_TIMELINE
         self.count = 0

@@ -20,7 +20,7 @@ from typing import Final
 from confluent_kafka import ElectionType, Producer
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.recordings.session import Session, recording_session
 from ktui.adapters.recordings.writer import RecordingFile
 from ktui.adapters.sandbox.cluster import Sandbox
@@ -159,7 +159,7 @@ async def record(sandbox: Sandbox, admin: AdminClient, path: Path) -> None:
 
 
 @asynccontextmanager
-async def recorded(cluster: Target, path: Path, name: str) -> AsyncIterator[Session]:
+async def recorded(cluster: ConnectionConfig, path: Path, name: str) -> AsyncIterator[Session]:
     """From a moment at which everything is known, to the end of the block."""
     file = RecordingFile(path, limit_bytes=LIMIT_BYTES)
     async with recording_session(cluster, file, name) as session:

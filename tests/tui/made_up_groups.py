@@ -8,10 +8,10 @@ from dataclasses import replace
 from ktui.adapters.groups.model import (
     STILL,
     Committed,
+    GroupDescription,
     GroupDetail,
     GroupListed,
     GroupPart,
-    GroupSeen,
     GroupType,
     LagStatus,
     Member,
@@ -43,7 +43,7 @@ def part(index: int, committed: int | None, end: int | None, **changes: object) 
 
 def detail(name: str, *parts: GroupPart, members: Iterable[Member] = (READER,)) -> GroupDetail:
     members = tuple(members)
-    seen = GroupSeen(name, "Stable" if members else "Empty", members, "range" if members else "")
+    seen = GroupDescription(name, "Stable" if members else "Empty", members, "range" if members else "")
     return GroupDetail(name, seen, parts, None, NOW)
 
 

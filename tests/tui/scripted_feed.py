@@ -105,9 +105,9 @@ class ScriptedFeed:
     def submit(self, work: Callable[[Any], Awaitable[Any]]) -> Future[Any]:
         future: Future[Any] = Future()
         if self.cluster is None:
-            from ktui.adapters.common.errors import NoAnswer
+            from ktui.adapters.common.errors import NoResponseError
 
-            future.set_exception(NoAnswer("there is no cluster behind this feed"))
+            future.set_exception(NoResponseError("there is no cluster behind this feed"))
             return future
         return asyncio.run_coroutine_threadsafe(_awaited(work(self.cluster)), asyncio.get_running_loop())
 
@@ -120,6 +120,6 @@ class SilentPool:
     """Connections to brokers of which none answers."""
 
     def link(self, *_: Any, **__: Any) -> Any:
-        from ktui.adapters.common.errors import NoAnswer
+        from ktui.adapters.common.errors import NoResponseError
 
-        raise NoAnswer("nobody answers here")
+        raise NoResponseError("nobody answers here")

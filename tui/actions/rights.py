@@ -6,7 +6,7 @@ from typing import Final
 
 from ktui import old_names_of
 from ktui.adapters.acls.model import ResourceKind
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.frozen import frozen
 
 

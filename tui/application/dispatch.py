@@ -260,7 +260,7 @@ class Dispatch:
         self._host.remark("Asking the cluster now.")
 
     def _retry_zookeeper(self) -> None:
-        from ktui.adapters.connections.blocking.guard import allow_retry
+        from ktui.adapters.client.connections.blocking.guard import allow_retry
 
         self._host.remark(allow_retry(self._host.state.snapshot.cluster_id))
         self._host.state.refresh()

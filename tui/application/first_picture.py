@@ -11,7 +11,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.tui.cells.rates import IN_TABLES, RateLook
 from ktui.tui.problems.verdict import verdict
@@ -96,7 +96,7 @@ class FirstPicture:
 
 
 def first_picture(
-    target: Target, name: str, charset: Charset, *, is_locked: bool, has_topics: bool
+    target: ConnectionConfig, name: str, charset: Charset, *, is_locked: bool, has_topics: bool
 ) -> FirstPicture | None:
     """On this terminal; None where it is too small, a browser, or cannot show all signs."""
     try:

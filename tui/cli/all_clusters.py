@@ -5,8 +5,8 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui.adapters.common.errors import BadSettings
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.exits import failed_unexpectedly
 from ktui.tui.cli.target import NO_ADDRESS, OF_ONE_CLUSTER, is_typed, target_of
 from ktui.tui.profiles.config import Config, read_config
@@ -44,7 +44,7 @@ class AllClusters:
         self._has_options |= given["live_log"] is False or is_typed("timeout_s")
         """Whether some were typed that count for the first cluster only, and no other was opened yet."""
 
-    def first(self) -> Target:
+    def first(self) -> ConnectionConfig:
         """Where none was named.
 
         With `--via` the list would go past the route. With `--allow-writes` it could put another cluster under the
@@ -54,7 +54,7 @@ class AllClusters:
         is_for_one = self._given["via"] or self._given["allow_writes"]
         return self._choose(config, None) if len(_listed(config)) > 1 and not is_for_one else self._ask(None)
 
-    def feed_of(self, target: Target) -> Feed | None:
+    def feed_of(self, target: ConnectionConfig) -> Feed | None:
         """The one that asks it already."""
         return None if self._known is None else self._known.feed_of(target)
 
@@ -63,12 +63,12 @@ class AllClusters:
         if self._known is not None:
             self._lend(self._known, feed, address)
 
-    def after(self, feed: Feed, address: str) -> Target:
+    def after(self, feed: Feed, address: str) -> ConnectionConfig:
         """The next one, when its console was left for another."""
         current, sentence = feed.cluster.target, ""
         try:
             config = _usable_config()
-        except BadSettings as error:  # Somebody is editing it: the clusters go on as they were.
+        except ConfigError as error:  # Somebody is editing it: the clusters go on as they were.
             config, sentence = Config() if self._known is None else self._known.config, str(error)
         if self._known is None and not sentence and not _listed(config):
             feed.stop()
@@ -95,7 +95,9 @@ class AllClusters:
             self._known = KnownClusters(config, is_read_only=bool(self._given["read_only"]))
         return self._known
 
-    def _choose(self, config: Config, current: Target | None, sentence: str = "") -> Target:
+    def _choose(
+        self, config: Config, current: ConnectionConfig | None, sentence: str = ""
+    ) -> ConnectionConfig:
         """Ends the process when none is chosen."""
         terminal.prepare()
         terminal.favour_the_screen()
@@ -109,7 +111,7 @@ class AllClusters:
                         _usable_config()  # The first console reads it, and would end the program.
                     return target
                 known.follow(_usable_config())
-            except BadSettings as error:
+            except ConfigError as error:
                 sentence = str(error)
 
     def _show(self, known: KnownClusters, *, has_way_back: bool, sentence: str) -> Next:
@@ -127,7 +129,9 @@ class AllClusters:
             terminal.leave(app.return_code or 0, known)
         return wanted
 
-    def _do(self, wanted: Next, known: KnownClusters, current: Target | None) -> Target | None:
+    def _do(
+        self, wanted: Next, known: KnownClusters, current: ConnectionConfig | None
+    ) -> ConnectionConfig | None:
         """None: the list is shown again."""
         from ktui.tui.cli.choose_cluster import choose_besides
         from ktui.tui.clusters.app import ChooseOther, EditProfile, OpenCluster
@@ -151,7 +155,7 @@ class AllClusters:
                 return self._way_back(known, current)
         return None
 
-    def _way_back(self, known: KnownClusters, current: Target | None) -> Target | None:
+    def _way_back(self, known: KnownClusters, current: ConnectionConfig | None) -> ConnectionConfig | None:
         """To the console that was left, with what its profile says by now."""
         left = self._left
         if left is None or left.profile is None:
@@ -164,12 +168,12 @@ class AllClusters:
     def _options(self) -> dict[str, Any]:
         return self._given if self._has_options else {**self._given, **OF_ONE_CLUSTER}
 
-    def _target(self, cluster: WatchedCluster) -> Target:
+    def _target(self, cluster: WatchedCluster) -> ConnectionConfig:
         """What the list asks with; else the profile is read again, and may ask for its password."""
         asked = None if self._has_options and cluster.profile is not None else cluster.target
         return asked or self._of_profile(cluster.name)
 
-    def _of_profile(self, name: str) -> Target:
+    def _of_profile(self, name: str) -> ConnectionConfig:
         from ktui.adapters.live.connect import make_cluster
 
         target = target_of({**self._options(), **NO_ADDRESS, "profile": name})
@@ -178,7 +182,7 @@ class AllClusters:
 
 
 def _usable_config() -> Config:
-    """BadSettings, also for its theme."""
+    """ConfigError, also for its theme."""
     from ktui.tui.look.themes import look_of
 
     config = read_config()

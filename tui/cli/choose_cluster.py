@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.exits import failed_unexpectedly, leave
 from ktui.tui.cli.target import NO_ADDRESS, OF_ONE_CLUSTER, route_of, target_of
 from ktui.tui.connect.choices import Choice, ChoiceLine, KeepCluster, RunCommand, UseProfile, UseTarget
@@ -25,18 +25,18 @@ _DEMO: Final = "a recorded incident of a real cluster"
 _COMMANDS: Final = {"sandbox": ("Start a sandbox", _SANDBOX), "demo": ("Play the demo", _DEMO)}
 
 
-def choose(given: Options, *, current: Target | None = None) -> Target:
+def choose(given: Options, *, current: ConnectionConfig | None = None) -> ConnectionConfig:
     """The target that was chosen; ends the process when none was, or when it was another command."""
     return _target(_asked(given, current), given, current)
 
 
-def choose_besides(given: Options) -> Target | None:
+def choose_besides(given: Options) -> ConnectionConfig | None:
     """The same from the list of all clusters; None: back to it."""
     choice = _asked(given, None, first=(ChoiceLine("Back", "to all clusters", KeepCluster()),))
     return None if isinstance(choice, KeepCluster) else _target(choice, given, None)
 
 
-def _asked(given: Options, current: Target | None, first: tuple[ChoiceLine, ...] = ()) -> Choice:
+def _asked(given: Options, current: ConnectionConfig | None, first: tuple[ChoiceLine, ...] = ()) -> Choice:
     terminal.prepare()
     from ktui.tui.connect.app import ConnectApp
     from ktui.tui.look.themes import look_of
@@ -60,7 +60,7 @@ def _asked(given: Options, current: Target | None, first: tuple[ChoiceLine, ...]
     return choice
 
 
-def entries(config: Config, current: Target | None) -> Iterator[ChoiceLine]:
+def entries(config: Config, current: ConnectionConfig | None) -> Iterator[ChoiceLine]:
     """The cluster of before first, then those with names, then the ways to others."""
     if current is not None:
         yield ChoiceLine("Back", f"to {safe(_name_of(current))}", KeepCluster())
@@ -71,7 +71,7 @@ def entries(config: Config, current: Target | None) -> Iterator[ChoiceLine]:
         yield ChoiceLine(title, detail, RunCommand(command))
 
 
-def _name_of(target: Target) -> str:
+def _name_of(target: ConnectionConfig) -> str:
     addresses = target.bootstrap_servers or target.bootstrap_controllers
     return target.name or str(addresses[0] if addresses else target.zookeeper)
 
@@ -83,7 +83,7 @@ def _told(profile: Profile) -> str:
     return "  ".join(filter(None, (*words, where)))
 
 
-def _target(choice: Choice, given: Options, current: Target | None) -> Target:
+def _target(choice: Choice, given: Options, current: ConnectionConfig | None) -> ConnectionConfig:
     if current is not None:
         given = {**given, **OF_ONE_CLUSTER}
     match choice:
@@ -104,5 +104,5 @@ def _target(choice: Choice, given: Options, current: Target | None) -> Target:
     raise AssertionError(choice)
 
 
-Ask = Callable[[Target | None], Target]
+Ask = Callable[[ConnectionConfig | None], ConnectionConfig]
 """From the cluster of before, if any, to the one that was chosen."""

@@ -7,7 +7,7 @@ from typing import Final
 import click
 from click.shell_completion import CompletionItem, get_completion_class
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.printing import print_lines
 
 VARIABLE: Final = "_KTUI_COMPLETE"
@@ -25,7 +25,7 @@ def completion(shell: str) -> None:
     """Print the script that completes ktui's commands, options and profiles in this shell."""
     made = get_completion_class(shell)
     if made is None:
-        raise BadSettings(f"{shell} cannot be completed")
+        raise ConfigError(f"{shell} cannot be completed")
     # `source` would start bash to look at its version; the script needs 4.4, which is ten years old.
     script = made.source_template % made(click.Command("ktui"), {}, "ktui", VARIABLE).source_vars()
     print_lines((script.rstrip("\n"),))
@@ -37,6 +37,6 @@ def complete_profile(_context: click.Context, _option: click.Parameter, begun: s
 
     try:
         profiles = read_config().profiles
-    except BadSettings:
+    except ConfigError:
         return []
     return [CompletionItem(name) for name in profiles if name.startswith(begun)]

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Final
 import click
 
 if TYPE_CHECKING:
-    from ktui.adapters.connections.target import Target
+    from ktui.adapters.client.connections.config import ConnectionConfig
 
 connect_option: Final = click.option(
     "--kafka-connect",
@@ -18,8 +18,8 @@ connect_option: Final = click.option(
 )
 
 
-def with_connect(target: Target, typed: str | None) -> Target:
-    """The target with the workers that were typed. BadSettings.
+def with_connect(target: ConnectionConfig, typed: str | None) -> ConnectionConfig:
+    """The target with the workers that were typed. ConfigError.
 
     One that the profile names too keeps the login that it has there.
     """

@@ -6,9 +6,9 @@ import os
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any, NoReturn
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.garbage import MANY, kept
-from ktui.adapters.connections.target import Target
 from ktui.tui.application.earlier import run_with_its_past
 from ktui.tui.cli.all_clusters import AllClusters
 from ktui.tui.cli.connect_option import with_connect
@@ -33,7 +33,7 @@ def console(given: dict[str, Any]) -> int:
     taken = take_connection(given)
     target = target_from(taken)
 
-    def ask(current: Target | None) -> Target:
+    def ask(current: ConnectionConfig | None) -> ConnectionConfig:
         from ktui.tui.cli.choose_cluster import choose
 
         return choose(taken, current=current)
@@ -71,9 +71,9 @@ def open_console(
 
 def target_of(
     bootstrap_servers: str | None, bootstrap_controllers: str | None, zookeeper: str | None
-) -> Target:
+) -> ConnectionConfig:
     """A target without credentials."""
-    return Target(
+    return ConnectionConfig(
         bootstrap_servers=parse_addresses(bootstrap_servers, "brokers") if bootstrap_servers else (),
         bootstrap_controllers=(
             parse_addresses(bootstrap_controllers, "controllers") if bootstrap_controllers else ()
@@ -83,7 +83,7 @@ def target_of(
 
 
 def run_console(
-    target: Target,
+    target: ConnectionConfig,
     *,
     name: str | None = None,
     screen: str | None = None,
@@ -131,7 +131,7 @@ def run_console(
         target, screen, topic = others.after(feed, address_of(target)) if others else ask(target), None, None
 
 
-def _asking(target: Target, name: str, config: Config, *, has_topics: bool) -> Feed:
+def _asking(target: ConnectionConfig, name: str, config: Config, *, has_topics: bool) -> Feed:
     """A feed that asks the cluster while the console is loaded; what it says first is drawn at once."""
     from ktui.adapters.live.feed import Feed
 
@@ -147,7 +147,7 @@ def _asking(target: Target, name: str, config: Config, *, has_topics: bool) -> F
     return feed
 
 
-def _settings_of(target: Target, called: str, config: Config, lock: Lock) -> ConsoleSettings:
+def _settings_of(target: ConnectionConfig, called: str, config: Config, lock: Lock) -> ConsoleSettings:
     """What the target and the configuration say, wherever the console begins."""
     from ktui.tui.actions import paths
     from ktui.tui.console.settings import ConsoleSettings
@@ -179,13 +179,13 @@ def leave_console(app: OwnApp[None], feed: Stoppable) -> NoReturn:
     terminal.leave(code if app.failure is None else failed_unexpectedly(app.failure), feed)
 
 
-def address_of(target: Target) -> str:
+def address_of(target: ConnectionConfig) -> str:
     """What a cluster is called that has no name."""
     addresses = target.bootstrap_servers or target.bootstrap_controllers
     return str(addresses[0]) if addresses else str(target.zookeeper)
 
 
-def _words_of(target: Target) -> tuple[str, ...]:
+def _words_of(target: ConnectionConfig) -> tuple[str, ...]:
     """The options that reach the same cluster from a shell."""
     if target.name is not None:
         return ("-p", target.name, *target.typed_words)

@@ -16,7 +16,7 @@ from ktui.adapters.common.errors import (
     GuardRefused,
     NothingToDo,
     NotSupported,
-    Refused,
+    RequestError,
     UnknownOutcome,
     WrongCluster,
 )
@@ -58,7 +58,7 @@ def exit_code_of(error: BaseException) -> int:
             return Exit.GUARDED
         case WrongCluster():
             return Exit.GUARDED
-        case Refused() | NotSupported():
+        case RequestError() | NotSupported():
             return Exit.REFUSED
         case _:
             return Exit.NO_CONNECTION

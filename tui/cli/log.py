@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui import __version__
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.profiles.redacted import redacted
 
 log = logging.getLogger("ktui")
@@ -30,7 +30,7 @@ class _Redacting(logging.Formatter):
 def start_log(path: str | None, level: str = "info") -> None:
     """Send log records of this level and above to the file.
 
-    The default folder may be unwritable, a file that was named may not: BadSettings.
+    The default folder may be unwritable, a file that was named may not: ConfigError.
     """
     logging.raiseExceptions = False  # on a full disk each record would be a traceback on the terminal
     root = logging.getLogger()
@@ -42,7 +42,7 @@ def start_log(path: str | None, level: str = "info") -> None:
         handler = _file_handler(Path(path)) if path else _default_handler()
     except OSError as error:
         if path:
-            raise BadSettings(f"--log-file {path}: {error.strerror or error}") from error
+            raise ConfigError(f"--log-file {path}: {error.strerror or error}") from error
         handler = logging.NullHandler()
     handler.setFormatter(_Redacting("%(asctime)s %(levelname)s %(threadName)s %(name)s: %(message)s"))
     for former in root.handlers:

@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 import click
 from click.core import ParameterSource
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.amounts import Seconds
 from ktui.tui.cli.connect_option import connect_option
 from ktui.tui.cli.log_options import LOG_OPTIONS
@@ -19,7 +19,7 @@ from ktui.tui.tty.charset import ASCII_VARIABLE
 if TYPE_CHECKING:
     from click.shell_completion import CompletionItem
 
-    from ktui.adapters.connections.target import Target
+    from ktui.adapters.client.connections.config import ConnectionConfig
 
 R = TypeVar("R")
 
@@ -185,7 +185,7 @@ def with_options(*options: Callable[[Any], Any]) -> Callable[[Callable[..., R]],
     return lambda command: reduce(lambda inner, option: option(inner), reversed(options), command)
 
 
-def take_target(given: dict[str, Any]) -> Target:
+def take_target(given: dict[str, Any]) -> ConnectionConfig:
     """Take the connection options out of what was given; starts the log as they say."""
     return target_from(take_connection(given))
 
@@ -195,27 +195,27 @@ def take_connection(given: dict[str, Any]) -> dict[str, Any]:
     return {name: given.pop(name) for name in _NAMES}
 
 
-def target_from(taken: dict[str, Any]) -> Target:
+def target_from(taken: dict[str, Any]) -> ConnectionConfig:
     """The target of these options; starts the log as they say."""
     from ktui.tui.cli.log import start_log
     from ktui.tui.cli.target import target_of
 
     start_log(taken["log_file"], taken["log_level"])
     if taken["read_only"] and taken["allow_writes"]:
-        raise BadSettings("--read-only and --allow-writes exclude each other")
+        raise ConfigError("--read-only and --allow-writes exclude each other")
     return target_of(taken)
 
 
-def has_address(target: Target) -> bool:
+def has_address(target: ConnectionConfig) -> bool:
     """Whether it says of a cluster where it is."""
     return bool(target.bootstrap_servers or target.bootstrap_controllers or target.zookeeper)
 
 
-def require_address(target: Target) -> Target:
-    """The target; BadSettings when it has no address."""
+def require_address(target: ConnectionConfig) -> ConnectionConfig:
+    """The target; ConfigError when it has no address."""
     if has_address(target):
         return target
-    raise BadSettings(
+    raise ConfigError(
         "no cluster given: name brokers with -b HOST:PORT or ZooKeeper with -z HOST:PORT "
         "(or set KTUI_BOOTSTRAP_SERVER, KTUI_ZOOKEEPER), or name a profile with -p NAME"
     )

@@ -17,7 +17,7 @@ from textual_serve.app_service import AppService
 from textual_serve.server import Server
 
 from ktui.adapters.common.addresses import is_loopback
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.actions import paths
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.cli.screens import SCREENS
@@ -48,9 +48,9 @@ class Page(Server):
         )
 
     def serve(self, debug: bool = False) -> None:
-        """Until ctrl+c. BadSettings: this textual-serve has other parts than those that guard the page."""
+        """Until ctrl+c. ConfigError: this textual-serve has other parts than those that guard the page."""
         if missing := [part for part in _GUARDS if not hasattr(Server, part)]:
-            raise BadSettings(
+            raise ConfigError(
                 f"this textual-serve ({version('textual-serve')}) has no {missing[0]}, so that ktui could not check "
                 "who asks; install the one that it knows: pipx inject --force kafka-ktui textual-serve==1.1.3"
             )

@@ -11,7 +11,7 @@ from typing import Any, Final
 import click
 
 from ktui.adapters.common.addresses import is_loopback
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.options import (
     VIEWING_OPTIONS,
@@ -67,17 +67,17 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
         checked_address(given["schema_registry"])
     for name in _FILES:
         if taken[name] and Path(taken[name]).is_fifo():
-            raise BadSettings(
+            raise ConfigError(
                 f"--{name.replace('_', '-')}: each visitor's console reads it; name a file, not a pipe"
             )
     if not allow_remote and not is_loopback(host):
-        raise BadSettings(
+        raise ConfigError(
             f"--host {host}: others could reach it, and there is no login; --allow-remote if that is meant"
         )
     try:
         from ktui.tui.cli.page import Page
     except ImportError:
-        raise BadSettings(
+        raise ConfigError(
             "serve needs the package textual-serve: pipx inject kafka-ktui textual-serve"
         ) from None
     try:
@@ -87,7 +87,7 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
         Page(command, host=host.strip("[]"), port=port, title=title).serve()
     except OSError as error:
         reason = (error.strerror or str(error)).rpartition(": ")[2]
-        raise BadSettings(f"--host {host} --port {port}: it cannot listen there: {reason}") from None
+        raise ConfigError(f"--host {host} --port {port}: it cannot listen there: {reason}") from None
     return 0
 
 

@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any, Final
 import click
 from click.core import ParameterSource
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
-from ktui.adapters.connections.target import Target
 from ktui.tui.profiles.opening import profile_target
 from ktui.tui.profiles.opening import route_of as route_of
 
@@ -25,8 +25,8 @@ OF_ONE_CLUSTER: Final = {
 """What was typed for the cluster that one leaves. `--read-only` is about this console, wherever it goes."""
 
 
-def target_of(given: dict[str, Any]) -> Target:
-    """BadSettings for what cannot be used. What was typed counts more than the profile, and that more than
+def target_of(given: dict[str, Any]) -> ConnectionConfig:
+    """ConfigError for what cannot be used. What was typed counts more than the profile, and that more than
     the environment; addresses that were typed take the place of all of the profile's."""
     profile = _profile(given["profile"]) if given["profile"] else None
     typed = _typed(given, profile)
@@ -70,10 +70,10 @@ def _source(name: str) -> ParameterSource | None:
     return found
 
 
-def _bare(given: dict[str, Any]) -> Target:
+def _bare(given: dict[str, Any]) -> ConnectionConfig:
     servers, controllers = given["bootstrap_server"], given["bootstrap_controller"]
     via = route_of(given["via"])
-    return Target(
+    return ConnectionConfig(
         bootstrap_servers=parse_addresses(servers, "--bootstrap-server") if servers else (),
         bootstrap_controllers=parse_addresses(controllers, "--bootstrap-controller") if controllers else (),
         zookeeper=given["zookeeper"] or None,
@@ -90,7 +90,7 @@ def _bare(given: dict[str, Any]) -> Target:
     )
 
 
-def _of_profile(profile: Profile, given: dict[str, Any]) -> Target:
+def _of_profile(profile: Profile, given: dict[str, Any]) -> ConnectionConfig:
     typed = _bare(given)
     addresses = typed if any(given[name] for name in ADDRESSES) else profile
     # Nobody is asked for a secret that a file of the command line takes the place of.

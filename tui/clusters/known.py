@@ -6,7 +6,7 @@ import threading
 from collections.abc import Callable
 from dataclasses import replace
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.feed import Feed
 from ktui.tui.clusters.glance import Glance
 from ktui.tui.clusters.watched import WatchedCluster
@@ -47,7 +47,7 @@ class KnownClusters:
             if profile.is_in_all_clusters and name not in self.by_name and name not in self._hidden:
                 self._add(name, self._profile(name)).open()
 
-    def add(self, config: Config, target: Target) -> None:
+    def add(self, config: Config, target: ConnectionConfig) -> None:
         """A profile that was just made, with the password that was typed for it."""
         self.config, name = config, str(target.name)
         self._add(name, self._profile(name)).ask(Feed(target))
@@ -57,7 +57,7 @@ class KnownClusters:
         self._hidden.add(name)
         self._remove(name)
 
-    def feed_of(self, target: Target) -> Feed | None:
+    def feed_of(self, target: ConnectionConfig) -> Feed | None:
         """The one that asks this very target."""
         feeds = filter(None, (cluster.feed for cluster in self.by_name.values()))
         return next((one for one in feeds if one.cluster.target == target), None)
@@ -111,7 +111,7 @@ class KnownClusters:
         self.by_name.pop(name).close()
 
 
-def _addresses(where: Profile | Target) -> tuple[object, ...]:
+def _addresses(where: Profile | ConnectionConfig) -> tuple[object, ...]:
     return where.bootstrap_servers, where.bootstrap_controllers, where.zookeeper
 
 

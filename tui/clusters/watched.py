@@ -12,9 +12,9 @@ from functools import partial
 from itertools import islice
 from typing import Final
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.problems.brokers import unreachable
 from ktui.adapters.common.errors import AdapterError, LoginRefused, NeedsLogin, WrongCluster
-from ktui.adapters.connections.target import Target
 from ktui.adapters.groups.rounds import LEAST_ROUND_S, ROUND_S
 from ktui.adapters.groups.view import NOTHING, GroupsView, Wanted
 from ktui.adapters.groups.watcher import IDLE_STEP_S
@@ -276,7 +276,7 @@ class WatchedCluster:
         return self._watcher
 
     @property
-    def target(self) -> Target | None:
+    def target(self) -> ConnectionConfig | None:
         """With which a console can be opened at once; None: somebody has to log in first."""
         if (feed := self.feed) is None:
             return None

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ktui import old_names_of
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.frozen import frozen
 
 
@@ -18,7 +18,7 @@ class UseProfile:
 class UseTarget:
     """A cluster that was typed in and answered."""
 
-    target: Target
+    target: ConnectionConfig
 
 
 @frozen

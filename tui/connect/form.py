@@ -9,9 +9,9 @@ from typing import ClassVar, Final
 
 from textual.binding import Binding, BindingType
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, BadSettings, ConnectFailed, ConnectStep
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import AdapterError, ConfigError, ConnectFailed, ConnectStep
 from ktui.adapters.live.advice import advice, with_advice
 from ktui.adapters.live.checkup import Reached, Rights, check_up
 from ktui.adapters.live.detected_security import DetectedSecurity, find_entrance
@@ -103,7 +103,7 @@ class ConnectForm(FormScreen):
             return False
         try:
             self.call_later(self._take, understood(text))
-        except BadSettings as error:
+        except ConfigError as error:
             self.notify(safe(str(error)), severity="error", markup=False)
         return True
 
@@ -129,7 +129,7 @@ class ConnectForm(FormScreen):
                 add_profile(self._file, cluster.target.name, cluster.settings)
         except ConnectFailed as failure:
             return _about_files(failure, values) or FormOutcome(False, safe(with_advice(failure)))
-        except BadSettings as error:
+        except ConfigError as error:
             return _at_its_field(safe(str(error)))
         except AdapterError as error:
             return FormOutcome(False, safe(str(error)))
@@ -176,7 +176,7 @@ def _about_files(failure: ConnectFailed, values: Mapping[str, str]) -> FormOutco
     return FormOutcome(False, sentence, fields=(field,))
 
 
-async def _refused(target: Target) -> FormOutcome | None:
+async def _refused(target: ConnectionConfig) -> FormOutcome | None:
     """None as soon as one address is reached and the cluster tells of itself."""
     failed: Reached | None = None
     async for finding in check_up(target):

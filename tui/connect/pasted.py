@@ -12,7 +12,7 @@ from typing import Final
 
 from ktui.adapters.authentication.client_properties import security_of
 from ktui.adapters.authentication.security import PasswordLogin
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text
 
 LARGEST: Final = 1 << 20
@@ -59,11 +59,11 @@ def file_of(text: str) -> Path | None:
 
 
 def understood(text: str) -> Mapping[str, str]:
-    """Values by the keys of the form's fields, `address` among them. BadSettings: a file that cannot be read."""
+    """Values by the keys of the form's fields, `address` among them. ConfigError: a file that cannot be read."""
     if (file := file_of(text)) is not None:
         found = _settings(read_text(file, largest=LARGEST, otherwise="latin-1"))
         if "address" not in found:
-            raise BadSettings(f"address: {file} names no brokers: ktui -b HOST:PORT -c {file} takes both")
+            raise ConfigError(f"address: {file} names no brokers: ktui -b HOST:PORT -c {file} takes both")
         return found
     if (option := _OPTION.search(text)) is not None:
         return {"address": _address(option["value"])}
@@ -73,7 +73,7 @@ def understood(text: str) -> Mapping[str, str]:
     address = _address(text)
     if "=" in address or any(map(_SETTING.match, text.splitlines())):
         # It may hold a password, which the field of the address would show.
-        raise BadSettings("no brokers are named in this text: paste the line with bootstrap.servers too")
+        raise ConfigError("no brokers are named in this text: paste the line with bootstrap.servers too")
     return {"address": address}
 
 
@@ -99,7 +99,7 @@ def _settings(text: str) -> dict[str, str]:
             client[known["name"]] = _unquoted(value)
     clusters = list({frozenset(brokers): ",".join(brokers) for brokers in lists if brokers}.values())
     if len(clusters) > 1:  # Joined, one cluster would get the other's password.
-        raise BadSettings(f"address: this names both {clusters[0]} and {clusters[1]}: give the lines of one")
+        raise ConfigError(f"address: this names both {clusters[0]} and {clusters[1]}: give the lines of one")
     return ({"address": clusters[0]} if clusters else {}) | dict(_fields(client))
 
 
@@ -123,8 +123,8 @@ def _fields(client: Mapping[str, str]) -> Iterator[tuple[str, str]]:
     lines = "\n".join(f"{name}={value.replace(chr(92), chr(92) * 2)}" for name, value in login.items())
     try:
         held = security_of(f"security.protocol=SASL_PLAINTEXT\n{lines}", "what was pasted").login
-    except BadSettings as error:  # It counts the lines from above, not those that were pasted.
-        raise BadSettings(re.sub(r"line \d+: ", "", str(error), count=1)) from None
+    except ConfigError as error:  # It counts the lines from above, not those that were pasted.
+        raise ConfigError(re.sub(r"line \d+: ", "", str(error), count=1)) from None
     if isinstance(held, PasswordLogin):
         yield "user", held.username
         yield "password", held.password.reveal()

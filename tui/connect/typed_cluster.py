@@ -7,10 +7,10 @@ from dataclasses import replace
 from typing import Any, Final
 
 from ktui.adapters.authentication.security import Mechanism, TlsSettings
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.masking import MASK
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.detected_security import DetectedSecurity, has_chroot
 from ktui.adapters.routes.route import Route
 from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
@@ -69,7 +69,7 @@ def check(values: Mapping[str, str], taken: frozenset[str]) -> dict[str, str]:
             address = understood(values["address"]).get("address", "")
             parse = parse_ensemble if has_chroot(address) else parse_addresses
             parse(address, "address")
-        except BadSettings as error:
+        except ConfigError as error:
             errors["address"] = str(error).removeprefix("address: ")
     name = values.get("name", "").strip()
     if name in taken:
@@ -83,19 +83,19 @@ def check(values: Mapping[str, str], taken: frozenset[str]) -> dict[str, str]:
 class Typed:
     """A cluster, with the settings that a profile of it would have: no secret is among them."""
 
-    target: Target
+    target: ConnectionConfig
     settings: Mapping[str, Any]
 
 
 def tls_of(values: Mapping[str, str]) -> TlsSettings:
-    """BadSettings for a file that cannot be used."""
+    """ConfigError for a file that cannot be used."""
     return client_security(
         _table({"security.protocol": "SSL", **_tls(values)}), takes_inline_secrets=True
     ).tls
 
 
 def typed(values: Mapping[str, str], entrance: DetectedSecurity, via: Route | None = None) -> Typed:
-    """With what the cluster wants; what it does not want is left out. BadSettings."""
+    """With what the cluster wants; what it does not want is left out. ConfigError."""
     client = {"security.protocol": entrance.protocol.value} | (_tls(values) if entrance.has_tls else {})
     secrets: dict[str, str] = {}
     if entrance.mechanisms:
@@ -113,7 +113,7 @@ def typed(values: Mapping[str, str], entrance: DetectedSecurity, via: Route | No
         settings["client"] = {**client, **dict.fromkeys(secrets, _PROMPT)}
     if via is not None and MASK not in via.written:
         settings["via"] = via.written
-    target = Target(
+    target = ConnectionConfig(
         bootstrap_servers=() if entrance.zookeeper else entrance.brokers,
         zookeeper=entrance.zookeeper,
         security=client_security(_table({**client, **secrets}), takes_inline_secrets=True),

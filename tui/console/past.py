@@ -6,7 +6,7 @@ import shlex
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.recordings.playing import Playing
 from ktui.frozen import frozen
 from ktui.tui.text.replay import beyond, moment_of
@@ -26,7 +26,7 @@ class Past:
 
 
 def folder_of(name: str) -> Path | None:
-    """Where the cluster of this name is recorded; None: nowhere that is known here. BadSettings for config.toml."""
+    """Where the cluster of this name is recorded; None: nowhere that is known here. ConfigError for config.toml."""
     from ktui.adapters.recordings.folders.places import recorded_folder
     from ktui.tui.profiles.config import read_config
 
@@ -36,7 +36,7 @@ def folder_of(name: str) -> Path | None:
 def is_recorded(name: str) -> bool:
     try:
         return folder_of(name) is not None
-    except BadSettings:
+    except ConfigError:
         return False
 
 
@@ -52,7 +52,7 @@ def past_at(folder: Path, cluster_id: str | None, moment: str | float, now: floa
     player.seek(at, with_past=False)
     recorded = player.snapshot.cluster_id  # one folder may hold several clusters, one after the other
     if None not in (recorded, cluster_id) and recorded != cluster_id:
-        raise BadSettings(
+        raise ConfigError(
             f"At that moment cluster {recorded} was recorded, and this is {cluster_id}. "
             f"To see it anyway: ktui replay {shlex.quote(str(folder))}"
         )

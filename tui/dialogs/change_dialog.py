@@ -15,8 +15,8 @@ from ktui.adapters.changes.groups.reset_change import ResetOffsets
 from ktui.adapters.changes.plan import ChangeProgress, Plan
 from ktui.adapters.changes.registry import operation_of
 from ktui.adapters.changes.topics.several import MOST
-from ktui.adapters.common.errors import AdapterError, NotSupported, Refused
-from ktui.adapters.protocol.error_codes import Code
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import AdapterError, NotSupported, RequestError
 from ktui.tui.console.asking import on_feed
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.dialogs.change_plan import READING, outcome_lines, plan_lines, went_well, where_line
@@ -111,8 +111,8 @@ class ChangeDialog(ConfirmName):
         while True:
             try:
                 return await on_feed(self._state.feed, self._plan)
-            except Refused as refused:
-                if refused.code != Code.NON_EMPTY_GROUP:
+            except RequestError as refused:
+                if refused.code != ErrorCode.NON_EMPTY_GROUP:
                     raise
                 if not self._has_waited:
                     await on_feed(self._state.feed, self._check_allowed)

@@ -9,7 +9,7 @@ from typing import Any, Final
 
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.typed.fields import (
     AnyField,
     Field,
@@ -73,7 +73,7 @@ class ChangeForm(FormScreen):
         try:
             change = self._operation.asked({**self._here, **values})
             self._operation.check(change)
-        except BadSettings as error:
+        except ConfigError as error:
             return {"": safe(str(error))}
         return self._operation.faults(self._snapshot, change)
 

@@ -10,7 +10,7 @@ from ktui.adapters.changes.topics.configs import for_people
 from ktui.tui.text.sanitise import safe
 
 if TYPE_CHECKING:
-    from ktui.adapters.requests.config_values import ConfigValue
+    from ktui.adapters.client.requests.config_values import ConfigValue
 
 _TAG: Final = re.compile(r"<[^>]{1,200}>")
 _END: Final = re.compile(r"[.!?](?= [A-Z`'\"]|$)")

@@ -12,7 +12,7 @@ from typing import Final
 
 from textual.theme import BUILTIN_THEMES, Theme
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text
 from ktui.frozen import frozen
 from ktui.tui.console.settings import ConsoleLook
@@ -180,12 +180,12 @@ OWN_THEMES: Final[Mapping[str, Theme]] = {
 
 
 def look_of(config: Config) -> ConsoleLook:
-    """What is configured, as far as the terminal can do it; BadSettings for a theme that there is not."""
+    """What is configured, as far as the terminal can do it; ConfigError for a theme that there is not."""
     name = config.theme.lower() if config.theme else None
     if name is not None and name not in OWN_THEMES and name not in BUILTIN_THEMES:
         line = line_of(read_text(config.file), ("theme",)) if config.path.is_file() else None
         where = f"line {line}: " if line else ""
-        raise BadSettings(f"{config.file}: {where}theme: {name!r} is not one of {', '.join(OWN_THEMES)}")
+        raise ConfigError(f"{config.file}: {where}theme: {name!r} is not one of {', '.join(OWN_THEMES)}")
     if has_few_colours():
         name = TERMINAL_THEME
     elif name is None and is_light():

@@ -17,7 +17,7 @@ _SOURCES: Final = ("env", "file", "command")
 
 
 def alert_tables(profile: Table) -> tuple[Table, ...]:
-    """One for each address; no secret is read. BadSettings."""
+    """One for each address; no secret is read. ConfigError."""
     value = profile.values.get(NAME, [])
     entries = value if isinstance(value, list) else [value]
     for entry in entries:
@@ -33,7 +33,7 @@ def alert_tables(profile: Table) -> tuple[Table, ...]:
 
 
 def alert_addresses(tables: Iterable[Table]) -> Iterator[Secret]:
-    """May run a command. BadSettings."""
+    """May run a command. ConfigError."""
     for table in tables:
         entry = table.values[NAME]
         yield Secret(entry) if isinstance(entry, str) else secret_of(table, NAME, may_ask=False)

@@ -10,7 +10,7 @@ from ktui.adapters.authentication.client_properties import security_from
 from ktui.adapters.authentication.other_names import FILES, HOST_CHECK, RENAMED, join_login
 from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.authentication.security import Security
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import PropertyEntry
 from ktui.adapters.common.text_files import read_text
 from ktui.tui.profiles.places import line_of
@@ -29,7 +29,7 @@ _REVOKED: Final = "ssl.crl.location"
 
 
 def client_security(table: Table, *, takes_inline_secrets: bool, may_ask: bool = True) -> Security:
-    """What the table says of encryption and login. BadSettings names file, line and setting, never a secret."""
+    """What the table says of encryption and login. ConfigError names file, line and setting, never a secret."""
     entries: dict[str, PropertyEntry] = {}
     table = with_dotted_names(table)
     for name in table.values:
@@ -95,7 +95,7 @@ def _value_of(table: Table, name: str, may_ask: bool) -> str:
 def _content(table: Table, name: str, text: str) -> str:
     try:
         return read_text(table.place_of(text), otherwise="latin-1")
-    except BadSettings as error:
+    except ConfigError as error:
         raise table.bad(name, str(error)) from None
 
 

@@ -13,7 +13,7 @@ from typing import Final
 
 import platformdirs
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import quote_complaint, read_text
 from ktui.frozen import frozen
 from ktui.tui.actions.commands import BY_NAME
@@ -53,13 +53,13 @@ class Config:
         return Path(self.file)
 
     def profile(self, name: str) -> Profile:
-        """BadSettings when there is none of this name."""
+        """ConfigError when there is none of this name."""
         if name in self.profiles:
             return self.profiles[name]
         near = difflib.get_close_matches(name, self.profiles, n=1)
         known = ", ".join(sorted(self.profiles)) or "none"
         hint = f"did you mean {near[0]}?" if near else f"there are: {known}"
-        raise BadSettings(f"--profile {name}: {self.file} has no such profile; {hint}")
+        raise ConfigError(f"--profile {name}: {self.file} has no such profile; {hint}")
 
 
 def config_path() -> Path:
@@ -68,7 +68,7 @@ def config_path() -> Path:
 
 
 def read_config(path: Path | None = None) -> Config:
-    """An empty one where there is no file; BadSettings that names file, line, setting and reason."""
+    """An empty one where there is no file; ConfigError that names file, line, setting and reason."""
     file = path or config_path()
     return _parsed(read_text(file, largest=_LARGEST), file) if _is_there(file) else Config(file=str(file))
 
@@ -88,9 +88,9 @@ def _parsed(text: str, file: Path) -> Config:
     try:
         values = tomllib.loads(text)
     except tomllib.TOMLDecodeError as error:
-        raise BadSettings(f"{file}: {error}{_quotes_near(text, str(error))}") from None
+        raise ConfigError(f"{file}: {error}{_quotes_near(text, str(error))}") from None
     except RecursionError:
-        raise BadSettings(f"{file}: lists or tables are nested too deeply") from None
+        raise ConfigError(f"{file}: lists or tables are nested too deeply") from None
     table = Table(values, (), str(file), text)
     table.refuse_unknown(SETTINGS)
     takes_inline_secrets = bool(table.flag_of("inline_secrets"))

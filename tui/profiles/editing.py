@@ -8,7 +8,7 @@ import subprocess
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text
 from ktui.tui.profiles.places import line_of
 
@@ -17,7 +17,7 @@ _TAKE_A_LINE: Final = frozenset({"vi", "vim", "nvim", "nano", "emacs", "emacscli
 
 
 def edit_profile(file: Path, name: str) -> None:
-    """On this terminal, until the editor ends. BadSettings: it cannot be started."""
+    """On this terminal, until the editor ends. ConfigError: it cannot be started."""
     editor = os.environ.get("VISUAL", "").strip() or os.environ.get("EDITOR", "").strip() or "vi"
     line = line_of(read_text(file), ("profiles", name))
     try:
@@ -26,4 +26,4 @@ def edit_profile(file: Path, name: str) -> None:
         subprocess.run([*words, *place, str(file)], check=False)
     except (OSError, ValueError) as error:
         reason = getattr(error, "strerror", None) or error
-        raise BadSettings(f"{editor}: {reason}. Set EDITOR, or open {file} yourself.") from None
+        raise ConfigError(f"{editor}: {reason}. Set EDITOR, or open {file} yourself.") from None

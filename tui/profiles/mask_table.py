@@ -21,7 +21,7 @@ _WHOLE: Final = frozenset({"", "$"})
 
 
 def mask_rules(profile: Table) -> tuple[MaskRule, ...]:
-    """By pattern of a topic: true for the whole, or a list of paths such as `.card.number`. BadSettings."""
+    """By pattern of a topic: true for the whole, or a list of paths such as `.card.number`. ConfigError."""
     return (*_rules(profile, "masks", RecordPart.VALUE), *_rules(profile, "key_masks", RecordPart.KEY))
 
 

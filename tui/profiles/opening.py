@@ -5,16 +5,16 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 
 if TYPE_CHECKING:
     from ktui.adapters.routes.route import Route
     from ktui.tui.profiles.profile import Profile
 
 
-def profile_target(profile: Profile) -> Target:
-    """Reads its secrets: it may run a command, or ask on the terminal. BadSettings."""
-    return Target(
+def profile_target(profile: Profile) -> ConnectionConfig:
+    """Reads its secrets: it may run a command, or ask on the terminal. ConfigError."""
+    return ConnectionConfig(
         bootstrap_servers=profile.bootstrap_servers,
         bootstrap_controllers=profile.bootstrap_controllers,
         zookeeper=profile.zookeeper,
@@ -44,8 +44,8 @@ def profile_target(profile: Profile) -> Target:
     )
 
 
-def unattended_target(profile: Profile) -> Target:
-    """The same without a question to anybody, now or later. NeedsLogin where it takes a person; BadSettings.
+def unattended_target(profile: Profile) -> ConnectionConfig:
+    """The same without a question to anybody, now or later. NeedsLogin where it takes a person; ConfigError.
 
     A command that tells a secret may take 30 s: who opens many profiles gives each a thread.
     """
@@ -56,7 +56,7 @@ def unattended_target(profile: Profile) -> Target:
 
 
 def route_of(text: str | None) -> Route | None:
-    """Of what follows `--via`. BadSettings."""
+    """Of what follows `--via`. ConfigError."""
     if not text:
         return None
     from ktui.adapters.routes.parse import parse_via

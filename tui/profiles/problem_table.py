@@ -17,7 +17,7 @@ _LEAST_S: Final = 300.0
 
 
 def own_limits(profile: Table) -> OwnLimits:
-    """BadSettings."""
+    """ConfigError."""
     table = profile.table_of("problems")
     if table is None:
         return NO_LIMITS

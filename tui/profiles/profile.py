@@ -9,12 +9,12 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.connections.config import COLORS
 from ktui.adapters.common.addresses import Address, parse_addresses, parse_place
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.web_address import WebAddress, parse_web_addresses
-from ktui.adapters.connections.target import COLORS
 from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
 from ktui.frozen import frozen
 from ktui.tui.profiles.alert_table import alert_tables
@@ -77,7 +77,7 @@ class Profile:
     may_ask: bool = True
     """Whether somebody may be asked for its secrets."""
     reread: Callable[[], Profile] | None = field(default=None, repr=False, compare=False)
-    """What the file says of it by now. BadSettings."""
+    """What the file says of it by now. ConfigError."""
 
     def security(self) -> Security | None:
         """Encryption and login of the table `client`; None: there is no such table. May run a command or ask."""
@@ -111,15 +111,15 @@ class Profile:
 
 
 def _read_again(profile: Callable[[], Profile], name: str, may_ask: bool) -> Security:
-    """BadSettings."""
+    """ConfigError."""
     security = replace(profile(), may_ask=may_ask)._security(name)
     if security is None:
-        raise BadSettings(f"the profile has no {name} any more")
+        raise ConfigError(f"the profile has no {name} any more")
     return security
 
 
 def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profile:
-    """BadSettings that names the file, the line, the setting and the reason."""
+    """ConfigError that names the file, the line, the setting and the reason."""
     for key, value in table.values.items():
         if isinstance(value, dict) and not get_close_matches(key, SETTINGS):
             raise table.bad(key, f'no such table; a name with a dot is written [profiles."{name}.{key}"]')
@@ -174,7 +174,7 @@ def _addresses(table: Table, name: str) -> tuple[Address, ...]:
     listed = table.texts_of(name)
     try:
         return parse_addresses(",".join(listed), name) if listed else ()
-    except BadSettings as error:
+    except ConfigError as error:
         raise table.bad(name, str(error).removeprefix(f"{name}: ")) from None
 
 
@@ -204,7 +204,7 @@ def _registry(table: Table) -> str | None:
 
     try:
         return checked_address(url)
-    except BadSettings as error:
+    except ConfigError as error:
         raise table.bad("schema_registry", str(error)) from None
 
 
@@ -212,7 +212,7 @@ def _connect(table: Table) -> tuple[WebAddress, ...]:
     urls = table.texts_of("kafka_connect")
     try:
         return parse_web_addresses(urls, "must be an address such as http://connect:8083, or a list of such")
-    except BadSettings as error:
+    except ConfigError as error:
         raise table.bad("kafka_connect", str(error)) from None
 
 
@@ -224,7 +224,7 @@ def _via(table: Table) -> str | None:
 
     try:
         parse_via(text)
-    except BadSettings as error:
+    except ConfigError as error:
         raise table.bad("via", str(error).removeprefix("--via: ")) from None
     return text
 
@@ -236,7 +236,7 @@ def _places(table: Table) -> Mapping[str, tuple[str, int | None]]:
         assert given is not None
         try:
             called, where = (parse_place(text, name) for text in (name, str(given.text_of(name))))
-        except BadSettings as error:
+        except ConfigError as error:
             raise given.bad(name, str(error).removeprefix(f"{name}: ")) from None
         host, port = called
         places[host if port is None else str(Address(host, port))] = where

@@ -15,7 +15,7 @@ _MESSAGE: Final = "#"
 
 
 def schema_files(profile: Table) -> tuple[SchemaFile, ...]:
-    """By pattern of a topic: `order.avsc`, `shop.proto#Order`. BadSettings. They are read when they are needed."""
+    """By pattern of a topic: `order.avsc`, `shop.proto#Order`. ConfigError. They are read when they are needed."""
     return (
         *_files(profile, "schemas", RecordPart.VALUE),
         *_files(profile, "key_schemas", RecordPart.KEY),

@@ -13,7 +13,7 @@ from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.common.errors import BadSettings, NeedsLogin
+from ktui.adapters.common.errors import ConfigError, NeedsLogin
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text, text_of
 from ktui.tui.profiles.values import Table
@@ -25,7 +25,7 @@ _LARGEST: Final = 1 << 16
 
 
 def secret_of(table: Table, name: str, *, may_ask: bool = True) -> Secret:
-    """The secret that `{env = …}`, `{file = …}`, `{command = …}` or `{prompt = …}` names. BadSettings without one.
+    """The secret that `{env = …}`, `{file = …}`, `{command = …}` or `{prompt = …}` names. ConfigError without one.
 
     NeedsLogin where it takes a person, who may not be asked.
     """
@@ -62,7 +62,7 @@ def _from_file(table: Table, name: str, value: Any) -> str:
         raise table.bad(name, f"{path} cannot be read: {(error.strerror or str(error)).lower()}") from None
     try:
         return read_text(path, largest=_LARGEST).strip("\n")
-    except BadSettings as error:
+    except ConfigError as error:
         raise table.bad(name, str(error)) from None
 
 
@@ -93,7 +93,7 @@ def _from_command(table: Table, name: str, value: Any, *, may_ask: bool = True) 
         raise failed(name, f"{words[0]} ended with {done.returncode}")
     try:
         return text_of(done.stdout, f"what {words[0]} wrote").strip("\n")
-    except BadSettings as error:
+    except ConfigError as error:
         raise table.bad(name, str(error)) from None
 
 
@@ -104,14 +104,14 @@ def _from_prompt(table: Table, name: str, value: Any) -> str:
     try:
         return getpass.getpass(asked)
     except (EOFError, KeyboardInterrupt):
-        raise BadSettings("no secret was given") from None
+        raise ConfigError("no secret was given") from None
 
 
 def _not_asked(table: Table, name: str, value: Any) -> str:
     raise _needs_login(table, name, "has to be typed")
 
 
-def _needs_login(table: Table, name: str, reason: str) -> BadSettings:
+def _needs_login(table: Table, name: str, reason: str) -> ConfigError:
     return NeedsLogin(f"{name}: {reason}")
 
 

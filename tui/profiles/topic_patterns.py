@@ -13,7 +13,7 @@ _PATTERN: Final = re.compile(r"[A-Za-z0-9._*?-]+")
 
 
 def patterns_in(table: Table, name: str, text: str) -> tuple[str, ...]:
-    """The patterns in one text, several by comma or blank. BadSettings for one that no topic can match."""
+    """The patterns in one text, several by comma or blank. ConfigError for one that no topic can match."""
     found = tuple(part for part in _BETWEEN.split(text) if part)
     for pattern in found:
         if not _PATTERN.fullmatch(pattern):

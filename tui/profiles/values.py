@@ -9,7 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.frozen import frozen
 from ktui.tui.profiles.places import line_of
 
@@ -23,15 +23,15 @@ class Table:
     file: str
     text: str
 
-    def bad(self, name: str, reason: str) -> BadSettings:
+    def bad(self, name: str, reason: str) -> ConfigError:
         """The error to raise for one setting of this table."""
         path = (*self.path, name) if name else self.path
         line = line_of(self.text, path)
         where = f"line {line}: " if line else ""
-        return BadSettings(f"{self.file}: {where}{'.'.join(path)}: {reason}")
+        return ConfigError(f"{self.file}: {where}{'.'.join(path)}: {reason}")
 
     def refuse_unknown(self, known: Collection[str]) -> None:
-        """BadSettings for the first setting that has no such name."""
+        """ConfigError for the first setting that has no such name."""
         for name in self.values:
             if name not in known:
                 near = difflib.get_close_matches(name, known, n=1)
@@ -83,7 +83,7 @@ class Table:
         return Table(value, (*self.path, name), self.file, self.text)
 
     def tables(self) -> Iterator[Table]:
-        """The tables that this one holds; BadSettings when it holds anything else."""
+        """The tables that this one holds; ConfigError when it holds anything else."""
         for name in self.values:
             table = self.table_of(name)
             if table is not None:

@@ -11,14 +11,14 @@ from collections.abc import Iterator, Mapping
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import is_utf_16, read_data, text_of
 
 _BARE: Final = re.compile(r"[A-Za-z0-9_-]+")
 
 
 def add_profile(file: Path, name: str, settings: Mapping[str, Any]) -> None:
-    """Settings: texts, lists of texts, and tables of them. BadSettings when the file cannot be written."""
+    """Settings: texts, lists of texts, and tables of them. ConfigError when the file cannot be written."""
     try:
         file.parent.mkdir(parents=True, mode=0o700, exist_ok=True)
         before = read_data(file) if file.exists() else b""
@@ -31,7 +31,7 @@ def add_profile(file: Path, name: str, settings: Mapping[str, Any]) -> None:
         _replace(file, after)
     except (OSError, ValueError, RecursionError) as error:
         reason = getattr(error, "strerror", None) or str(error)
-        raise BadSettings(f"{file}: the profile {name} could not be saved: {reason}") from None
+        raise ConfigError(f"{file}: the profile {name} could not be saved: {reason}") from None
 
 
 def _text(name: str, settings: Mapping[str, Any]) -> str:

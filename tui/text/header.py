@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from ktui.adapters.client.connections.config import is_production
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui.adapters.connections.target import is_production
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 from ktui.frozen import frozen
 from ktui.tui.text.application_rate import written

@@ -11,7 +11,7 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
 
 if TYPE_CHECKING:
-    from ktui.adapters.requests.config_values import ConfigValue
+    from ktui.adapters.client.requests.config_values import ConfigValue
 
 COLUMNS: Final = (
     ColumnSpec("name", "NAME", 40, min_width=24),

@@ -9,11 +9,11 @@ from collections.abc import Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.acls.model import ALL, AclEntry, Pattern, Permission, ResourceKind
-from ktui.adapters.common.errors import BadSettings, Refused
-from ktui.adapters.connections.kio_requests import Api, exchange
-from ktui.adapters.connections.link import Link
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.protocol.error_codes import Code, check, refusal
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode, check, refusal
+from ktui.adapters.common.errors import ConfigError, RequestError
 
 _ANY: Final = 1
 _KINDS: Final[Mapping[int, str]] = dict(enumerate(ResourceKind, 2))
@@ -28,7 +28,7 @@ NO_AUTHORIZER: Final = "no authorizer is configured: everybody may do everything
 async def describe_acls(link: Link, kind: ResourceKind | None = None) -> tuple[AclEntry, ...]:
     """Return all ACLs, or those on one resource type, sorted.
 
-    Raises Refused (SECURITY_DISABLED) if there is no authorizer, and NotPermitted without Describe on Cluster.
+    Raises RequestError (SECURITY_DISABLED) without an authorizer, and AuthorizationError without Describe on Cluster.
     """
     request = {
         "resource_type_filter": _ANY if kind is None else _code(_KINDS, kind),
@@ -39,10 +39,10 @@ async def describe_acls(link: Link, kind: ResourceKind | None = None) -> tuple[A
         "operation": _ANY,
         "permission_type": _ANY,
     }
-    answer = await exchange(link, Api.DESCRIBE_ACLS, request)
-    if answer.error_code == Code.SECURITY_DISABLED:
+    answer = await exchange(link, ApiKey.DESCRIBE_ACLS, request)
+    if answer.error_code == ErrorCode.SECURITY_DISABLED:
         raise _refusal(answer.error_code, answer.error_message, _READS)
-    check(answer.error_code, answer.error_message, needs=_READS, asked=Api.DESCRIBE_ACLS.title)
+    check(answer.error_code, answer.error_message, needs=_READS, asked=ApiKey.DESCRIBE_ACLS.title)
     return tuple(
         sorted(
             AclEntry(
@@ -60,7 +60,7 @@ async def describe_acls(link: Link, kind: ResourceKind | None = None) -> tuple[A
     )
 
 
-async def create_acls(link: Link, entries: Sequence[AclEntry]) -> list[Refused | None]:
+async def create_acls(link: Link, entries: Sequence[AclEntry]) -> list[RequestError | None]:
     """None where it was made or was there already, in the order of the entries. Asked of who decides changes."""
     creations = [
         {
@@ -74,14 +74,14 @@ async def create_acls(link: Link, entries: Sequence[AclEntry]) -> list[Refused |
         }
         for entry in entries
     ]
-    answer = await exchange(link, Api.CREATE_ACLS, {"creations": creations})
+    answer = await exchange(link, ApiKey.CREATE_ACLS, {"creations": creations})
     return [
         _refusal(result.error_code, result.error_message, _CHANGES) if result.error_code else None
         for result in answer.results
     ]
 
 
-async def delete_acls(link: Link, entries: Sequence[AclEntry]) -> list[int | Refused]:
+async def delete_acls(link: Link, entries: Sequence[AclEntry]) -> list[int | RequestError]:
     """How many rules each entry took away: 1, or 0 where there was no such rule any more."""
     filters = [
         {
@@ -95,8 +95,8 @@ async def delete_acls(link: Link, entries: Sequence[AclEntry]) -> list[int | Ref
         }
         for entry in entries
     ]
-    answer = await exchange(link, Api.DELETE_ACLS, {"filters": filters})
-    told: list[int | Refused] = []
+    answer = await exchange(link, ApiKey.DELETE_ACLS, {"filters": filters})
+    told: list[int | RequestError] = []
     for result in answer.filter_results:
         failed = next((match for match in result.matching_acls if match.error_code), None)
         if result.error_code:
@@ -108,8 +108,8 @@ async def delete_acls(link: Link, entries: Sequence[AclEntry]) -> list[int | Ref
     return told
 
 
-def _refusal(code: int, message: str | None, needs: str) -> Refused:
-    if code == Code.SECURITY_DISABLED:
+def _refusal(code: int, message: str | None, needs: str) -> RequestError:
+    if code == ErrorCode.SECURITY_DISABLED:
         return refusal(code, NO_AUTHORIZER)
     return refusal(code, message, needs=needs)
 
@@ -121,5 +121,5 @@ def _word(words: Mapping[int, str], code: int, what: str) -> str:
 def _code(words: Mapping[int, str], word: str) -> int:
     code = next((code for code, known in words.items() if known == word), None)
     if code is None:
-        raise BadSettings(f"{word!r} is not known here, so no such rule can be made or deleted.")
+        raise ConfigError(f"{word!r} is not known here, so no such rule can be made or deleted.")
     return code

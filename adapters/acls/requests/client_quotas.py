@@ -7,21 +7,21 @@ from typing import Any
 
 from ktui.adapters.acls.model import Quota
 from ktui.adapters.acls.quota_order import Entity
-from ktui.adapters.common.errors import BadAnswer, NotSupported
-from ktui.adapters.connections.kio_requests import Api, Fields, exchange, supports
-from ktui.adapters.connections.link import Link
-from ktui.adapters.protocol.error_codes import check
-from ktui.adapters.requests.change_result import ChangeResult
+from ktui.adapters.client.connections.codec import ApiKey, Fields, exchange, supports
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import NotSupported, ProtocolError
 
 
 async def describe_quotas(link: Link) -> tuple[Quota, ...]:
-    """All, by entity. NotPermitted needs DescribeConfigs on Cluster. NotSupported by brokers before 2.6."""
-    answer = await _exchange(link, Api.DESCRIBE_CLIENT_QUOTAS, {"components": [], "strict": False})
+    """All, by entity. AuthorizationError needs DescribeConfigs on Cluster. NotSupported by brokers before 2.6."""
+    answer = await _exchange(link, ApiKey.DESCRIBE_CLIENT_QUOTAS, {"components": [], "strict": False})
     check(
         answer.error_code,
         answer.error_message,
         needs="DescribeConfigs on Cluster",
-        asked=Api.DESCRIBE_CLIENT_QUOTAS.title,
+        asked=ApiKey.DESCRIBE_CLIENT_QUOTAS.title,
     )
     quotas = [
         Quota(
@@ -47,14 +47,14 @@ async def alter_quota(
         ],
     }
     answer = await _exchange(
-        link, Api.ALTER_CLIENT_QUOTAS, {"entries": [entry], "validate_only": validate_only}
+        link, ApiKey.ALTER_CLIENT_QUOTAS, {"entries": [entry], "validate_only": validate_only}
     )
     if not answer.entries:
-        raise BadAnswer(f"{Api.ALTER_CLIENT_QUOTAS.title}: the answer says nothing of the quota")
+        raise ProtocolError(f"{ApiKey.ALTER_CLIENT_QUOTAS.title}: the answer says nothing of the quota")
     return ChangeResult.by(answer.entries[0])
 
 
-async def _exchange(link: Link, api: Api, values: Fields) -> Any:
+async def _exchange(link: Link, api: ApiKey, values: Fields) -> Any:
     if not await supports(link, api):
         raise NotSupported(f"the server does not know {api.title}; Kafka does from 2.6 on")
     return await exchange(link, api, values)

@@ -12,12 +12,12 @@ from dataclasses import field
 from typing import Any, Final
 
 from ktui.adapters.acls.model import ScramUser
-from ktui.adapters.common.errors import BadAnswer, NotSupported
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, check
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import NotSupported, ProtocolError
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.connections.kio_requests import Api, exchange
-from ktui.adapters.connections.link import Link
-from ktui.adapters.protocol.error_codes import Code, check
-from ktui.adapters.requests.change_result import ChangeResult
 from ktui.frozen import frozen
 
 SHA_256: Final = "SCRAM-SHA-256"
@@ -30,15 +30,17 @@ _SINCE: Final = "Kafka tells of SCRAM users and changes them from 2.7 on, with K
 
 
 async def describe_scram_users(link: Link, names: Sequence[str] = ()) -> tuple[ScramUser, ...]:
-    """By name; without names all. NotPermitted needs Describe on Cluster."""
+    """By name; without names all. AuthorizationError needs Describe on Cluster."""
     # All is an empty array or null; with null a broker that means to refuse trips over it and never answers (4.4).
     answer = await _exchange(
-        link, Api.DESCRIBE_USER_SCRAM_CREDENTIALS, {"users": [{"name": name} for name in names]}
+        link, ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, {"users": [{"name": name} for name in names]}
     )
-    asked = Api.DESCRIBE_USER_SCRAM_CREDENTIALS.title
+    asked = ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS.title
     check(answer.error_code, answer.error_message, needs="Describe on Cluster", asked=asked)
     for one in answer.results if names else ():
-        if one.error_code != Code.RESOURCE_NOT_FOUND:  # Any other would look as if there were no such user.
+        if (
+            one.error_code != ErrorCode.RESOURCE_NOT_FOUND
+        ):  # Any other would look as if there were no such user.
             check(one.error_code, one.error_message, needs="Describe on Cluster", asked=asked)
     users = [
         ScramUser(
@@ -91,14 +93,14 @@ async def delete_credential(link: Link, user: str, mechanism: str) -> ChangeResu
 
 
 async def _alter(link: Link, user: str, request: Mapping[str, object]) -> ChangeResult:
-    answer = await _exchange(link, Api.ALTER_USER_SCRAM_CREDENTIALS, request)
+    answer = await _exchange(link, ApiKey.ALTER_USER_SCRAM_CREDENTIALS, request)
     for one in answer.results:
         if one.user == user:
             return ChangeResult.by(one)
-    raise BadAnswer(f"{Api.ALTER_USER_SCRAM_CREDENTIALS.title}: the answer says nothing of {user}")
+    raise ProtocolError(f"{ApiKey.ALTER_USER_SCRAM_CREDENTIALS.title}: the answer says nothing of {user}")
 
 
-async def _exchange(link: Link, api: Api, request: Mapping[str, object]) -> Any:
+async def _exchange(link: Link, api: ApiKey, request: Mapping[str, object]) -> Any:
     try:
         return await exchange(link, api, request)
     except NotSupported as error:

@@ -8,8 +8,8 @@ from dataclasses import replace
 from typing import Any, Final
 
 from ktui.adapters.acls.model import ALL, ANY_HOST, CLUSTER_NAME, AclEntry, Pattern, Permission, ResourceKind
-from ktui.adapters.common.errors import BadSettings
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.typed.fields import Field, Now, OneOf, Values, whole_line
 
 Operations = Sequence[str]
@@ -92,7 +92,7 @@ RULE_FIELDS: Final = (
 
 
 def rules_asked(values: Values) -> tuple[AclEntry, ...]:
-    """The rules that these values of the fields name. BadSettings."""
+    """The rules that these values of the fields name. ConfigError."""
     way, principals = values["who"]
     permission = Permission.ALLOW if way == "allow_principal" else Permission.DENY
     named: dict[ResourceKind, Sequence[str]] = {kind: values[name] for kind, name in _NAMES.items()}
@@ -100,14 +100,14 @@ def rules_asked(values: Values) -> tuple[AclEntry, ...]:
     roles = [role for role in _NEEDED if values[role]]
     if roles:
         if permission is Permission.DENY or values["operations"]:
-            raise BadSettings(
+            raise ConfigError(
                 "What a consumer or producer needs is allowed as a whole: name no operation, and deny none."
             )
         wanted = _needed(roles, named)
     else:
         wanted = {kind: values["operations"] for kind, names in named.items() if names}
         if not wanted or not values["operations"]:
-            raise BadSettings(
+            raise ConfigError(
                 "Name an operation and what it is done to, such as a topic; or ask for all that a consumer or producer "
                 "needs."
             )
@@ -130,19 +130,19 @@ def _needed(
 ) -> Mapping[ResourceKind, Operations]:
     if "idempotent" in roles:
         if "producer" not in roles:
-            raise BadSettings("Idempotent goes with a producer.")
+            raise ConfigError("Idempotent goes with a producer.")
         named[ResourceKind.CLUSTER] = (CLUSTER_NAME,)
     if not named[ResourceKind.TOPIC]:
-        raise BadSettings("Name the topics of the consumer or producer.")
+        raise ConfigError("Name the topics of the consumer or producer.")
     if "consumer" in roles and not named[ResourceKind.GROUP]:
-        raise BadSettings("Name the group of the consumer.")
+        raise ConfigError("Name the group of the consumer.")
     wanted: dict[ResourceKind, list[str]] = {}
     for role in roles:
         for kind, operations in _NEEDED[role].items():
             wanted.setdefault(kind, []).extend(operations)
     for kind, names in named.items():
         if names and kind not in wanted:
-            raise BadSettings(f"A {roles[0]} needs no rule about {kind} {names[0]}: leave it out.")
+            raise ConfigError(f"A {roles[0]} needs no rule about {kind} {names[0]}: leave it out.")
     return wanted
 
 
@@ -150,7 +150,7 @@ def _hosts(values: Values, permission: Permission) -> tuple[str, ...]:
     """Return the hosts. A form has one field for them, whatever the permission."""
     allowed, denied = values["allow_host"], values.get("deny_host")
     if "deny_host" in values and (denied if permission is Permission.ALLOW else allowed):
-        raise BadSettings("--allow-host goes with --allow-principal, --deny-host with --deny-principal.")
+        raise ConfigError("--allow-host goes with --allow-principal, --deny-host with --deny-principal.")
     return _distinct(allowed or denied or ANY_HOST)
 
 
@@ -201,7 +201,7 @@ def _askings(entries: Sequence[AclEntry]) -> Iterator[Values]:
     whole = _values(entries, (), next(iter(patterns), Pattern.LITERAL))
     for roles in _ROLES:
         application = {**whole, **dict.fromkeys(roles, True), "cluster": False}
-        with contextlib.suppress(BadSettings):
+        with contextlib.suppress(ConfigError):
             if {*rules_asked(application)} == {*entries}:
                 yield application
                 return

@@ -20,9 +20,9 @@ from ktui.adapters.acls.model import (
 from ktui.adapters.acls.requests.acls import describe_acls
 from ktui.adapters.changes.acls.rule_fields import rule_words
 from ktui.adapters.changes.admin_client import AdminClient
-from ktui.adapters.common.errors import BadSettings
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import ConfigError
 
 _WORDS: Final = (
     (attrgetter("kind"), frozenset(ResourceKind)),
@@ -35,24 +35,24 @@ _SEEN = 20
 
 
 async def rules_now(admin: AdminClient) -> tuple[AclEntry, ...]:
-    """Refused SECURITY_DISABLED: there is no authorizer. NotPermitted needs Describe on Cluster."""
+    """RequestError SECURITY_DISABLED: there is no authorizer. AuthorizationError needs Describe on Cluster."""
     return await admin.at_any(describe_acls, Lane.BULK)
 
 
 def check_entries(entries: Sequence[AclEntry]) -> None:
-    """BadSettings for what no authorizer takes."""
+    """ConfigError for what no authorizer takes."""
     if not entries:
-        raise BadSettings("Name at least one rule.")
+        raise ConfigError("Name at least one rule.")
     for entry in entries:
         unknown = next((word(entry) for word, known in _WORDS if word(entry) not in known), None)
         if unknown is not None:
-            raise BadSettings(f"{unknown!r} is not known here, so no such rule can be made or deleted.")
+            raise ConfigError(f"{unknown!r} is not known here, so no such rule can be made or deleted.")
         if ":" not in entry.principal:
-            raise BadSettings(f"Write the principal with its type: User:{entry.principal}.")
+            raise ConfigError(f"Write the principal with its type: User:{entry.principal}.")
         if not entry.name:
-            raise BadSettings("A rule needs the name of what it is about.")
+            raise ConfigError("A rule needs the name of what it is about.")
         if entry.kind == ResourceKind.CLUSTER and entry.pattern != Pattern.LITERAL:
-            raise BadSettings("There is one cluster only: its rules have no prefix.")
+            raise ConfigError("There is one cluster only: its rules have no prefix.")
 
 
 def principals(entries: Iterable[AclEntry]) -> tuple[str, ...]:

@@ -16,8 +16,8 @@ from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.connections.link import Link
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.typed.fields import Values
 from ktui.frozen import frozen
 
@@ -53,7 +53,7 @@ class RulesOperation(Operation[R]):
 
     @abstractmethod
     async def send(self, link: Link, entries: Sequence[AclEntry]) -> Sequence[object]:
-        """What the cluster said to each; a Refused is a no."""
+        """What the cluster said to each; a RequestError is a no."""
 
     @abstractmethod
     def has_taken_effect(self, entries: Collection[AclEntry], there: Collection[AclEntry]) -> bool:
@@ -64,7 +64,7 @@ class RulesOperation(Operation[R]):
         sending = context.admin.at_controller(partial(self.send, entries=change.entries), context.timeout_s)
         told, lost = await context.told(sending)
         answers = dict(zip(change.entries, told or (), strict=False))
-        refused = {entry: answer for entry, answer in answers.items() if isinstance(answer, Refused)}
+        refused = {entry: answer for entry, answer in answers.items() if isinstance(answer, RequestError)}
         taken = [entry for entry in change.entries if entry not in refused]
         if not taken:
             raise next(iter(refused.values()))

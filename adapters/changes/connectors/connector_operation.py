@@ -25,9 +25,9 @@ from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.shell import ktui_line
-from ktui.adapters.common.errors import GuardRefused, Refused
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import GuardRefused, RequestError
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.connectors.worker import NOT_FOUND, Worker
 from ktui.adapters.typed.fields import AnyField, Field
@@ -80,12 +80,12 @@ class ConnectorOperation(Operation[C]):
         )
 
     def refuse(self, found: Connector) -> None:
-        """Refused where there is nothing to do."""
+        """Raises RequestError if there is nothing to do."""
 
     def confirmation(self, change: C) -> Confirmation:
         return Confirmation.name(change.connector) if self.typed_again == NAME_AGAIN else NO_CONFIRMATION
 
-    def undo(self, change: C, target: Target) -> str:
+    def undo(self, change: C, target: ConnectionConfig) -> str:
         return again(self.undone_by, change, target) if self.undone_by else self.no_undo
 
     def parameters(self, plan: Plan, change: C) -> Mapping[str, object]:
@@ -123,7 +123,7 @@ class ConnectorOperation(Operation[C]):
         """Whether the worker tells of it."""
         try:
             return self.has_taken_effect(await change.worker.connector(change.connector))
-        except Refused as refused:
+        except RequestError as refused:
             if refused.code != NOT_FOUND:
                 raise
             return self.has_taken_effect(None)
@@ -133,7 +133,7 @@ class ConnectorOperation(Operation[C]):
         """Whether it does what it was told; None: it is gone."""
 
 
-def again(verb: str, change: ConnectorChange, target: Target) -> str:
+def again(verb: str, change: ConnectorChange, target: ConnectionConfig) -> str:
     """The command that takes a change back."""
     return ktui_line(("connector", verb, change.connector, *change.worker.words), target)
 

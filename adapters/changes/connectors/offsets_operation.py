@@ -15,8 +15,8 @@ from ktui.adapters.changes.connectors.connector_operation import (
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
-from ktui.adapters.common.errors import NothingToDo, Refused
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import NothingToDo, RequestError
 from ktui.adapters.connectors.model import STOPPED, Connector
 from ktui.adapters.connectors.offsets import SourceOffset
 from ktui.frozen import frozen
@@ -44,7 +44,7 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
     def refuse(self, found: Connector) -> None:
         if found.state != STOPPED:
             how = f"it is {found.state.lower()}; stop it first"
-            raise Refused(0, "NOT_STOPPED", f"The offsets of {found.name} stay as they are: {how}.")
+            raise RequestError(0, "NOT_STOPPED", f"The offsets of {found.name} stay as they are: {how}.")
 
     async def plan(self, context: PlanContext, change: C) -> Draft:
         draft = await super().plan(context, change)
@@ -56,7 +56,7 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
             draft, change=change, facts=(*draft.facts, *steps), undo=self.undo(change, context.target)
         )
 
-    def undo(self, change: C, target: Target) -> str:
+    def undo(self, change: C, target: ConnectionConfig) -> str:
         del target
         if not change.before:
             return "`ktui connector reset-offsets`: there are none now."

@@ -10,10 +10,10 @@ from collections.abc import Iterable
 from datetime import timedelta
 from typing import Final
 
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, is_retriable, refusal
 from ktui.adapters.common.errors import AdapterError, NotSupported
-from ktui.adapters.connections.kio_requests import Api, exchange
-from ktui.adapters.connections.link import Link
-from ktui.adapters.protocol.error_codes import Code, is_retriable, refusal
 from ktui.adapters.records.writing.batch_bytes import ProducerId
 
 _HIGHEST: Final = 2
@@ -25,7 +25,7 @@ _NO_COORDINATOR: Final = (
     "no transaction coordinator is available; try again when all brokers are up, or use --no-transactions, "
     "with which an interrupted run may send records twice"
 )
-_FENCED: Final = frozenset({Code.INVALID_PRODUCER_EPOCH, Code.PRODUCER_FENCED})
+_FENCED: Final = frozenset({ErrorCode.INVALID_PRODUCER_EPOCH, ErrorCode.PRODUCER_FENCED})
 
 
 async def may_use(link: Link, transactional_id: str) -> bool:
@@ -36,12 +36,12 @@ async def may_use(link: Link, transactional_id: str) -> bool:
     """
     request = {"transactional_id": transactional_id, "transaction_timeout": timedelta(0)}
     try:
-        code = (await exchange(link, Api.INIT_PRODUCER_ID, request, highest=_HIGHEST)).error_code
+        code = (await exchange(link, ApiKey.INIT_PRODUCER_ID, request, highest=_HIGHEST)).error_code
     except NotSupported:
         return False
-    if code == Code.TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
+    if code == ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
         return False
-    if code and code != Code.INVALID_TRANSACTION_TIMEOUT and not is_retriable(code):
+    if code and code != ErrorCode.INVALID_TRANSACTION_TIMEOUT and not is_retriable(code):
         raise refusal(code)
     return True
 
@@ -49,8 +49,8 @@ async def may_use(link: Link, transactional_id: str) -> bool:
 async def coordinator_of(link: Link, transactional_id: str) -> int:
     """The broker's id. For the first who asks the cluster makes `__transaction_state`."""
     request = {"key": transactional_id, "key_type": _TRANSACTION}
-    answer = await exchange(link, Api.FIND_COORDINATOR, request, lowest=1, highest=_HIGHEST_FIND)
-    if answer.error_code == Code.COORDINATOR_NOT_AVAILABLE:
+    answer = await exchange(link, ApiKey.FIND_COORDINATOR, request, lowest=1, highest=_HIGHEST_FIND)
+    if answer.error_code == ErrorCode.COORDINATOR_NOT_AVAILABLE:
         raise refusal(answer.error_code, _NO_COORDINATOR)
     _check(answer.error_code, transactional_id)
     return int(answer.node_id)
@@ -59,7 +59,7 @@ async def coordinator_of(link: Link, transactional_id: str) -> int:
 async def new_producer(link: Link, transactional_id: str | None, lasts: timedelta) -> ProducerId:
     """Whoever had this id before can write no more, and their open transaction is ended."""
     request = {"transactional_id": transactional_id, "transaction_timeout": lasts}
-    answer = await exchange(link, Api.INIT_PRODUCER_ID, request, highest=_HIGHEST)
+    answer = await exchange(link, ApiKey.INIT_PRODUCER_ID, request, highest=_HIGHEST)
     _check(answer.error_code, transactional_id)
     return ProducerId(answer.producer_id, answer.producer_epoch)
 
@@ -76,13 +76,13 @@ async def add_partitions(
         "v3_and_below_producer_epoch": producer.epoch,
         "v3_and_below_topics": [{"name": name, "partitions": tuple(some)} for name, some in by_topic.items()],
     }
-    answer = await exchange(link, Api.ADD_PARTITIONS_TO_TXN, request, highest=_HIGHEST)
+    answer = await exchange(link, ApiKey.ADD_PARTITIONS_TO_TXN, request, highest=_HIGHEST)
     codes = [
         (part.partition_error_code, topic.name)
         for topic in answer.results_by_topic_v3_and_below
         for part in topic.results_by_partition
     ]
-    for code, name in sorted(codes, key=lambda each: each[0] == Code.OPERATION_NOT_ATTEMPTED):
+    for code, name in sorted(codes, key=lambda each: each[0] == ErrorCode.OPERATION_NOT_ATTEMPTED):
         _check(code, transactional_id, name)
 
 
@@ -97,7 +97,7 @@ async def produce(
         "timeout": within,
         "topic_data": [{"name": topic, "partition_data": [{"index": partition, "records": batch}]}],
     }
-    answer = await exchange(link, Api.PRODUCE, request, highest=_HIGHEST_PRODUCE)
+    answer = await exchange(link, ApiKey.PRODUCE, request, highest=_HIGHEST_PRODUCE)
     told = answer.responses[0].partition_responses[0]
     _check(told.error_code, transactional_id, topic)
     return int(told.base_offset)
@@ -110,7 +110,7 @@ async def end_transaction(link: Link, transactional_id: str, producer: ProducerI
         "producer_epoch": producer.epoch,
         "committed": commits,
     }
-    _check((await exchange(link, Api.END_TXN, request, highest=_HIGHEST)).error_code, transactional_id)
+    _check((await exchange(link, ApiKey.END_TXN, request, highest=_HIGHEST)).error_code, transactional_id)
 
 
 def _check(code: int, transactional_id: str | None, topic: str | None = None) -> None:
@@ -123,7 +123,7 @@ def _refusal(code: int, transactional_id: str | None, topic: str | None) -> Adap
         return refusal(
             code, "somebody else sends these dead letters back now, or a transaction took too long"
         )
-    if code == Code.TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
+    if code == ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED:
         return refusal(code, needs=f"Write on transactional id {transactional_id}")
     if topic is None:
         return refusal(code, needs="Write on a topic (before Kafka 3.0: IdempotentWrite on the cluster)")

@@ -14,7 +14,7 @@ from ktui.adapters.changes.dead_letters.writer import BatchWriter
 from ktui.adapters.changes.extras import UNKNOWN, WITHIN_S, best_effort
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.topic_checks import counted, topic_there
-from ktui.adapters.common.errors import AdapterError, BadSettings, NoAnswer, UnknownOutcome
+from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, UnknownOutcome
 from ktui.adapters.dead_letters.journal import Batch, Ending, Journal, Written, ending_of
 from ktui.adapters.dead_letters.letter import SENT_BACK, Cause, Letter, LetterId, letter_of
 from ktui.adapters.dead_letters.logs import TopicLog
@@ -75,7 +75,7 @@ class Sending:
         await self._flush()
         self.notes += [f"{counted(count, 'dead letter')} stayed: {why}." for why, count in self.left.items()]
         if self._tally.sent < self.due and (faults := log.fault_sentences()):
-            raise NoAnswer(" ".join(faults))
+            raise NoResponseError(" ".join(faults))
 
     async def _settle_last(self) -> None:
         """Of an earlier run that was broken off."""
@@ -86,7 +86,7 @@ class Sending:
         was_told = self._choice.broken_off == (len(last.letters), Ending.UNTOLD)
         if ending is Ending.OPEN or (ending is Ending.UNTOLD and not was_told):
             batch = f"the last batch of the run before ({counted(len(last.letters), 'record')})"
-            raise NoAnswer(f"Whether {batch} was committed is not known: {ending.value}. Try again.")
+            raise NoResponseError(f"Whether {batch} was committed is not known: {ending.value}. Try again.")
         await self._note(partial(self._journal.end, is_stored=ending is Ending.COMMITTED))
 
     async def _ending_of(self, batch: Batch) -> Ending:
@@ -128,7 +128,9 @@ class Sending:
                 self._tally.came_back.append(made.letter.cause)
                 return
             if is_last and new is UNKNOWN:
-                raise NoAnswer(f"Whether the first one came back is not known: {log.name} could not be read.")
+                raise NoResponseError(
+                    f"Whether the first one came back is not known: {log.name} could not be read."
+                )
             if is_last:
                 self.notes += [f"It has not come back within {wait_s} s."] if self.due == 1 else []
                 return
@@ -139,7 +141,7 @@ class Sending:
         spans = {one: range(ends[one], span.stop) for one, span in (await log.spans()).items() if one in ends}
         letters = [letter_of(record) async for record in log.records(spans)]
         if log.faults.keys() & ends.keys():
-            raise NoAnswer(" ".join(log.fault_sentences()))
+            raise NoResponseError(" ".join(log.fault_sentences()))
         ends.update({partition: span.stop for partition, span in spans.items()})
         return letters
 
@@ -200,7 +202,7 @@ class Sending:
         try:
             await asyncio.to_thread(write)
         except OSError as error:
-            raise BadSettings(f"{self._choice.journal} cannot be written: {error.strerror}.") from None
+            raise ConfigError(f"{self._choice.journal} cannot be written: {error.strerror}.") from None
 
 
 def _unknown(error: AdapterError, batch: Sequence[Outgoing], then: str) -> UnknownOutcome:

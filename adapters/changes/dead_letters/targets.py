@@ -12,13 +12,13 @@ from typing import Final
 from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
-from ktui.adapters.connections.link import Lane
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.dead_letters.letter import times_sent_back
 from ktui.adapters.dead_letters.logs import TopicLog
-from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.adapters.records.partitioning.partitioners import PARTITIONERS, partition_of
 from ktui.adapters.records.record import Record
-from ktui.adapters.requests.topic_configs import describe_topic_configs_all
 from ktui.frozen import frozen
 
 _USUAL: Final = ("murmur2", "crc32", "fnv1a")

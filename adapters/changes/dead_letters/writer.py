@@ -18,16 +18,16 @@ from ktui.adapters.changes.dead_letters import requests
 from ktui.adapters.changes.dead_letters.choice import Outgoing
 from ktui.adapters.changes.extras import best_effort
 from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
+from ktui.adapters.client.requests.internal_topics import uncreatable_message, uncreatable_topics
 from ktui.adapters.cluster.topic_names import TRANSACTION_TOPIC
-from ktui.adapters.common.errors import AdapterError, Refused
-from ktui.adapters.connections.link import Lane, Link
+from ktui.adapters.common.errors import AdapterError, RequestError
 from ktui.adapters.dead_letters.journal import Written
 from ktui.adapters.dead_letters.logs import TopicLog, retried
-from ktui.adapters.protocol.error_code_list import Code
 from ktui.adapters.records.writing.batch_bytes import ProducerId, batch_bytes
 from ktui.adapters.records.writing.new_records import NewRecord
-from ktui.adapters.requests.describe_cluster import describe_cluster
-from ktui.adapters.requests.internal_topics import uncreatable_message, uncreatable_topics
 
 T = TypeVar("T")
 TRANSACTION_TIMEOUT: Final = timedelta(seconds=30)
@@ -128,7 +128,7 @@ class BatchWriter:
             find = partial(requests.coordinator_of, transactional_id=self.transactional_id)
             try:
                 self._coordinator = await self._admin.at_any(find)
-            except Refused as error:
+            except RequestError as error:
                 raise await self._explained(error) from None
         try:
             return await self._admin.at_broker(self._coordinator, ask)
@@ -136,9 +136,9 @@ class BatchWriter:
             self._coordinator = None
             raise
 
-    async def _explained(self, error: Refused) -> Refused:
+    async def _explained(self, error: RequestError) -> RequestError:
         """Return a final error with the cause if the transaction log cannot be created, else the same error."""
-        if error.code != Code.COORDINATOR_NOT_AVAILABLE:
+        if error.code != ErrorCode.COORDINATOR_NOT_AVAILABLE:
             return error
         with suppress(AdapterError):
             brokers = (await self._admin.at_any(describe_cluster)).brokers
@@ -147,7 +147,9 @@ class BatchWriter:
                     uncreatable_topics, broker=broker, broker_count=len(brokers), topics=[TRANSACTION_TOPIC]
                 )
                 for topic, reason in (await self._admin.at_broker(broker, find, Lane.READ)).items():
-                    error = Refused(error.code, error.name, f"{error}. {uncreatable_message(topic, reason)}")
+                    error = RequestError(
+                        error.code, error.name, f"{error}. {uncreatable_message(topic, reason)}"
+                    )
                     error.is_retriable = False
         return error
 

@@ -11,27 +11,27 @@ from typing import Final, TypeVar
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, asked_first, best_effort
 from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.common.errors import ConnectFailed, NotPermitted, Refused, WrongCluster
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.groups.model import GroupListed, GroupSeen, GroupType, PartKey
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.find_coordinator import find_coordinator
+from ktui.adapters.common.errors import AuthorizationError, ConnectFailed, RequestError, WrongCluster
+from ktui.adapters.groups.model import GroupDescription, GroupListed, GroupType, PartKey
 from ktui.adapters.groups.past.partition_of import OFFSETS
 from ktui.adapters.groups.reading import read_groups
 from ktui.adapters.groups.requests.group_offsets import hidden_topics
 from ktui.adapters.groups.requests.list_groups import list_groups
-from ktui.adapters.protocol.error_codes import Code, name_of
-from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.requests.find_coordinator import find_coordinator
 from ktui.frozen import frozen
 
 T = TypeVar("T")
 _PAUSE_S: Final = 0.3
 _NOBODY: Final = -1
 _ELSEWHERE: Final = frozenset(
-    {Code.COORDINATOR_LOAD_IN_PROGRESS, Code.COORDINATOR_NOT_AVAILABLE, Code.NOT_COORDINATOR}
+    {ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR}
 )
 LIVE: Final = frozenset({
-    Code.NON_EMPTY_GROUP, Code.UNKNOWN_MEMBER_ID, Code.ILLEGAL_GENERATION, Code.REBALANCE_IN_PROGRESS,
-    Code.FENCED_MEMBER_EPOCH, Code.STALE_MEMBER_EPOCH,
+    ErrorCode.NON_EMPTY_GROUP, ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.ILLEGAL_GENERATION,
+    ErrorCode.REBALANCE_IN_PROGRESS, ErrorCode.FENCED_MEMBER_EPOCH, ErrorCode.STALE_MEMBER_EPOCH,
 })  # fmt: skip
 """Codes that say: the group has members by now."""
 
@@ -41,7 +41,7 @@ class GroupThere:
     """A group as its coordinator tells of it now."""
 
     listed: GroupListed
-    seen: GroupSeen
+    seen: GroupDescription
     offsets: Mapping[PartKey, int]
     """Committed ones."""
     is_new: bool = False
@@ -57,14 +57,14 @@ class GroupThere:
 
 
 async def find_group(admin: AdminClient, name: str) -> GroupListed:
-    """Who keeps it. Refused when there is none of that name."""
+    """Who keeps it. Raises RequestError if there is none of that name."""
     group, silent = await _look_for(admin, name)
     if group is not None:
         return group
     doubt = f" (broker {', '.join(map(str, silent))} did not answer)" if silent else ""
-    code = Code.GROUP_ID_NOT_FOUND
+    code = ErrorCode.GROUP_ID_NOT_FOUND
     text = f"There is no group {name}, or this principal may not Describe it{doubt}."
-    raise Refused(code, name_of(code), text)
+    raise RequestError(code, name_of(code), text)
 
 
 async def _look_for(admin: AdminClient, name: str) -> tuple[GroupListed | None, list[int]]:
@@ -90,7 +90,7 @@ async def _look_for(admin: AdminClient, name: str) -> tuple[GroupListed | None, 
 
 
 async def group_there(admin: AdminClient, name: str) -> GroupThere:
-    """Refused when there is no such group; NotPermitted when it may not be seen."""
+    """Raises RequestError if there is no such group; AuthorizationError when it may not be seen."""
     return await _described(admin, await find_group(admin, name))
 
 
@@ -102,7 +102,7 @@ async def group_there_or_new(admin: AdminClient, name: str) -> GroupThere:
     if silent:
         return await group_there(admin, name)
     unborn = GroupListed(name, _NOBODY, GroupType.CLASSIC, "", None)
-    return GroupThere(unborn, GroupSeen(name, "Empty", (), ""), {}, is_new=True)
+    return GroupThere(unborn, GroupDescription(name, "Empty", (), ""), {}, is_new=True)
 
 
 async def _described(admin: AdminClient, listed: GroupListed) -> GroupThere:
@@ -112,7 +112,9 @@ async def _described(admin: AdminClient, listed: GroupListed) -> GroupThere:
     ]
     if told.seen is None or told.offsets is None:
         text = f"{name} was not changed: its members or offsets could not be read ({told.reason})."
-        raise NotPermitted(Code.GROUP_AUTHORIZATION_FAILED, name_of(Code.GROUP_AUTHORIZATION_FAILED), text)
+        raise AuthorizationError(
+            ErrorCode.GROUP_AUTHORIZATION_FAILED, name_of(ErrorCode.GROUP_AUTHORIZATION_FAILED), text
+        )
     offsets = {key: committed.offset for key, committed in told.offsets.items()}
     return GroupThere(listed, told.seen, offsets, unseen=told.reason if told.is_partial else None)
 
@@ -131,7 +133,7 @@ async def may_have_more(admin: AdminClient, there: GroupThere) -> bool:
 
 
 async def refuse_hidden(admin: AdminClient, there: GroupThere, topics: Collection[str], undone: str) -> None:
-    """Refused where a topic may not be described: it looks as if the group had no offsets there."""
+    """Raises RequestError if a topic may not be described: it looks as if the group had no offsets there."""
     asked = set(topics) - {topic for topic, _ in there.offsets}
     if not asked:
         return
@@ -139,9 +141,9 @@ async def refuse_hidden(admin: AdminClient, there: GroupThere, topics: Collectio
     ask = partial(hidden_topics, kind=group.type or GroupType.CLASSIC, group=group.name, topics=sorted(asked))
     hidden = await admin.at_broker(group.coordinator, ask, Lane.GROUPS)
     if hidden:
-        code, names = Code.TOPIC_AUTHORIZATION_FAILED, ", ".join(sorted(hidden))
+        code, names = ErrorCode.TOPIC_AUTHORIZATION_FAILED, ", ".join(sorted(hidden))
         text = f"{undone}: its offsets on {names} are not told; needs Describe on topic {names}."
-        raise NotPermitted(code, name_of(code), text)
+        raise AuthorizationError(code, name_of(code), text)
 
 
 async def at_coordinator(
@@ -163,7 +165,7 @@ async def at_coordinator(
         except ConnectFailed as failure:
             if is_last or not failure.is_retriable:
                 raise
-        except Refused as refused:
+        except RequestError as refused:
             if is_last or refused.code not in _ELSEWHERE:
                 raise
         else:
@@ -181,7 +183,7 @@ async def _coordinator(admin: AdminClient, name: str) -> int:
 
 
 def refuse_live(there: GroupThere, undone: str) -> None:
-    """Refused while members are there: what they commit would undo it, and Kafka does not take it."""
+    """RequestError while members are there: what they commit would undo it, and Kafka does not take it."""
     seen = there.seen
     if not seen.is_live:
         return
@@ -189,9 +191,9 @@ def refuse_live(there: GroupThere, undone: str) -> None:
     shown = ", ".join(clients[:3]) + (", …" if len(clients) > 3 else "")
     who = f"{counted(len(seen.members), 'member')} now ({shown})" if seen.members else f"state {seen.state}"
     them = "it" if len(seen.members) == 1 else "them"
-    raise Refused(
-        Code.NON_EMPTY_GROUP,
-        name_of(Code.NON_EMPTY_GROUP),
+    raise RequestError(
+        ErrorCode.NON_EMPTY_GROUP,
+        name_of(ErrorCode.NON_EMPTY_GROUP),
         f"{undone}: it has {who}; stop {them} first. Offsets can be changed only while nobody reads. "
         "A member that was killed stays until its session times out.",
     )
@@ -201,7 +203,7 @@ def refuse_share(there: GroupThere, undone: str) -> None:
     """A share group keeps another kind of offsets."""
     if there.listed.type is GroupType.SHARE:
         text = f"{undone}: it is a share group, whose offsets are of another kind."
-        raise Refused(Code.INVALID_REQUEST, name_of(Code.INVALID_REQUEST), text)
+        raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
 
 
 def code_set(told: Mapping[PartKey, ChangeResult]) -> set[int]:

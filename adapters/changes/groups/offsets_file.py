@@ -12,7 +12,7 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text
 from ktui.adapters.groups.model import PartKey
 
@@ -35,7 +35,7 @@ def offsets_text(offsets: Mapping[str, Mapping[PartKey, int]]) -> str:
 def read_offsets(
     path: str | Path, groups: Sequence[str], tell: Callable[[str], object] = lambda _: None
 ) -> GroupOffsets:
-    """Those of these groups; BadSettings names the line that cannot be used. `tell` hears of other groups."""
+    """Those of these groups; ConfigError names the line that cannot be used. `tell` hears of other groups."""
     found: GroupOffsets = {group: {} for group in groups}
     others: dict[str, int] = {}
     for number, line in enumerate(read_text(path).split("\n"), 1):
@@ -48,7 +48,7 @@ def read_offsets(
             if found.get(group, {}).get(key, offset) != offset:
                 raise ValueError(f"{key[0]} {key[1]} has another offset further up")
         except ValueError as error:
-            raise BadSettings(f"{path}: line {number}: {error}.") from None
+            raise ConfigError(f"{path}: line {number}: {error}.") from None
         if group in found:
             found[group][key] = offset
         else:
@@ -58,7 +58,7 @@ def read_offsets(
         tell(f"{path}: the lines of group {group!r} (first: line {number}) are passed over{more}")
     missing = next((group for group, parts in found.items() if not parts), None)
     if missing is not None:
-        raise BadSettings(f"{path} has no offsets for {missing}.")
+        raise ConfigError(f"{path} has no offsets for {missing}.")
     return found
 
 

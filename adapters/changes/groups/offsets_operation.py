@@ -15,10 +15,10 @@ from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.connections.link import Link
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.groups.model import PartKey
-from ktui.adapters.requests.change_result import ChangeResult
 from ktui.frozen import frozen
 
 
@@ -89,7 +89,7 @@ class OffsetsOperation(Operation[O]):
         some = f"{len(keys) - len(refused)} of {counted(len(keys), 'offset')}"
         return acknowledged(f"{some} {self.did}; {part_text(key)}: {error}", is_whole=False)
 
-    def _refusal(self, change: O, key: PartKey, told: ChangeResult) -> Refused:
+    def _refusal(self, change: O, key: PartKey, told: ChangeResult) -> RequestError:
         undone = f"{change.group} was not changed"
         why = self.why(key, told)
         on_group, on_topic = self.uses[0].rights

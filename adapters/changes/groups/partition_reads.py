@@ -12,19 +12,19 @@ from typing import Final
 from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.groups.coordinators import part_text
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
+from ktui.adapters.client.requests.fetch import FetchedTopic
+from ktui.adapters.client.requests.last_write import last_write_ms
+from ktui.adapters.client.requests.list_offsets import OffsetSpec, list_offsets
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import NotSupported, Refused
+from ktui.adapters.common.errors import NotSupported, RequestError
 from ktui.adapters.common.masking import Masks
-from ktui.adapters.connections.link import Lane
 from ktui.adapters.groups.model import PartKey
-from ktui.adapters.protocol.error_codes import Code, name_of
-from ktui.adapters.records.batches.fetch import FetchedTopic
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.keys import has_schema_prefix
 from ktui.adapters.records.reading.next_record import next_record
 from ktui.adapters.records.record import Record
-from ktui.adapters.requests.last_write import last_write_ms
-from ktui.adapters.requests.list_offsets import At, list_offsets
 from ktui.adapters.typed.moments import written
 
 _MOST_READ: Final = 50
@@ -34,7 +34,7 @@ _LONGEST_KEY: Final = 40
 
 
 async def listed_offsets(
-    admin: AdminClient, keys: Sequence[PartKey], leaders: Mapping[PartKey, int], at: At | int
+    admin: AdminClient, keys: Sequence[PartKey], leaders: Mapping[PartKey, int], at: OffsetSpec | int
 ) -> dict[PartKey, int]:
     """`at` as in `list_offsets`. AdapterError when one is not told."""
     by_leader: dict[int, dict[str, list[int]]] = {}
@@ -48,7 +48,7 @@ async def listed_offsets(
     for told in await asyncio.gather(*asking):
         for topic, answers in told.items():
             for index, offset in answers.items():
-                if isinstance(offset, Refused):
+                if isinstance(offset, RequestError):
                     raise offset
                 found[topic, index] = offset
     return found
@@ -93,7 +93,7 @@ async def refuse_without_times(
     ends: Mapping[PartKey, int],
     undone: str,
 ) -> None:
-    """Refused where records have no time, as of old clients: brokers find none as new as any moment."""
+    """Raises RequestError if records have no time, as of old clients: brokers find none as new as any moment."""
     keys = [key for key, offset in starts.items() if offset < ends[key]][:_MOST_ASKED]
     told = await asyncio.gather(
         *(best_effort(_have_times(admin, topics[key[0]], key[1], starts[key], ends[key])) for key in keys)
@@ -103,7 +103,7 @@ async def refuse_without_times(
             continue
         why = "cannot be seen to have a time" if have_times is UNKNOWN else "have no time"
         text = f"{undone}: records of {part_text(key)} {why}, so an offset must be given."
-        raise Refused(Code.INVALID_TIMESTAMP, name_of(Code.INVALID_TIMESTAMP), text)
+        raise RequestError(ErrorCode.INVALID_TIMESTAMP, name_of(ErrorCode.INVALID_TIMESTAMP), text)
 
 
 async def _have_times(admin: AdminClient, topic: TopicSeen, index: int, first: int, end: int) -> bool:
@@ -128,7 +128,7 @@ def record_words(record: Record, masks: Masks, zone: tzinfo | None) -> str:
 async def record_to_skip(
     admin: AdminClient, group: str, topic: TopicSeen, index: int, offset: int | None, end: int
 ) -> Record:
-    """The record that the group would read next; Refused when there is none."""
+    """The record that the group would read next; Raises RequestError if there is none."""
     record = None if offset is None else await unread_record(admin, topic, index, offset, end)
     if record is not None:
         return record
@@ -139,4 +139,4 @@ async def record_to_skip(
         text = f"{undone}: it has read all of {where}."
     else:
         text = f"{undone}: no record of {where} can be read at offset {offset:,}; an open transaction may hold it up."
-    raise Refused(Code.INVALID_REQUEST, name_of(Code.INVALID_REQUEST), text)
+    raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)

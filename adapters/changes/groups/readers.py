@@ -11,8 +11,8 @@ from typing import Final
 from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.changes.topics.extent import Extent, extents_of
-from ktui.adapters.common.errors import AdapterError, NotPermitted
-from ktui.adapters.connections.link import Lane, Link
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.adapters.groups.model import EMPTY_STATES, GroupListed, Member
 from ktui.adapters.groups.past.partition_of import OFFSETS
 from ktui.adapters.groups.reading import AT_ONCE, GroupTold, batches, read_groups, readers_among
@@ -59,7 +59,7 @@ async def readers_before_deletion(admin: AdminClient, topic: TopicSeen) -> tuple
     """
     readers = await readers_of(admin, topic)
     if not any(reader.members for reader in readers):
-        with suppress(NotPermitted):
+        with suppress(AuthorizationError):
             offsets = await admin.topic(OFFSETS)
             if offsets is not None and offsets.leaderless:
                 raise AdapterError(f"some groups are unknown because partitions of {OFFSETS} have no leader")

@@ -10,7 +10,7 @@ from enum import StrEnum
 from typing import Final
 
 from ktui.adapters.changes.groups.offsets_operation import OffsetsChange
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.groups.model import PartKey
 from ktui.adapters.typed.fields import Field, Now, OneOf, moment, signed_number, whole_number
 from ktui.adapters.typed.moments import written
@@ -90,12 +90,12 @@ def reset_to_file(group: str, file: str, offsets: Mapping[PartKey, int]) -> Rese
 
 
 def parse_only(text: str) -> tuple[str, tuple[int, ...] | None]:
-    """`orders` or `orders:0,2`; BadSettings says what is wrong."""
+    """`orders` or `orders:0,2`; ConfigError says what is wrong."""
     name, colon, numbers = text.partition(":")
     name = name.strip()
     parts = [part.strip() for part in numbers.split(",")] if colon else []
     if not name or _BETWEEN.search(name) or any(not (part.isascii() and part.isdigit()) for part in parts):
-        raise BadSettings(f"{text!r}: write a topic, or a topic with partitions as orders:0,2.")
+        raise ConfigError(f"{text!r}: write a topic, or a topic with partitions as orders:0,2.")
     return name, tuple(int(part) for part in parts) if colon else None
 
 
@@ -103,7 +103,7 @@ def _partitions(text: str, now: Now) -> tuple[str, tuple[int, ...] | None]:
     del now
     try:
         return parse_only(text)
-    except BadSettings as error:
+    except ConfigError as error:
         raise ValueError(str(error)) from None
 
 

@@ -21,12 +21,12 @@ from ktui.adapters.changes.sentences import INVALID_PARTITIONS, refusal_error
 from ktui.adapters.changes.spec import MAX_INT32, assignment_of, format_assignment
 from ktui.adapters.changes.topic_checks import counted, still_the_same, topic_there
 from ktui.adapters.changes.watch import watch_created
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.create_partitions import create_partitions
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused
-from ktui.adapters.connections.link import Link
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.requests.create_partitions import create_partitions
+from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
 from ktui.adapters.typed.fields import Field, Values, whole_number
 from ktui.frozen import frozen
 
@@ -75,7 +75,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
 
     def check(self, change: AddPartitions) -> None:
         if not 1 <= change.count <= MAX_INT32:
-            raise BadSettings(
+            raise ConfigError(
                 f"The number of partitions must be from 1 to {MAX_INT32:,}, not {change.count:,}."
             )
 
@@ -98,10 +98,10 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             raise NothingToDo(f"{change.topic} was not changed: it has as many already.")
         if change.count < now:
             text = f"{change.topic} was not changed: it has {counted(now, 'partition')}, which cannot shrink."
-            raise Refused(INVALID_PARTITIONS, "INVALID_PARTITIONS", text)
+            raise RequestError(INVALID_PARTITIONS, "INVALID_PARTITIONS", text)
         added = change.count - now
         if change.assignment is not None and len(change.assignment) != added:
-            raise BadSettings(
+            raise ConfigError(
                 f"The replica assignment is for {counted(len(change.assignment), 'partition')}; "
                 f"{counted(added, 'partition')} would be new."
             )
@@ -176,6 +176,6 @@ async def _ask(
     return await admin.answer_at_controller(send, timeout_s)
 
 
-def _refusal(change: AddPartitions, answer: ChangeResult) -> Refused:
+def _refusal(change: AddPartitions, answer: ChangeResult) -> RequestError:
     needs = f"Alter on topic {change.topic}"
     return refusal_error(answer, f"{change.topic} was not changed", needs=needs)

@@ -34,13 +34,13 @@ from ktui.adapters.changes.topics.configs import (
     read_configs,
     shown,
 )
-from ktui.adapters.common.errors import BadSettings, Refused
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.protocol.topic_settings import BROKER_NAMES
-from ktui.adapters.requests.alter_configs import ConfigStep, alter_configs
-from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.requests.config_values import ConfigSource, ConfigValue, ResourceType
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.topic_settings import BROKER_NAMES
+from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue, ResourceType
+from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.typed.duration_text import duration_text
 from ktui.frozen import frozen
 
@@ -99,10 +99,10 @@ class AlterConfigOperation(Operation[AlterConfig]):
 
     def check(self, change: AlterConfig) -> None:
         if not change.sets and not change.deletes:
-            raise BadSettings("Nothing is asked for: give NAME=VALUE to set, or a name to delete.")
+            raise ConfigError("Nothing is asked for: give NAME=VALUE to set, or a name to delete.")
         both = sorted(change.sets.keys() & set(change.deletes))
         if both:
-            raise BadSettings(f"{both[0]} is both set and deleted.")
+            raise ConfigError(f"{both[0]} is both set and deleted.")
 
     def subject(self, change: AlterConfig) -> Subject:
         return change.owner.subject
@@ -255,11 +255,11 @@ def _is_set_while_running(value: ConfigValue) -> bool:
     return value.source in (ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT) or value.name in RATES
 
 
-def _refused(change: AlterConfig, why: str) -> Refused:
-    return Refused(INVALID_CONFIG, "INVALID_CONFIG", f"{change.owner.subject_text} not changed: {why}.")
+def _refused(change: AlterConfig, why: str) -> RequestError:
+    return RequestError(INVALID_CONFIG, "INVALID_CONFIG", f"{change.owner.subject_text} not changed: {why}.")
 
 
-def refusal_of(change: AlterConfig, answer: ChangeResult) -> Refused:
+def refusal_of(change: AlterConfig, answer: ChangeResult) -> RequestError:
     undone = f"{change.owner.subject_text} not changed"
     own = f"{undone}: the value is refused{words_of(answer)}" if answer.code == INVALID_CONFIG else None
     is_topic = change.owner.subject.kind is SubjectKind.TOPIC

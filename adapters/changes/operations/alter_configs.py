@@ -34,13 +34,13 @@ from ktui.adapters.changes.shell import ktui_line
 from ktui.adapters.changes.spec import parse_configs
 from ktui.adapters.changes.topics.configs import SETTING_FIELDS, ConfigOwner, owners_of
 from ktui.adapters.changes.topics.several import MOST, merged_warnings
-from ktui.adapters.common.errors import BadSettings, Refused
-from ktui.adapters.connections.link import Link
-from ktui.adapters.connections.target import Target
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.requests.alter_configs import alter_configs
-from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.requests.config_values import ResourceType
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.alter_configs import alter_configs
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ResourceType
+from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.typed.fields import Values
 from ktui.frozen import frozen
 
@@ -83,12 +83,12 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
 
     def check(self, change: AlterConfigs) -> None:
         if not 2 <= len(change.topics) <= MOST:
-            raise BadSettings(f"From 2 to {MOST} topics are changed at once, not {len(change.topics)}.")
+            raise ConfigError(f"From 2 to {MOST} topics are changed at once, not {len(change.topics)}.")
         first = change.topics[0]
         for one in change.topics:
             _ONE.check(one)
             if one.owner.kind is not ResourceType.TOPIC or steps_of(one) != steps_of(first):
-                raise BadSettings("At once only topics are changed, and all in the same way.")
+                raise ConfigError("At once only topics are changed, and all in the same way.")
 
     def subject(self, change: AlterConfigs) -> Subject:
         return Subject.topics(*_names(change.topics))
@@ -179,7 +179,7 @@ async def _ask(
     return await admin.at_controller(send, timeout_s)
 
 
-def _refused(change: AlterConfigs, answers: Sequence[ChangeResult]) -> dict[str, Refused]:
+def _refused(change: AlterConfigs, answers: Sequence[ChangeResult]) -> dict[str, RequestError]:
     return {
         one.owner.name: refusal_of(one, answer)
         for one, answer in zip(change.topics, answers, strict=False)
@@ -188,7 +188,7 @@ def _refused(change: AlterConfigs, answers: Sequence[ChangeResult]) -> dict[str,
 
 
 def _undo(
-    topics: Sequence[AlterConfig], ways_back: Sequence[AlterConfig | None], target: Target
+    topics: Sequence[AlterConfig], ways_back: Sequence[AlterConfig | None], target: ConnectionConfig
 ) -> Iterator[str]:
     """A command for all topics that had the same before."""
     alike: dict[str, list[AlterConfig]] = {}

@@ -31,12 +31,12 @@ from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.throttle import CLEAR, Throttled, look_at
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.changes.topics.warnings import named_brokers
-from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.protocol.error_codes import Code
-from ktui.adapters.requests.alter_reassignments import alter_reassignments
-from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.requests.reassignments import Reassignment
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.alter_reassignments import alter_reassignments
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
 from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen
 
@@ -72,7 +72,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
 
     def check(self, change: CancelReassignment) -> None:
         if not any(change.partitions.values()):
-            raise BadSettings("No partition is named, or none is being moved.")
+            raise ConfigError("No partition is named, or none is being moved.")
 
     def subject(self, change: CancelReassignment) -> Subject:
         return Subject.topics(*change.partitions)
@@ -124,11 +124,11 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
         )
         told = {} if told is None else told
         asked = {(topic, index) for topic, indexes in change.partitions.items() for index in indexes}
-        over = {key for key, one in told.items() if one.code == Code.NO_REASSIGNMENT_IN_PROGRESS}
+        over = {key for key, one in told.items() if one.code == ErrorCode.NO_REASSIGNMENT_IN_PROGRESS}
         refused = {key: one for key, one in told.items() if one.code and key not in over}
         if len(refused) == len(asked):
             key, one = next(iter(refused.items()))
-            raise Refused(one.code, one.code_name, _why(key, one))
+            raise RequestError(one.code, one.code_name, _why(key, one))
         left = await context.patience.until(
             lambda: _moving(context, asked - refused.keys()),
             lambda moving: moving is not UNKNOWN and not moving,

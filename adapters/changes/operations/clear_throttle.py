@@ -23,8 +23,14 @@ from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.throttle import Throttled, look_at, take_off
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.changes.topics.configs import ConfigOwner
-from ktui.adapters.common.errors import BadAnswer, ConnectionBroke, NoAnswer, NothingToDo, Refused
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import (
+    ConnectionBroke,
+    NoResponseError,
+    NothingToDo,
+    ProtocolError,
+    RequestError,
+)
 from ktui.frozen import frozen
 
 
@@ -70,7 +76,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
             if seen.missing_right is not None:
                 raise seen.missing_right
             if unseen:
-                raise NoAnswer(
+                raise NoResponseError(
                     " ".join(("Nothing was changed: no broker that answers is throttled.", *unseen))
                 )
             raise NothingToDo("Nothing to do: no broker is throttled.")
@@ -96,7 +102,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
         context.sent(plan)
         failed = await take_off(context.admin, change.brokers, change.topics, context.timeout_s)
         lost = None
-        if any(isinstance(error, (ConnectionBroke, BadAnswer)) for error in failed.values()):
+        if any(isinstance(error, (ConnectionBroke, ProtocolError)) for error in failed.values()):
             lost = "An answer was lost."
             if not await context.sees(Proof(True, partial(_is_off, context.admin, change, set(failed)))):
                 names = ", ".join(owner.text for owner in failed)
@@ -106,7 +112,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
             failed = {}
         told = [f"{owner.text} ({error})" for owner, error in failed.items()]
         if failed and len(failed) == len(change.brokers) + len(change.topics):
-            raise Refused(0, "NOT_CHANGED", f"The throttle was not taken off {told[0]}.")
+            raise RequestError(0, "NOT_CHANGED", f"The throttle was not taken off {told[0]}.")
         text = "The throttle was taken off."
         if failed:
             text = f"The throttle was taken off, but not from {'; '.join(told)}."

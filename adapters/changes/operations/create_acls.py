@@ -25,11 +25,11 @@ from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import Draft
 from ktui.adapters.changes.shell import ktui_line
 from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.api_versions import api_versions
 from ktui.adapters.common.errors import NothingToDo
-from ktui.adapters.connections.link import Link
 from ktui.adapters.polling.releases import METADATA_VERSION, metadata_version_text, release_of
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.requests.api_versions import api_versions
 from ktui.frozen import frozen
 
 

@@ -17,7 +17,7 @@ from ktui.adapters.changes.connectors.running_operation import RunningOperation
 from ktui.adapters.changes.endings import Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
-from ktui.adapters.common.errors import Refused
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.connectors.config_file import read_config, read_initial_state
 from ktui.adapters.connectors.configuration import Values
 from ktui.adapters.connectors.worker import NOT_FOUND
@@ -85,11 +85,11 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
 async def _refuse_twin(change: CreateConnector) -> None:
     try:
         await change.worker.connector(change.connector)
-    except Refused as refused:
+    except RequestError as refused:
         if refused.code != NOT_FOUND:
             raise
         return
     text = (
         f"There is a connector {change.connector} at {change.worker.url}: `ktui connector edit` changes it."
     )
-    raise Refused(0, "ALREADY_EXISTS", text)
+    raise RequestError(0, "ALREADY_EXISTS", text)

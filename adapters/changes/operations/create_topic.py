@@ -39,11 +39,11 @@ from ktui.adapters.changes.topics.warnings import (
     replica_brokers,
 )
 from ktui.adapters.changes.watch import Created, watch_created
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.min_isr import is_strict
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
-from ktui.adapters.common.errors import NotPermitted, Refused
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import AuthorizationError, RequestError
 from ktui.adapters.typed.fields import Values
 
 
@@ -84,7 +84,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
         await self.recheck(context.admin, change)
         collision = collision_in(context.snapshot, change.name)
         if collision is not None:
-            raise Refused(INVALID_TOPIC, "INVALID_TOPIC_EXCEPTION", collision)
+            raise RequestError(INVALID_TOPIC, "INVALID_TOPIC_EXCEPTION", collision)
         _refuse_unknown_brokers(change, context.identity)
         defaults = or_none(await best_effort(context.admin.defaults())) or Defaults()
         partitions = len(change.assignment) if change.assignment is not None else change.partitions
@@ -112,11 +112,11 @@ class CreateTopicOperation(Operation[CreateTopic]):
         }
 
     async def recheck(self, admin: AdminClient, change: CreateTopic) -> None:
-        """Refused when the topic is there; a principal that may not look is told by the controller."""
+        """Raises RequestError if the topic is there; a principal that may not look is told by the controller."""
         try:
             if await admin.topic(change.name) is None:
                 return
-        except NotPermitted:
+        except AuthorizationError:
             return
         raise _refusal(change, ChangeResult(TOPIC_EXISTS))
 
@@ -160,7 +160,7 @@ def _refuse_unknown_brokers(change: CreateTopic, identity: Identity) -> None:
             f"{change.name} was not created: the replica assignment counts on brokers that should be up: "
             f"{named_brokers(unknown)} not."
         )
-        raise Refused(INVALID_REPLICA_ASSIGNMENT, "INVALID_REPLICA_ASSIGNMENT", text)
+        raise RequestError(INVALID_REPLICA_ASSIGNMENT, "INVALID_REPLICA_ASSIGNMENT", text)
 
 
 def _shape(change: CreateTopic, defaults: Defaults) -> str:
@@ -205,7 +205,7 @@ def _is_as_asked(topic: TopicSeen, change: CreateTopic) -> bool:
     return change.replication_factor is None or factors == {change.replication_factor}
 
 
-def _refusal(change: CreateTopic, answer: ChangeResult) -> Refused:
+def _refusal(change: CreateTopic, answer: ChangeResult) -> RequestError:
     return refusal_error(answer, f"{change.name} was not created", _sentence(change, answer))
 
 

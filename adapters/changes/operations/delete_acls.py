@@ -21,9 +21,9 @@ from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import Draft
 from ktui.adapters.changes.shell import ktui_line
 from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.connections.link import Link
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import RequestError
 from ktui.frozen import frozen
 
 
@@ -85,7 +85,7 @@ class DeleteAclsOperation(RulesOperation[DeleteAcls]):
 def _refuse_missing(change: DeleteAcls, there: Sequence[AclEntry]) -> None:
     missing = next((entry for entry in change.entries if entry not in there), None)
     if missing is not None:
-        raise Refused(0, "NOT_FOUND", f"Nothing was deleted: there is no rule {missing.text}.")
+        raise RequestError(0, "NOT_FOUND", f"Nothing was deleted: there is no rule {missing.text}.")
 
 
 def _warnings(entries: Sequence[AclEntry], there: Sequence[AclEntry]) -> Iterator[str]:

@@ -22,12 +22,12 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.common.errors import Refused
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.groups.model import GroupType
 from ktui.adapters.groups.requests.delete_groups import delete_group
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.protocol.error_codes import Code
-from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.typed.fields import Field
 from ktui.frozen import frozen
 
@@ -92,14 +92,14 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
         refuse_live(there, undone)
         if more := sorted(set(_topics(there)) - set(change.topics)):
             text = f"{undone}: it has offsets on {more[0]} by now. Look at it again."
-            raise Refused(0, "CHANGED_MEANWHILE", text)
+            raise RequestError(0, "CHANGED_MEANWHILE", text)
 
     async def apply(self, context: ApplyContext, plan: Plan, change: DeleteGroup) -> Evidence:
         context.sent(plan)
         send = partial(delete_group, group=change.group)
         sending = at_coordinator(context.admin, change.group, send, _codes, context.timeout_s)
         told, lost = await context.told(sending)
-        if told is not None and told.code and told.code != Code.GROUP_ID_NOT_FOUND:
+        if told is not None and told.code and told.code != ErrorCode.GROUP_ID_NOT_FOUND:
             raise _refusal(change, told)
         return Evidence(
             lost,
@@ -127,8 +127,8 @@ async def _is_gone(admin: AdminClient, group: str) -> bool:
     """A broker that did not answer may still list it."""
     try:
         await find_group(admin, group)
-    except Refused as refused:
-        return refused.code == Code.GROUP_ID_NOT_FOUND and "did not answer" not in str(refused)
+    except RequestError as refused:
+        return refused.code == ErrorCode.GROUP_ID_NOT_FOUND and "did not answer" not in str(refused)
     return False
 
 
@@ -136,7 +136,7 @@ def _codes(told: ChangeResult) -> set[int]:
     return {told.code}
 
 
-def _refusal(change: DeleteGroup, told: ChangeResult) -> Refused:
+def _refusal(change: DeleteGroup, told: ChangeResult) -> RequestError:
     undone = f"{change.group} was not deleted"
     own = f"{undone}: it has members again." if told.code in LIVE else None
     return refusal_error(told, undone, own, needs=f"Delete on group {change.group}")

@@ -12,13 +12,13 @@ from ktui.adapters.changes.groups.offsets_operation import OffsetsChange, Offset
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.common.errors import BadSettings, Refused
-from ktui.adapters.connections.link import Link
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.groups.model import PartKey
 from ktui.adapters.groups.requests.delete_groups import delete_offsets
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.protocol.error_codes import Code, name_of
-from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.typed.fields import Field
 from ktui.frozen import frozen
 
@@ -53,7 +53,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
 
     def check(self, change: DeleteGroupOffsets) -> None:
         if not change.topics:
-            raise BadSettings("Name the topics whose offsets are to be forgotten.")
+            raise ConfigError("Name the topics whose offsets are to be forgotten.")
 
     def confirmation(self, change: DeleteGroupOffsets) -> Confirmation:
         return Confirmation.name(change.group)
@@ -77,7 +77,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         )
         if not chosen:
             text = f"{undone}: it has no offsets on {', '.join(change.topics)}."
-            raise Refused(Code.UNKNOWN_TOPIC_OR_PARTITION, "NOT_FOUND", text)
+            raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "NOT_FOUND", text)
         return Draft(
             replace(change, offsets=chosen),
             request=f"OffsetDelete: {change.group}, {counted(len(chosen), 'partition')}",
@@ -109,12 +109,12 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         return f"{change.group} has forgotten {counted(len(change.offsets), 'offset')}."
 
     def why(self, key: PartKey, told: ChangeResult) -> str | None:
-        is_read = told.code in (Code.GROUP_SUBSCRIBED_TO_TOPIC, Code.NON_EMPTY_GROUP)
+        is_read = told.code in (ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, ErrorCode.NON_EMPTY_GROUP)
         return f"its members read {key[0]} now; stop them first" if is_read else None
 
 
 def _refuse_read(there: GroupThere, change: DeleteGroupOffsets, undone: str) -> None:
     read = next((topic for topic in change.topics if there.seen.reads(topic)), None)
     if read is not None:
-        code = Code.GROUP_SUBSCRIBED_TO_TOPIC
-        raise Refused(code, name_of(code), f"{undone}: its members read {read} now; stop them first.")
+        code = ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC
+        raise RequestError(code, name_of(code), f"{undone}: its members read {read} now; stop them first.")

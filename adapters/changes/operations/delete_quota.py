@@ -28,8 +28,8 @@ from ktui.adapters.changes.quotas.quota_operation import (
     what_holds_then,
 )
 from ktui.adapters.changes.shell import ktui_line
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen
 
@@ -85,12 +85,12 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
         return self._gone(change, limits_now(await quotas_now(admin), change.entity))
 
     def _gone(self, change: DeleteQuota, before: Mapping[str, float]) -> Limits:
-        """Refused where there is nothing to delete."""
+        """Raises RequestError if there is nothing to delete."""
         if not before:
-            raise Refused(0, "NOT_FOUND", f"{self.undone(change)}: it has none.")
+            raise RequestError(0, "NOT_FOUND", f"{self.undone(change)}: it has none.")
         missing = next((key for key in change.keys if key not in before), None)
         if missing is not None:
-            raise Refused(0, "NOT_FOUND", f"{self.undone(change)}: it has no {name_of(missing)}.")
+            raise RequestError(0, "NOT_FOUND", f"{self.undone(change)}: it has no {name_of(missing)}.")
         return in_order(dict.fromkeys(change.keys or before))
 
     async def plan(self, context: PlanContext, change: DeleteQuota) -> Draft:

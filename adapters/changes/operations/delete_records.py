@@ -18,13 +18,13 @@ from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operatio
 from ktui.adapters.changes.plan import Draft, Impact, Plan
 from ktui.adapters.changes.sentences import POLICY_VIOLATION, REQUEST_TIMED_OUT, UNKNOWN_TOPIC, refusal_error
 from ktui.adapters.changes.topic_checks import counted, still_the_same, topic_there
-from ktui.adapters.common.errors import AdapterError, BadSettings, NoAnswer, NothingToDo, Refused
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode, is_retriable
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.delete_records import DeletedRecords, delete_records
+from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, NothingToDo, RequestError
 from ktui.adapters.groups.model import PartKey
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.protocol.error_codes import Code, is_retriable
-from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.requests.delete_records import DeletedRecords, delete_records
-from ktui.adapters.requests.list_offsets import At
 from ktui.adapters.typed.fields import Field, OneOf, Values, moment, whole_number
 from ktui.adapters.typed.moments import iso_utc, remark_of_future, written
 from ktui.frozen import frozen
@@ -82,9 +82,9 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
 
     def check(self, change: DeleteRecords) -> None:
         if (change.offset is None) == (change.time_ms is None):
-            raise BadSettings("Give an offset or a time up to which records are deleted.")
+            raise ConfigError("Give an offset or a time up to which records are deleted.")
         if change.offset is not None and change.offset < 0:
-            raise BadSettings(f"An offset is 0 or more, not {change.offset}.")
+            raise ConfigError(f"An offset is 0 or more, not {change.offset}.")
 
     def subject(self, change: DeleteRecords) -> Subject:
         return Subject.topics(change.topic)
@@ -116,7 +116,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         policy = overrides.get("cleanup.policy", "")
         if "compact" in policy and "delete" not in policy:
             text = f"{change.topic} was not changed: it is compacted only, and Kafka deletes no records from such."
-            raise Refused(POLICY_VIOLATION, "POLICY_VIOLATION", text)
+            raise RequestError(POLICY_VIOLATION, "POLICY_VIOLATION", text)
         going = sum(before[index] - bounds[index][0] for index in before)
         if not going:
             limit = change.time_text or f"offset {change.offset}"
@@ -182,7 +182,7 @@ def _evidence(change: DeleteRecords, told: _Told, lost: str | None) -> Evidence:
         if not done and refused:
             raise _refusal(change, next(iter(refused.values())))
         if not done:
-            raise NoAnswer(f"{change.topic} was not changed: partition {index}: {why}.")
+            raise NoResponseError(f"{change.topic} was not changed: partition {index}: {why}.")
         return Evidence(lost, True, done=f"{some}; in partition {index} not: {why}.", is_whole=False)
     until = f", up to {change.time_text}" if change.time_text else ""
     text = f"Deleted the oldest records of {change.topic} in {counted(len(cuts), 'partition')}{until}."
@@ -194,22 +194,22 @@ _Bounds = dict[int, tuple[int, int, int]]
 
 
 def _leaders(topic: TopicSeen, change: DeleteRecords) -> dict[PartKey, int]:
-    """The leader of each partition; Refused where one has no leader or does not exist."""
+    """The leader of each partition; Raises RequestError if one has no leader or does not exist."""
     by_index = {partition.index: partition for partition in topic.partitions}
     wanted = by_index if change.partitions is None else change.partitions
     for index in wanted:
         if index not in by_index:
             text = f"{change.topic} has no partition {index}; nothing was deleted."
-            raise Refused(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+            raise RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
         if by_index[index].leader < 0:
             text = f"{change.topic} was not changed: partition {index} has no leader now."
-            raise Refused(Code.LEADER_NOT_AVAILABLE, "LEADER_NOT_AVAILABLE", text)
+            raise RequestError(ErrorCode.LEADER_NOT_AVAILABLE, "LEADER_NOT_AVAILABLE", text)
     return {(topic.name, index): by_index[index].leader for index in wanted}
 
 
 async def _bounds(admin: AdminClient, change: DeleteRecords, leaders: Mapping[PartKey, int]) -> _Bounds:
-    first = await _offsets(admin, leaders, At.EARLIEST)
-    end = await _offsets(admin, leaders, At.LATEST)
+    first = await _offsets(admin, leaders, OffsetSpec.EARLIEST)
+    end = await _offsets(admin, leaders, OffsetSpec.LATEST)
     found = {} if change.time_ms is None else await _offsets(admin, leaders, change.time_ms)
     bounds: _Bounds = {}
     for index in sorted(first):
@@ -220,7 +220,9 @@ async def _bounds(admin: AdminClient, change: DeleteRecords, leaders: Mapping[Pa
     return bounds
 
 
-async def _offsets(admin: AdminClient, leaders: Mapping[PartKey, int], at: At | int) -> dict[int, int]:
+async def _offsets(
+    admin: AdminClient, leaders: Mapping[PartKey, int], at: OffsetSpec | int
+) -> dict[int, int]:
     found = await listed_offsets(admin, list(leaders), leaders, at)
     return {index: offset for (_, index), offset in found.items()}
 
@@ -266,7 +268,7 @@ async def _found_cut(
     """Those of the partitions that begin where they should by now."""
     topic = await topic_there(admin, change.topic, change.topic_id)
     leaders = _leaders(topic, replace(change, partitions=tuple(wanted)))
-    first = await _offsets(admin, leaders, At.EARLIEST)
+    first = await _offsets(admin, leaders, OffsetSpec.EARLIEST)
     return {
         index: DeletedRecords(ChangeResult(0), at)
         for index, at in first.items()
@@ -285,7 +287,7 @@ async def _cut(context: ApplyContext, change: DeleteRecords, leader: int, indexe
     )
     try:
         answer, lost = await context.told(asking)
-    except Refused as refused:
+    except RequestError as refused:
         return dict.fromkeys(indexes, DeletedRecords(ChangeResult(refused.code, str(refused)), None))
     except AdapterError as error:
         return dict.fromkeys(indexes, _Missing(f"broker {leader} was not reached ({error})"))
@@ -315,6 +317,6 @@ def _warnings(change: DeleteRecords, bounds: _Bounds) -> Iterator[str]:
     yield "A group that has not read so far yet loses what it has not read, and jumps by its auto.offset.reset."
 
 
-def _refusal(change: DeleteRecords, told: ChangeResult) -> Refused:
+def _refusal(change: DeleteRecords, told: ChangeResult) -> RequestError:
     needs = f"Delete on topic {change.topic}"
     return refusal_error(told, f"{change.topic} was not changed", needs=needs)

@@ -18,7 +18,7 @@ from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation, changed_meanwhile
-from ktui.adapters.common.errors import AdapterError, BadSettings, NothingToDo, Refused
+from ktui.adapters.common.errors import AdapterError, ConfigError, NothingToDo, RequestError
 from ktui.adapters.records.decoding.registry_client import Absent, NoSuchPath
 from ktui.adapters.schemas.subjects import (
     NotInRegistry,
@@ -98,7 +98,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
 
     def check(self, change: DeleteSchema) -> None:
         if change.version == 0:
-            raise BadSettings("There is no version 0: the first one is 1.")
+            raise ConfigError("There is no version 0: the first one is 1.")
 
     def confirmation(self, change: DeleteSchema) -> Confirmation:
         return Confirmation.name(change.subject)
@@ -110,26 +110,26 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         return ("schema", "delete", change.subject, *version, *for_good, *confirmed)
 
     async def plan(self, context: PlanContext, change: DeleteSchema) -> Draft:
-        """Refused while others refer to it: every registry would be left with schemas that cannot be read."""
+        """RequestError while others refer to it: every registry would be left with schemas that cannot be read."""
         undone = f"{change.text} was not deleted"
         there = await in_thread(partial(change.left, with_deleted=False))
         kept = await change.kept()
         if not kept:
-            raise Refused(404, "NOT_IN_REGISTRY", f"{undone}: it is not in the registry.")
+            raise RequestError(404, "NOT_IN_REGISTRY", f"{undone}: it is not in the registry.")
         if not there and not change.for_good:
             raise NothingToDo(f"{undone}: it was before, and can only be deleted for good.")
         user = await best_effort(change.user_of(kept), within_s=context.target.timeout_s)
         if user is not UNKNOWN and user is not None:
-            raise Refused(422, "REFERENCE_EXISTS", f"{undone}: {user} refers to it.")
+            raise RequestError(422, "REFERENCE_EXISTS", f"{undone}: {user} refers to it.")
         if change.registry.deletes_for_good_only and not change.for_good:
             text = (
                 f"{undone}: this registry can only delete for good (--permanent), after which records written "
                 "with the schema can no longer be decoded."
             )
-            raise Refused(0, "ONLY_FOR_GOOD", text)
+            raise RequestError(0, "ONLY_FOR_GOOD", text)
         if user is UNKNOWN and change.for_good:
             text = f"{undone}: whether others refer to it is not known, for the registry does not tell."
-            raise Refused(0, "REFERENCES_UNKNOWN", text)
+            raise RequestError(0, "REFERENCES_UNKNOWN", text)
         warnings = ["Records that were written by it cannot be decoded any more."] if change.for_good else []
         if user is UNKNOWN:
             warnings.append("Whether others refer to it is not known: the registry does not tell.")
@@ -191,5 +191,5 @@ async def _send(
         # Somebody was faster, or the registry knows one kind of deletion only: what is left is looked at.
         return (), None
     except RegistryDeclined as error:
-        raise Refused(0, "REFUSED", f"{change.text} was not deleted: {error}") from None
+        raise RequestError(0, "REFUSED", f"{change.text} was not deleted: {error}") from None
     return gone or (), lost

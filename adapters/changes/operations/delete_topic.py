@@ -29,9 +29,9 @@ from ktui.adapters.changes.topics.extent import extents_of, offsets_in
 from ktui.adapters.changes.topics.last_write import last_write
 from ktui.adapters.changes.topics.warnings import delete_warnings, replica_brokers
 from ktui.adapters.changes.watch import Deleted, watch_deleted
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.requests.change_result import ChangeResult
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.typed.fields import Field
 
 
@@ -126,7 +126,7 @@ def definition_of(topic: TopicSeen, overrides: Mapping[str, str] | None) -> Defi
 
 
 async def send_deletion(context: ApplyContext, change: DeleteTopic, definition: Definition) -> Evidence:
-    """Refused when the cluster said no."""
+    """Raises RequestError if the cluster said no."""
     answer, lost = await context.answer(context.admin.delete(change, timeout_s=context.timeout_s))
     if answer is not None and answer.code:
         raise await _refusal(context.admin, change, answer)
@@ -155,7 +155,7 @@ def _evidence(change: DeleteTopic, seen: Deleted, lost: str | None, waited_s: fl
     )
 
 
-async def _refusal(admin: AdminClient, change: DeleteTopic, answer: ChangeResult) -> Refused:
+async def _refusal(admin: AdminClient, change: DeleteTopic, answer: ChangeResult) -> RequestError:
     """Tells a topic that was deleted and made anew by somebody else from one that is only gone."""
     if answer.code == UNKNOWN_TOPIC_ID:
         other = or_none(await best_effort(admin.topic(change.name)))

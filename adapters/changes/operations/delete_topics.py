@@ -15,8 +15,8 @@ from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.changes.topic_checks import counted, topic_there
 from ktui.adapters.changes.topics.definition import topic_id_text
 from ktui.adapters.changes.topics.several import MOST, merged_warnings
-from ktui.adapters.common.errors import AdapterError, BadSettings, Refused
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
 from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen
 
@@ -47,7 +47,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
 
     def check(self, change: DeleteTopics) -> None:
         if not 2 <= len(change.topics) <= MOST:
-            raise BadSettings(f"From 2 to {MOST} topics are deleted at once, not {len(change.topics)}.")
+            raise ConfigError(f"From 2 to {MOST} topics are deleted at once, not {len(change.topics)}.")
 
     def subject(self, change: DeleteTopics) -> Subject:
         return Subject.topics(*(topic.name for topic in change.topics))
@@ -122,7 +122,7 @@ def _evidence(change: DeleteTopics, ended: list[Evidence | BaseException]) -> Ev
     notes = [sentence for one in sent for sentence in (one.sentences[1:] if one.is_seen else one.sentences)]
     # A refusal names its topic.
     notes += [
-        str(why) if isinstance(why, Refused) else f"{name} was not deleted: {why}"
+        str(why) if isinstance(why, RequestError) else f"{name} was not deleted: {why}"
         for name, why in failed.items()
     ]
     text = f"Deleted {done} topics." if done == count else f"Deleted {done} of {count} topics."

@@ -20,11 +20,11 @@ from ktui.adapters.changes.users.credentials import (
     mechanism,
     mechanism_words,
 )
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.connections.link import Link
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.protocol.error_codes import Code
-from ktui.adapters.requests.change_result import ChangeResult
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.typed.fields import Field
 from ktui.frozen import frozen
 
@@ -67,8 +67,8 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
         missing = [name for name in names if name not in before]
         if missing or not names:
             text = f"it has no {missing[0]}" if before and missing else "there is no SCRAM user of this name"
-            raise Refused(
-                Code.RESOURCE_NOT_FOUND, "RESOURCE_NOT_FOUND", f"{change.user} was not deleted: {text}."
+            raise RequestError(
+                ErrorCode.RESOURCE_NOT_FOUND, "RESOURCE_NOT_FOUND", f"{change.user} was not deleted: {text}."
             )
         change = replace(change, mechanisms=tuple(dict.fromkeys(names)), before=before)
         again = ktui_line(("user", "set", change.user, *mechanism_words(change.mechanisms)), context.target)

@@ -19,9 +19,9 @@ from ktui.adapters.changes.endings import Proof
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import Draft
 from ktui.adapters.changes.spec import parse_configs
-from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.config_file import read_settings
 from ktui.adapters.connectors.configuration import Configuration, Values
 from ktui.adapters.connectors.worker import configured
@@ -69,7 +69,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
 
     def check(self, change: EditConnector) -> None:
         if not change.sets and not change.deletes:
-            raise BadSettings("Nothing would change: give a setting another value, or take one away.")
+            raise ConfigError("Nothing would change: give a setting another value, or take one away.")
 
     def confirmation(self, change: EditConnector) -> Confirmation:
         return YES
@@ -98,7 +98,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
             facts=tuple(_differences(change)),
         )
 
-    def undo(self, change: EditConnector, target: Target) -> str:
+    def undo(self, change: EditConnector, target: ConnectionConfig) -> str:
         """As far as the values of before may be written down."""
         del target
         before, steps = change.before.shown(), []
@@ -118,7 +118,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
             text = (
                 f"{change.connector} was not changed: somebody else changed it meanwhile. Look at it again."
             )
-            raise Refused(0, "CHANGED_MEANWHILE", text)
+            raise RequestError(0, "CHANGED_MEANWHILE", text)
 
     def body(self, change: EditConnector) -> Secret:
         return configured(change.after)

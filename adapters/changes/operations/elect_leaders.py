@@ -21,12 +21,12 @@ from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operatio
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
 from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.elect_leaders import elect_preferred
 from ktui.adapters.cluster.partitions import Partition
-from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.protocol.error_codes import Code
-from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.requests.elect_leaders import elect_preferred
+from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
 from ktui.adapters.typed.fields import Field
 from ktui.frozen import frozen
 
@@ -66,9 +66,9 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
     def check(self, change: ElectLeaders) -> None:
         count = sum(map(len, change.partitions.values()))
         if not count:
-            raise BadSettings("No partition is named, or all have their preferred leader already.")
+            raise ConfigError("No partition is named, or all have their preferred leader already.")
         if count > MOST:
-            raise BadSettings(f"At most {MOST:,} partitions are elected for at once, not {count:,}.")
+            raise ConfigError(f"At most {MOST:,} partitions are elected for at once, not {count:,}.")
 
     def subject(self, change: ElectLeaders) -> Subject:
         return Subject.topics(*change.partitions)
@@ -93,8 +93,8 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         if not wanted:
             raise NothingToDo("Nothing to do: all of these partitions have their preferred leader.")
         if not off:
-            raise Refused(
-                Code.PREFERRED_LEADER_NOT_AVAILABLE, "PREFERRED_LEADER_NOT_AVAILABLE", _why_none(wanted)
+            raise RequestError(
+                ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE, "PREFERRED_LEADER_NOT_AVAILABLE", _why_none(wanted)
             )
         chosen: dict[str, list[int]] = {}
         for topic, index in off:
@@ -122,7 +122,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         asked = {(topic, index) for topic, indexes in change.partitions.items() for index in indexes}
         if len(refused) == len(asked):
             key, one = next(iter(refused.items()))
-            raise Refused(one.code, one.code_name, f"No leader was changed: {_why(key, one)}.")
+            raise RequestError(one.code, one.code_name, f"No leader was changed: {_why(key, one)}.")
         if lost is None:
             context.waiting("Elected; waiting until the brokers tell of it.")
         missing = await context.patience.until(
@@ -154,7 +154,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
 async def partitions_there(
     admin: AdminClient, partitions: PartitionsToElect
 ) -> dict[tuple[str, int], Partition]:
-    """Refused where one is not there."""
+    """Raises RequestError if one is not there."""
     topics = await admin.topics_named(tuple(partitions))
     rows: dict[tuple[str, int], Partition] = {}
     for name, indexes in partitions.items():
@@ -162,7 +162,7 @@ async def partitions_there(
         for index in indexes:
             if index not in known:
                 text = f"There is no partition {name}-{index}, or this principal may not see it."
-                raise Refused(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+                raise RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
             rows[name, index] = known[index]
     return rows
 

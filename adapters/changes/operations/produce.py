@@ -14,9 +14,15 @@ from ktui.adapters.changes.extras import best_effort
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangeStage, Draft, Impact, Plan
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
-from ktui.adapters.common.errors import AdapterError, BadSettings, NotPermitted, Refused, UnknownOutcome
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.records.writing.new_records import Landed, NewRecord, at_line
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    ConfigError,
+    RequestError,
+    UnknownOutcome,
+)
+from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult, at_line
 from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT, RecordTooLarge, SizeLimit, limit_of
 from ktui.adapters.typed.fields import Field, Now, each_line, positive_number, whole_number
 from ktui.adapters.typed.sizes import size_bytes
@@ -70,7 +76,7 @@ _OF_LINES: Final = (
 class Tally:
     """Filled while records are written: what is known to be stored, by partition."""
 
-    landed: dict[int, Landed] = field(default_factory=dict)
+    landed: dict[int, ProduceResult] = field(default_factory=dict)
     stopped_by: AdapterError | None = None
     """Why it ended before the records did, although some of them are stored."""
     first_unwritten: int | None = None
@@ -146,7 +152,7 @@ class ProduceOperation(Operation[Produce]):
         topic = await _topic_there(admin, change)
         if change.seen is not None and topic.id != change.seen.id:
             text = f"Somebody has deleted {change.topic} meanwhile and made another topic of that name."
-            raise Refused(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", f"{text} Nothing was written.")
+            raise RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", f"{text} Nothing was written.")
 
     def interrupted(self, change: Produce, stage: ChangeStage) -> str:
         if stage is ChangeStage.CHECKING:
@@ -180,7 +186,7 @@ class ProduceOperation(Operation[Produce]):
 
 
 async def _write(change: Produce, writer: TopicWriter, limit: SizeLimit) -> None:
-    """Raises BadSettings or TooLarge at a record that cannot be one; those before it are written."""
+    """Raises ConfigError or TooLarge at a record that cannot be one; those before it are written."""
     assert change.seen is not None
     count = len(change.seen.partitions)
     try:
@@ -191,7 +197,7 @@ async def _write(change: Produce, writer: TopicWriter, limit: SizeLimit) -> None
             _check_partition(change.topic, record, count)
             limit.check(record)
             await writer.put(record)
-    except (BadSettings, RecordTooLarge):
+    except (ConfigError, RecordTooLarge):
         await writer.flush()
         raise
     await writer.flush()
@@ -200,7 +206,7 @@ async def _write(change: Produce, writer: TopicWriter, limit: SizeLimit) -> None
 def _check_partition(topic: str, record: NewRecord, count: int) -> None:
     if record.partition is not None and record.partition >= count:
         known = f"{count} partitions (0 to {count - 1})" if count > 1 else "one partition (0)"
-        raise BadSettings(f"{at_line(record.number)}{topic} has {known}, not {record.partition}")
+        raise ConfigError(f"{at_line(record.number)}{topic} has {known}, not {record.partition}")
 
 
 def _ended_early(change: Produce, error: AdapterError) -> Evidence:
@@ -210,10 +216,10 @@ def _ended_early(change: Produce, error: AdapterError) -> Evidence:
     far += [_from(first)] if first is not None and first > 1 else []
     text = f"{str(error).rstrip('.')}. {'; '.join(far)}." if far else str(error)
     match error:
-        case NotPermitted():
-            raise NotPermitted(error.code, error.name, text) from None
-        case Refused():
-            raise Refused(error.code, error.name, text) from None
+        case AuthorizationError():
+            raise AuthorizationError(error.code, error.name, text) from None
+        case RequestError():
+            raise RequestError(error.code, error.name, text) from None
         case UnknownOutcome():
             return Evidence(text, False)
     if not tally.records:
@@ -234,5 +240,5 @@ async def _topic_there(admin: AdminClient, change: Produce) -> TopicSeen:
     topic = await admin.topic(change.topic)
     if topic is None:
         text = f"There is no topic {change.topic}, or this principal may not see it; nothing was written."
-        raise Refused(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+        raise RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
     return topic

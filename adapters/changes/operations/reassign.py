@@ -32,18 +32,18 @@ from ktui.adapters.changes.reassignments.throttle import CLEAR, Throttled, look_
 from ktui.adapters.changes.reassignments.wanted import MOVE_FIELDS, NOTHING_WANTED, WantedMoves
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.changes.topics.warnings import named_brokers
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.alter_reassignments import alter_reassignments
+from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import (
     AdapterError,
-    BadSettings,
-    NoAnswer,
+    AuthorizationError,
+    ConfigError,
+    NoResponseError,
     NothingToDo,
-    NotPermitted,
-    Refused,
+    RequestError,
 )
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.protocol.error_codes import Code
-from ktui.adapters.requests.alter_reassignments import alter_reassignments
-from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.typed.fields import Values
 from ktui.frozen import frozen
 
@@ -94,21 +94,21 @@ class ReassignOperation(Operation[Reassign]):
     def asked(self, values: Values) -> Reassign:
         wanted = WantedMoves(values["topics"], **dict([values["how"]]))
         if wanted.factor is not None and not wanted.topics:
-            raise BadSettings("Another replication factor needs a topic: name at least one.")
+            raise ConfigError("Another replication factor needs a topic: name at least one.")
         return Reassign({}, values["throttle"], wanted=wanted)
 
     def check(self, change: Reassign) -> None:
         if not change.moves and change.drained is None and change.wanted is NOTHING_WANTED:
-            raise BadSettings(_NOTHING)
+            raise ConfigError(_NOTHING)
         if len(change.moves) > MOST:
-            raise BadSettings(
+            raise ConfigError(
                 f"At most {MOST:,} partitions are moved at once, not {len(change.moves):,}: name topics, part by part."
             )
         if change.throttle is not None and change.throttle < 1:
-            raise BadSettings(f"The throttle is 1 byte a second or more, not {change.throttle}.")
+            raise ConfigError(f"The throttle is 1 byte a second or more, not {change.throttle}.")
         for (topic, index), brokers in change.moves.items():
             if not brokers or len(set(brokers)) != len(brokers):
-                raise BadSettings(f"{topic}-{index} needs at least one broker, and none twice.")
+                raise ConfigError(f"{topic}-{index} needs at least one broker, and none twice.")
 
     def subject(self, change: Reassign) -> Subject:
         return Subject.topics(*dict.fromkeys(topic for topic, _ in change.moves))
@@ -154,7 +154,7 @@ class ReassignOperation(Operation[Reassign]):
         ]
         if new_and_down:
             text = f"Nothing was moved: {named_brokers(new_and_down)} not up and can take no replica."
-            raise Refused(Code.INVALID_REPLICA_ASSIGNMENT, "INVALID_REPLICA_ASSIGNMENT", text)
+            raise RequestError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, "INVALID_REPLICA_ASSIGNMENT", text)
         running = await best_effort(running_moves(context.admin, context.target.timeout_s))
         throttled = await best_effort(look_at(context.admin, ())) if change.throttle is not None else UNKNOWN
         busy = frozenset() if running is UNKNOWN else brokers_of(running.values())
@@ -201,7 +201,7 @@ class ReassignOperation(Operation[Reassign]):
             refused = {} if told is None else {key: one for key, one in told.items() if one.code}
             if len(refused) == len(change.moves):
                 key, one = next(iter(refused.items()))
-                raise Refused(one.code, one.code_name, f"Nothing was moved: {_why(key, one)}.")
+                raise RequestError(one.code, one.code_name, f"Nothing was moved: {_why(key, one)}.")
         except AdapterError as error:
             notes = (await throttle.take_off()).notes
             if notes:
@@ -229,14 +229,14 @@ class ReassignOperation(Operation[Reassign]):
         )
 
 
-def _nothing(hidden: Hidden | None) -> Refused:
+def _nothing(hidden: Hidden | None) -> RequestError:
     """Of a broker from which nothing is left to move, as far as one sees."""
     if hidden is None:
         return NothingToDo(_NOTHING)
     text = f"Nothing was moved: nothing that this login sees is there. {hidden.sentence}"
     if hidden.is_down:
         return NothingToDo(text)
-    return NotPermitted(Code.TOPIC_AUTHORIZATION_FAILED, "TOPIC_AUTHORIZATION_FAILED", text)
+    return AuthorizationError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "TOPIC_AUTHORIZATION_FAILED", text)
 
 
 async def _arrival(
@@ -249,7 +249,7 @@ async def _arrival(
     """Wait for the end of the moves, take the throttle off, and look where the partitions are."""
     try:
         left = await watch_moves(context, asked, throttle)
-    except NoAnswer as silence:
+    except NoResponseError as silence:
         notes = () if change.throttle is None else (_STAYS_ON,)
         return Evidence(str(silence), False, unknown="They go on by themselves.", notes=notes)
     ended = await throttle.take_off()

@@ -14,7 +14,7 @@ from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.schemas.schema_operation import SchemaChange, SchemaOperation
-from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused
+from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
 from ktui.adapters.common.text_files import commented_json, read_text
 from ktui.adapters.records.decoding.schema_files import is_avro_only
 from ktui.adapters.schemas.check import Candidate, check
@@ -72,7 +72,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
     def asked(self, values: Values) -> RegisterSchema:
         kind = kind_of(values)
         if kind is None:
-            raise BadSettings("Say with --type what kind of schema this is: AVRO, JSON or PROTOBUF.")
+            raise ConfigError("Say with --type what kind of schema this is: AVRO, JSON or PROTOBUF.")
         return super().asked({**values, "kind": kind, "text": ""})
 
     def with_files(self, change: RegisterSchema) -> RegisterSchema:
@@ -87,7 +87,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         return ("schema", "register", change.subject, change.file, *references, *address)
 
     async def plan(self, context: PlanContext, change: RegisterSchema) -> Draft:
-        """Refused for one that is there already, and for one that breaks the rule."""
+        """RequestError for one that is there already, and for one that breaks the rule."""
         undone = f"{change.file} was not registered"
         newest = await _newest(change)
         there = await _find(change, newest)
@@ -96,7 +96,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         candidate = Candidate(change.text, change.kind, change.uses)
         found = await in_thread(partial(check, change.registry, change.subject, candidate))
         if found.reason is not None:
-            raise Refused(409, "INCOMPATIBLE", f"{undone}: it breaks {found.rule}: {found.reason}.")
+            raise RequestError(409, "INCOMPATIBLE", f"{undone}: it breaks {found.rule}: {found.reason}.")
         told = "a new subject" if newest is None else f"follows version {newest.number} ({found.rule})"
         return Draft(
             change,
@@ -117,7 +117,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         try:
             schema, lost = await context.told(in_thread(send))
         except (RegistryDeclined, NotInRegistry) as error:
-            raise Refused(0, "REFUSED", f"{change.file} was not registered: {error}") from None
+            raise RequestError(0, "REFUSED", f"{change.file} was not registered: {error}") from None
         found: list[int] = []
 
         async def is_there() -> bool:

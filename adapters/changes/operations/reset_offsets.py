@@ -43,17 +43,17 @@ from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
 from ktui.adapters.changes.topic_checks import counted, topic_there
-from ktui.adapters.common.errors import BadSettings, Refused
-from ktui.adapters.connections.link import Lane, Link
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.dead_letters.masks import LetterMasks
 from ktui.adapters.groups.model import PartKey
 from ktui.adapters.groups.requests.commit_offsets import commit_offsets
 from ktui.adapters.groups.requests.group_offsets import fetch_offsets
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.protocol.error_codes import Code, name_of
 from ktui.adapters.records.record import Record
-from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.requests.list_offsets import At
 from ktui.adapters.typed.fields import Moment, Values
 from ktui.adapters.typed.moments import iso_utc, remark_of_future
 from ktui.frozen import frozen
@@ -101,13 +101,13 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
 
     def check(self, change: ResetOffsets) -> None:
         if not change.group:
-            raise BadSettings("A group needs a name.")
+            raise ConfigError("A group needs a name.")
         if change.aim is not ResetTarget.SHIFT and change.value < 0:
-            raise BadSettings(f"An offset or a time is 0 or more, not {change.value}.")
+            raise ConfigError(f"An offset or a time is 0 or more, not {change.value}.")
         if change.aim is ResetTarget.SKIP and not (
             change.only and all(indexes for _, indexes in change.only)
         ):
-            raise BadSettings("Say in which partition a record is skipped, as orders:0.")
+            raise ConfigError("Say in which partition a record is skipped, as orders:0.")
 
     def confirmation(self, change: ResetOffsets) -> Confirmation:
         return YES
@@ -135,7 +135,7 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         if not keys:
             known = there.unseen or "it has committed nothing"
             text = f"{undone}: {known}; name a topic to give it offsets there."
-            raise Refused(Code.INVALID_REQUEST, name_of(Code.INVALID_REQUEST), text)
+            raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
         aimed = await _aimed(context.admin, change, keys, topics, there.offsets)
         if change.aim is ResetTarget.OFFSET:
             refuse_moment(change.value, aimed.ends.values(), undone, "--to-time")
@@ -209,7 +209,7 @@ async def _offsets_now(admin: AdminClient, group: str) -> Mapping[PartKey, int]:
     listed = await find_group(admin, group)
     told = await admin.at_broker(listed.coordinator, lambda link: fetch_offsets(link, [group]), Lane.GROUPS)
     offsets = told[group]
-    if isinstance(offsets, Refused):
+    if isinstance(offsets, RequestError):
         raise offsets
     return {key: committed.offset for key, committed in offsets.items()}
 
@@ -234,7 +234,7 @@ def _scope(
         missing = [index for index in indexes or () if index not in there]
         if missing:
             text = f"{change.group} was not changed: {name} has no partition {missing[0]}."
-            raise Refused(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+            raise RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
         wanted += [(name, index) for index in (sorted(there) if indexes is None else indexes)]
     leaders = {(name, p.index): p.leader for name, topic in topics.items() for p in topic.partitions}
     keys = [key for key in dict.fromkeys(wanted) if leaders.get(key, -1) >= 0]
@@ -259,8 +259,8 @@ async def _aimed(
     offsets: Mapping[PartKey, int],
 ) -> _Aimed:
     leaders = {(name, p.index): p.leader for name, topic in topics.items() for p in topic.partitions}
-    first = await listed_offsets(admin, keys, leaders, At.EARLIEST)
-    end = await listed_offsets(admin, keys, leaders, At.LATEST)
+    first = await listed_offsets(admin, keys, leaders, OffsetSpec.EARLIEST)
+    end = await listed_offsets(admin, keys, leaders, OffsetSpec.LATEST)
     at_time = (
         await listed_offsets(admin, keys, leaders, change.value) if change.aim is ResetTarget.TIME else {}
     )
@@ -327,11 +327,11 @@ async def _group(admin: AdminClient, change: ResetOffsets) -> GroupThere:
         return await group_there_or_new(admin, change.group)
     try:
         return await group_there(admin, change.group)
-    except Refused as refused:
-        if refused.code != Code.GROUP_ID_NOT_FOUND:
+    except RequestError as refused:
+        if refused.code != ErrorCode.GROUP_ID_NOT_FOUND:
             raise
         text = f"{refused} To set the offsets of a new group, name its topics."
-        raise Refused(refused.code, refused.name, text) from None
+        raise RequestError(refused.code, refused.name, text) from None
 
 
 def _told_first(change: ResetOffsets, there: GroupThere) -> Iterator[str]:

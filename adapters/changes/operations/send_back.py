@@ -30,19 +30,19 @@ from ktui.adapters.changes.groups.readers import readers_of
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangeStage, Draft, Plan
 from ktui.adapters.changes.topic_checks import topic_there
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
 from ktui.adapters.common.errors import (
     AdapterError,
-    BadSettings,
-    NoAnswer,
+    ConfigError,
+    NoResponseError,
     NothingToDo,
-    Refused,
+    RequestError,
     UnknownOutcome,
 )
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.dead_letters.journal import Ending, Journal, ending_of, journal_path, read_journal
 from ktui.adapters.dead_letters.logs import TopicLog
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.protocol.error_codes import Code, name_of
 from ktui.adapters.typed.fields import Field, Now, whole_number
 
 _CAUSE: Final = re.compile("[0-9a-f]{8}")
@@ -96,17 +96,17 @@ class SendBackOperation(Operation[SendBack]):
     def check(self, change: SendBack) -> None:
         for cause in change.causes:
             if not _CAUSE.fullmatch(cause):
-                raise BadSettings(
+                raise ConfigError(
                     f"{cause!r} is not the id of a cause; `ktui dlq causes {change.topic}` lists them."
                 )
         if change.first is not None and change.first < 1:
-            raise BadSettings("The number of dead letters must be 1 or more.")
+            raise ConfigError("The number of dead letters must be 1 or more.")
         if not 1 <= change.rate <= _MOST_RATE:
-            raise BadSettings(f"The rate must be from 1 to {_MOST_RATE:,} records a second.")
+            raise ConfigError(f"The rate must be from 1 to {_MOST_RATE:,} records a second.")
         if not 0 <= change.wait_s <= _LONGEST_WAIT_S:
-            raise BadSettings(f"The wait must be from 0 to {_LONGEST_WAIT_S:,} seconds.")
+            raise ConfigError(f"The wait must be from 0 to {_LONGEST_WAIT_S:,} seconds.")
         if change.to == change.topic:
-            raise BadSettings(
+            raise ConfigError(
                 f"The dead letters are in {change.topic} already; name another topic to send them to."
             )
 
@@ -206,7 +206,7 @@ class SendBackOperation(Operation[SendBack]):
                     f"Another ktui on this machine is sending back the dead letters of {change.topic}."
                 ) from None
             except OSError as error:
-                raise BadSettings(
+                raise ConfigError(
                     f"{choice.journal} cannot be written: {error.strerror}. Nothing was sent."
                 ) from None
             sending = Sending(context, change, choice, await asyncio.to_thread(Journal, choice.journal))
@@ -247,7 +247,7 @@ def _absent_causes(change: SendBack, choice: Choice) -> list[str]:
 
 def _nothing_to_send(change: SendBack, choice: Choice, faults: tuple[str, ...]) -> AdapterError:
     if faults:
-        return NoAnswer(" ".join(faults))
+        return NoResponseError(" ".join(faults))
     reasons = [*words.staying(choice), *_absent_causes(change, choice)]
     if change.only is not None and not choice.met:
         reasons = ["{} has no such dead letter at {}:{}.".format(change.topic, *change.only)]
@@ -259,8 +259,8 @@ def _nothing_to_send(change: SendBack, choice: Choice, faults: tuple[str, ...]) 
     return NothingToDo(f"{change.topic} holds no dead letters.")
 
 
-def _refused(sentence: str) -> Refused:
-    return Refused(Code.INVALID_REQUEST, name_of(Code.INVALID_REQUEST), sentence)
+def _refused(sentence: str) -> RequestError:
+    return RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), sentence)
 
 
 def _sent(change: SendBack, due: int | None = None) -> str:

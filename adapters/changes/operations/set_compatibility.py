@@ -17,7 +17,7 @@ from ktui.adapters.changes.schemas.schema_operation import (
     changed_meanwhile,
 )
 from ktui.adapters.changes.shell import ktui_line
-from ktui.adapters.common.errors import BadSettings, NothingToDo, Refused
+from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
 from ktui.adapters.schemas.rules import INHERITED, NO_RULE, RULES
 from ktui.adapters.schemas.subjects import NotInRegistry, RegistryDeclined, in_thread
 from ktui.adapters.typed.fields import Field, Values
@@ -65,9 +65,9 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
     def check(self, change: SetCompatibility) -> None:
         known = RULES if change.subject is None else (*RULES, INHERITED)
         if change.rule not in known:
-            raise BadSettings(f"{change.rule} is not a rule for {change.text}: {', '.join(known)}.")
+            raise ConfigError(f"{change.rule} is not a rule for {change.text}: {', '.join(known)}.")
         if change.subject is not None and change.rule == NO_RULE and change.registry.is_apicurio:
-            raise BadSettings(
+            raise ConfigError(
                 f"Apicurio knows {NO_RULE} for all subjects only; {INHERITED} is that of the registry."
             )
 
@@ -131,7 +131,7 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
                 if own
                 else " Before Confluent 7 no rule can be taken away: name the one that it shall have."
             )
-            raise Refused(0, "REFUSED", f"{change.text} was not changed: {error}.{hint}") from None
+            raise RequestError(0, "REFUSED", f"{change.text} was not changed: {error}.{hint}") from None
 
         return Evidence(
             lost,
@@ -150,7 +150,7 @@ async def _refuse_to_lose(change: SetCompatibility) -> None:
             f"{change.text} was not changed: before Confluent 8 a registry forgets {', '.join(beside)} too when it "
             "takes a rule away. Name the rule that it shall have."
         )
-        raise Refused(0, "MORE_THAN_A_RULE", text)
+        raise RequestError(0, "MORE_THAN_A_RULE", text)
 
 
 async def _is_there(change: SetCompatibility) -> bool:

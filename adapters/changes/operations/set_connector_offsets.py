@@ -12,7 +12,7 @@ from ktui.adapters.changes.connectors.offsets_operation import (
     ConnectorOffsetsOperation,
     Offsets,
 )
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.offsets import parse_offsets, read_offsets, with_typed
 from ktui.adapters.typed.fields import Field, Values
@@ -44,7 +44,7 @@ class SetConnectorOffsetsOperation(ConnectorOffsetsOperation[SetConnectorOffsets
 
     def check(self, change: SetConnectorOffsets) -> None:
         if not change.offsets:
-            raise BadSettings("No offset is given: name a FILE, or --offset TOPIC:PARTITION=OFFSET.")
+            raise ConfigError("No offset is given: name a FILE, or --offset TOPIC:PARTITION=OFFSET.")
 
     def words(self, change: SetConnectorOffsets) -> tuple[str, ...]:
         own = [word for each in change.offsets for word in ("--offset", f"{each.where}={each.told}")]

@@ -35,8 +35,8 @@ from ktui.adapters.changes.quotas.quota_operation import (
     what_holds_then,
 )
 from ktui.adapters.changes.shell import ktui_line
-from ktui.adapters.common.errors import BadSettings, NothingToDo
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.common.errors import ConfigError, NothingToDo
 from ktui.adapters.typed.fields import Values
 from ktui.frozen import frozen
 
@@ -64,12 +64,12 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
     def check(self, change: SetQuota) -> None:
         super().check(change)
         if not change.limits:
-            raise BadSettings("Give at least one new limit.")
+            raise ConfigError("Give at least one new limit.")
         is_address = ADDRESS in change.entity
         for key in change.limits:
             if key in BY_KEY and BY_KEY[key].is_of_addresses is not is_address:
                 whose = "addresses have" if is_address else "users and clients have"
-                raise BadSettings(f"There is no {name_of(key)} here: {whose} other limits.")
+                raise ConfigError(f"There is no {name_of(key)} here: {whose} other limits.")
 
     def confirmation(self, change: SetQuota) -> Confirmation:
         return YES

@@ -23,11 +23,11 @@ from ktui.adapters.changes.users.credentials import (
     mechanism,
     mechanism_words,
 )
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.connections.link import Link
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.requests.change_result import ChangeResult
 from ktui.adapters.typed.fields import Field, Now, whole_number
 from ktui.frozen import frozen
 
@@ -80,9 +80,9 @@ class SetUserOperation(CredentialsOperation[SetUser]):
     def check(self, change: SetUser) -> None:
         super().check(change)
         if not change.password:
-            raise BadSettings("A user needs a password.")
+            raise ConfigError("A user needs a password.")
         if change.iterations is not None and not LEAST <= change.iterations <= MOST:
-            raise BadSettings(f"The iterations {_BOUNDS}, not {change.iterations:,}.")
+            raise ConfigError(f"The iterations {_BOUNDS}, not {change.iterations:,}.")
 
     def confirmation(self, change: SetUser) -> Confirmation:
         return YES

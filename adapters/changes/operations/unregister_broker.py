@@ -17,13 +17,13 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
+from ktui.adapters.client.requests.unregister_broker import unregister_broker
 from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.protocol.error_codes import Code
-from ktui.adapters.requests.describe_cluster import describe_cluster
-from ktui.adapters.requests.unregister_broker import unregister_broker
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.typed.fields import Field, whole_number
 from ktui.frozen import frozen
 
@@ -74,18 +74,20 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
         return {}
 
     async def recheck(self, admin: AdminClient, change: UnregisterBroker) -> None:
-        """Refused when it is up, or is not registered, as far as that can be told."""
+        """Raises RequestError if it is up, or is not registered, as far as that can be told."""
         identity = await admin.identity()
         undone = f"Broker {change.broker} was not unregistered"
         if identity.mode is Mode.ZOOKEEPER:
             text = f"{undone}: with ZooKeeper a broker is registered only as long as it lives."
-            raise Refused(Code.UNSUPPORTED_VERSION, "UNSUPPORTED_VERSION", text)
+            raise RequestError(ErrorCode.UNSUPPORTED_VERSION, "UNSUPPORTED_VERSION", text)
         if change.broker in identity.brokers:
             text = f"{undone}: it is up. Stop it first, after its partitions have been moved off it."
-            raise Refused(Code.INVALID_REQUEST, "INVALID_REQUEST", text)
+            raise RequestError(ErrorCode.INVALID_REQUEST, "INVALID_REQUEST", text)
         if await best_effort(_is_registered(admin, change.broker)) is False:
-            raise Refused(
-                Code.BROKER_ID_NOT_REGISTERED, "BROKER_ID_NOT_REGISTERED", f"{undone}: it is not registered."
+            raise RequestError(
+                ErrorCode.BROKER_ID_NOT_REGISTERED,
+                "BROKER_ID_NOT_REGISTERED",
+                f"{undone}: it is not registered.",
             )
 
     async def apply(self, context: ApplyContext, plan: Plan, change: UnregisterBroker) -> Evidence:

@@ -17,7 +17,7 @@ from ktui.adapters.acls.quota_limits import (
     Limit,
 )
 from ktui.adapters.acls.quota_order import ADDRESS, CLIENT, KINDS, USER, Entity
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.typed.fields import Field, Now, OneOf, Read, Values, bytes_a_second
 
 NAMED: Final = "named"
@@ -95,13 +95,13 @@ def entity_words(entity: Entity) -> tuple[str, ...]:
 
 
 def check_entity(entity: Entity) -> None:
-    """BadSettings for whom no quota can be for."""
+    """ConfigError for whom no quota can be for."""
     if not entity:
-        raise BadSettings("Say whom it is for: a user, a client id, both, or an address.")
+        raise ConfigError("Say whom it is for: a user, a client id, both, or an address.")
     if ADDRESS in entity and len(entity) > 1:
-        raise BadSettings("A quota is for an address, or for users and client ids, not for both.")
+        raise ConfigError("A quota is for an address, or for users and client ids, not for both.")
     if unknown := sorted(entity.keys() - {*KINDS}):
-        raise BadSettings(f"Quotas for {unknown[0]!r} are not known here.")
+        raise ConfigError(f"Quotas for {unknown[0]!r} are not known here.")
 
 
 def _number(text: str, now: Now) -> float:

@@ -19,9 +19,9 @@ from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.quotas.quota_fields import check_entity
 from ktui.adapters.changes.sentences import refusal_error
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.requests.change_result import ChangeResult
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import RequestError
 from ktui.frozen import frozen
 
 _SEEN: Final = 5
@@ -67,7 +67,7 @@ class QuotaOperation(Operation[Q]):
         now = limits_now(await quotas_now(admin), change.entity)
         if change.before is not None and now != change.before:
             text = f"{self.undone(change)}: its limits are others by now. Look at it again."
-            raise Refused(0, "CHANGED_MEANWHILE", text)
+            raise RequestError(0, "CHANGED_MEANWHILE", text)
 
     async def validate(self, admin: AdminClient, change: Q, timeout_s: float) -> ChangeResult:
         limits = await self.limits(admin, change)
@@ -91,12 +91,12 @@ class QuotaOperation(Operation[Q]):
             unseen=f"The cluster took the change of {who}, but the broker that was asked does not tell of it yet.",
         )
 
-    def _refusal(self, change: Q, answer: ChangeResult) -> Refused:
+    def _refusal(self, change: Q, answer: ChangeResult) -> RequestError:
         return refusal_error(answer, self.undone(change), needs="AlterConfigs on Cluster")
 
 
 async def quotas_now(admin: AdminClient) -> tuple[Quota, ...]:
-    """NotPermitted needs DescribeConfigs on Cluster."""
+    """AuthorizationError needs DescribeConfigs on Cluster."""
     return await admin.at_any(describe_quotas, Lane.BULK)
 
 

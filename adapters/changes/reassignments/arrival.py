@@ -14,8 +14,8 @@ from ktui.adapters.changes.reassignments.move_throttle import MoveThrottle
 from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.common.errors import NoAnswer
-from ktui.adapters.requests.reassignments import Reassignment
+from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.common.errors import NoResponseError
 
 _SELDOM: Final = 5
 """A move takes its time: the pause between two looks is this many times the usual one."""
@@ -28,7 +28,7 @@ Misplaced = Mapping[PartitionKey, Replicas | None]
 async def watch_moves(
     context: ApplyContext, asked: Mapping[PartitionKey, Replicas], throttle: MoveThrottle
 ) -> Misplaced | Unknown:
-    """Wait as long as anything moves; then those that are not where they should be. NoAnswer."""
+    """Wait as long as anything moves; then those that are not where they should be. NoResponseError."""
     deadline = context.patience.deadline()
     while True:
         running = await _running(context)
@@ -47,7 +47,7 @@ async def watch_moves(
 
 
 async def _running(context: ApplyContext) -> Mapping[PartitionKey, Reassignment]:
-    """What is being moved. A move outlasts a controller, so they are asked for long; then NoAnswer."""
+    """What is being moved. A move outlasts a controller, so they are asked for long; then NoResponseError."""
     until = time.monotonic() + _BLIND * context.patience.wait_s
     while True:
         running = await best_effort(
@@ -56,7 +56,7 @@ async def _running(context: ApplyContext) -> Mapping[PartitionKey, Reassignment]
         if running is not UNKNOWN:
             return running
         if time.monotonic() > until:
-            raise NoAnswer("The cluster does not tell of its moves any more.")
+            raise NoResponseError("The cluster does not tell of its moves any more.")
         context.waiting("The cluster does not tell of its moves now; they are asked for again.")
         await asyncio.sleep(context.patience.poll_s * _SELDOM)
 

@@ -11,8 +11,8 @@ from typing import Final
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.requests.log_dirs import LogDirs, describe_log_dirs
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
 
 _MOST_BROKERS: Final = 5
 _UNITS: Final = ("bytes", "KiB", "MiB", "GiB", "TiB")

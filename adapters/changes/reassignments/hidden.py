@@ -13,9 +13,9 @@ from typing import Final
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.requests.log_dirs import describe_log_dirs
-from ktui.adapters.requests.metadata.missing import missing_names
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.metadata.missing import missing_names
 from ktui.frozen import frozen
 
 _WITHIN_S: Final = 10.0

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Final
 
 from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.json_file import read_json
 from ktui.adapters.common.text_files import read_text
 
@@ -20,32 +20,32 @@ _PROPOSED: Final = "Proposed partition reassignment configuration"
 
 
 def read_moves(path: Path, tell: Callable[[str], object] = lambda _: None) -> dict[PartitionKey, Replicas]:
-    """The brokers that each partition is to have; BadSettings says what is wrong, and where.
+    """The brokers that each partition is to have; ConfigError says what is wrong, and where.
 
     `tell` gets a sentence on what in the file is not done.
     """
     try:
         document = read_json(path)
-    except BadSettings:
+    except ConfigError:
         if path.is_file() and _PROPOSED in read_text(path):
-            raise BadSettings(
+            raise ConfigError(
                 f"{path} holds all that kafka-reassign-partitions --generate has printed: keep only the JSON below"
                 f' "{_PROPOSED}".'
             ) from None
         raise
     rows = document.get("partitions") if isinstance(document, dict) else None
     if not isinstance(document, dict) or not isinstance(rows, list):
-        raise BadSettings(f'{path} is not a file of moves: it has no list "partitions".')
+        raise ConfigError(f'{path} is not a file of moves: it has no list "partitions".')
     if document.get("version", 1) != 1:
-        raise BadSettings(f"{path} has version {document['version']!r} of such files; ktui reads version 1.")
+        raise ConfigError(f"{path} has version {document['version']!r} of such files; ktui reads version 1.")
     moves: dict[PartitionKey, Replicas] = {}
     for number, row in enumerate(rows, 1):
         try:
             key, replicas = _move(row)
         except ValueError as error:
-            raise BadSettings(f"{path}: entry {number} of the partitions: {error}.") from None
+            raise ConfigError(f"{path}: entry {number} of the partitions: {error}.") from None
         if key in moves:
-            raise BadSettings(f"{path} names {key[0]}-{key[1]} twice.")
+            raise ConfigError(f"{path} names {key[0]}-{key[1]} twice.")
         moves[key] = replicas
     if any(directory != _ANY for row in rows for directory in row.get("log_dirs") or ()):
         tell(

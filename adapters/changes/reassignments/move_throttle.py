@@ -23,8 +23,8 @@ from ktui.adapters.changes.reassignments.throttle import (
 from ktui.adapters.changes.reassignments.throttled_replicas import kept_after, merged, without
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.topics.warnings import named_brokers
+from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.requests.reassignments import Reassignment
 from ktui.frozen import frozen
 
 SAME_MOMENT_S: Final = 10.0
@@ -64,7 +64,7 @@ class MoveThrottle:
         """By topic and setting: the entries to take away after the move."""
 
     async def put_on(self, rate: int) -> None:
-        """Refused when a broker or a topic does not take it; what was set before that stays set."""
+        """Raises RequestError if a broker or a topic does not take it; what was set before that stays set."""
         # Not known: whatever stands there before is put back at the end.
         running = or_none(await best_effort(running_moves(self._admin, self._timeout_s))) or {}
         self._busy = brokers_of(running.values())

@@ -14,11 +14,11 @@ from ktui.adapters.changes.reassignments.planner import (
     with_factor,
 )
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
+from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partitions
 from ktui.adapters.cluster.problems.storage import AMBER_FROM
-from ktui.adapters.common.errors import BadSettings, Refused
-from ktui.adapters.requests.reassignments import Reassignment
+from ktui.adapters.common.errors import ConfigError, RequestError
 
 Running = Mapping[PartitionKey, Reassignment]
 """Moves that are under way (`moving.running_moves`)."""
@@ -29,11 +29,11 @@ Topics = Collection[str] | Mapping[str, Collection[int]]
 def rows_of(
     snapshot: ClusterSnapshot, topics: Topics | None = None
 ) -> Iterator[tuple[PartitionKey, Partition]]:
-    """Of these topics, or of all. Refused for a topic that is not there."""
+    """Of these topics, or of all. RequestError for a topic that is not there."""
     for name in topics or ():
         if snapshot.topics.get(name) is None:
             text = f"There is no topic {name}, or this principal may not see it."
-            raise Refused(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+            raise RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
     for topic in snapshot.topics:
         if topics is None or topic.name in topics:
             indexes = topics[topic.name] if isinstance(topics, Mapping) else range(topic.partition_count)
@@ -70,7 +70,7 @@ def moves_off(
 ) -> Mapping[PartitionKey, Replicas]:
     """So that the broker has nothing of these topics (None: of any) any more."""
     if snapshot.broker(broker) is None:
-        raise BadSettings(f"There is no broker {broker} in this cluster.")
+        raise ConfigError(f"There is no broker {broker} in this cluster.")
     rows = _as_they_will_be(rows_of(snapshot, topics), running)
     return off_broker(rows, broker, takers(snapshot), snapshot.sizes.replicas.get(broker))
 

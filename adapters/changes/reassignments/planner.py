@@ -14,7 +14,7 @@ from dataclasses import dataclass, field, replace
 from typing import Final
 
 from ktui.adapters.cluster.partitions import Partition
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 
 PartitionKey = tuple[str, int]
 Replicas = tuple[int, ...]
@@ -69,9 +69,9 @@ class Brokers:
 def with_factor(
     rows: Iterable[tuple[PartitionKey, Partition]], factor: int, brokers: Brokers
 ) -> dict[PartitionKey, Replicas]:
-    """Moves after which each partition has this many replicas; BadSettings when there are too few brokers."""
+    """Moves after which each partition has this many replicas; ConfigError when there are too few brokers."""
     if not 1 <= factor <= len(brokers.racks):
-        raise BadSettings(
+        raise ConfigError(
             f"A replication factor of {factor} needs as many brokers; {len(brokers.racks)} are up."
         )
     moves: dict[PartitionKey, Replicas] = {}
@@ -94,7 +94,7 @@ def off_broker(
     brokers: Brokers,
     sizes: Mapping[str, Mapping[int, int]] | None = None,
 ) -> dict[PartitionKey, Replicas]:
-    """Moves after which the broker has no replica; BadSettings when nobody can take one.
+    """Moves after which the broker has no replica; ConfigError when nobody can take one.
 
     `sizes`: the bytes of its replicas, by topic and index.
     """
@@ -103,7 +103,7 @@ def off_broker(
     held = [(key, row.replicas) for key, row in rows if broker in row.replicas]
     stuck = {key[0]: len(replicas) for key, replicas in held if others.racks.keys() <= set(replicas)}
     if stuck:
-        raise BadSettings(_too_few(stuck, broker, len(others.racks)))
+        raise ConfigError(_too_few(stuck, broker, len(others.racks)))
     moves: dict[PartitionKey, Replicas] = {}
     for key, replicas in held:
         staying = tuple(other for other in replicas if other != broker)
@@ -131,6 +131,6 @@ def _too_few(stuck: Mapping[str, int], broker: int, left: int) -> str:
 def _taken(brokers: Brokers, key: PartitionKey, replicas: Replicas, large: int = 0) -> int:
     best = brokers.best(replicas, large)
     if best is None:
-        raise BadSettings(f"No broker is left that could take a replica of {key[0]}-{key[1]}.")
+        raise ConfigError(f"No broker is left that could take a replica of {key[0]}-{key[1]}.")
     brokers.load[best] += 1
     return best

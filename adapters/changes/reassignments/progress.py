@@ -7,11 +7,11 @@ from collections.abc import Collection, Mapping
 
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.reassignments.planner import PartitionKey
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.response_times import timed
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.reassignments import Reassignment, list_reassignments
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.answer_times import timed
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.requests.log_dirs import describe_log_dirs
-from ktui.adapters.requests.reassignments import Reassignment, list_reassignments
 from ktui.frozen import frozen
 
 
@@ -41,7 +41,7 @@ class Moving:
 
 
 async def running_moves(admin: AdminClient, timeout_s: float) -> dict[PartitionKey, Reassignment]:
-    """By topic and partition; NotPermitted needs Describe on Cluster."""
+    """By topic and partition; AuthorizationError needs Describe on Cluster."""
     told = await admin.at_controller(lambda link: list_reassignments(link, timeout_s=timeout_s), timeout_s)
     return {(topic, index): one for topic, rows in told.items() for index, one in rows.items()}
 

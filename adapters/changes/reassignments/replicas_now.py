@@ -7,17 +7,17 @@ from collections.abc import Collection, Mapping
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
-from ktui.adapters.common.errors import Refused
+from ktui.adapters.common.errors import RequestError
 
 
 async def replicas_now(admin: AdminClient, keys: Collection[PartitionKey]) -> dict[PartitionKey, Replicas]:
-    """Refused for a partition that is not there."""
+    """RequestError for a partition that is not there."""
     topics = await admin.topics_named(sorted({topic for topic, _ in keys}))
     now = {(name, p.index): p.replicas for name, topic in topics.items() for p in topic.partitions}
     for key in keys:
         if key not in now:
             text = f"There is no partition {key[0]}-{key[1]}, or this principal may not see it."
-            raise Refused(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+            raise RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
     return {key: now[key] for key in keys}
 
 
@@ -26,4 +26,4 @@ async def refuse_other_replicas(admin: AdminClient, planned: Mapping[PartitionKe
     for (topic, index), replicas in (await replicas_now(admin, planned)).items():
         if replicas != planned[topic, index]:
             text = f"Nothing was moved: {topic}-{index} has other replicas by now. Look at it again."
-            raise Refused(0, "CHANGED_MEANWHILE", text)
+            raise RequestError(0, "CHANGED_MEANWHILE", text)

@@ -14,13 +14,19 @@ from typing import Final
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.reassignments.throttled_replicas import ALL, entries, is_damaged
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
-from ktui.adapters.common.errors import AdapterError, BadAnswer, ConnectionBroke, NotPermitted, Refused
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.protocol.error_codes import Code
-from ktui.adapters.requests.alter_configs import ConfigStep, alter_configs
-from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.requests.config_values import ConfigSource, ResourceType
-from ktui.adapters.requests.topic_configs import describe_topic_configs
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ConfigSource, ResourceType
+from ktui.adapters.client.requests.topic_configs import describe_topic_configs
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    ConnectionBroke,
+    ProtocolError,
+    RequestError,
+)
 from ktui.frozen import frozen
 
 LEADER_RATE: Final = "leader.replication.throttled.rate"
@@ -49,7 +55,7 @@ class Throttled:
     damaged: Mapping[str, str] = field(default_factory=dict)
     """By topic: a list with an empty entry, which keeps brokers from 2.6 to 3.2 from starting."""
 
-    missing_right: NotPermitted | None = None
+    missing_right: AuthorizationError | None = None
     """Why brokers are unread, where it is for that."""
 
     @property
@@ -80,7 +86,7 @@ async def look_at(admin: AdminClient, topics: Iterable[str], known: Collection[i
             for value in values.values()
             if value is not None and is_damaged(value)
         },
-        next((rates for rates in told if isinstance(rates, NotPermitted)), None),
+        next((rates for rates in told if isinstance(rates, AuthorizationError)), None),
     )
 
 
@@ -102,7 +108,7 @@ async def lists_of(admin: AdminClient, topics: Sequence[str]) -> Mapping[str, Va
     return {
         topic: {value.name: value.value for value in values.values() if value.source is ConfigSource.TOPIC}
         for topic, values in told.items()
-        if not isinstance(values, Refused)
+        if not isinstance(values, RequestError)
     }
 
 
@@ -128,7 +134,7 @@ async def take_off(
 
 
 async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_s: float) -> None:
-    """Set these, and delete those that are None. Refused when the cluster says no."""
+    """Set these, and delete those that are None. Raises RequestError if the cluster says no."""
     resource = (owner.kind, owner.name)
     steps = [
         (key, ConfigStep.DELETE if value is None else ConfigStep.SET, value) for key, value in values.items()
@@ -139,13 +145,13 @@ async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_
             told = await admin.at_broker(int(owner.name), lambda link: alter_configs(link, {resource: steps}))
         else:
             told = await admin.at_controller(lambda link: alter_configs(link, {resource: steps}), timeout_s)
-        if told[resource].code == Code.REQUEST_TIMED_OUT:  # No refusal: it may be done all the same.
-            raise BadAnswer(told[resource].sentence)
+        if told[resource].code == ErrorCode.REQUEST_TIMED_OUT:  # No refusal: it may be done all the same.
+            raise ProtocolError(told[resource].sentence)
         return told[resource]
 
     try:
         one = await send()
-    except (ConnectionBroke, BadAnswer) as lost:
+    except (ConnectionBroke, ProtocolError) as lost:
         try:
             one = await send()  # Doing it twice is doing it once.
         except AdapterError:
@@ -154,7 +160,7 @@ async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_
             raise lost from None
     if one.code:
         text = f"The throttle of {owner.text} was refused: {one.sentence}."
-        raise Refused(one.code, one.code_name, text)
+        raise RequestError(one.code, one.code_name, text)
 
 
 def _least(rates: Values) -> int | None:

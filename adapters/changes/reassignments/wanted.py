@@ -15,7 +15,7 @@ from ktui.adapters.changes.reassignments.partition_selection import (
 )
 from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.typed.fields import Field, OneOf, bytes_a_second, whole_number
 from ktui.frozen import frozen
 
@@ -64,7 +64,7 @@ class WantedMoves:
         for topic in self.topics:
             if topic not in there:
                 names = ", ".join(sorted(there)[:_MOST_NAMES]) or "none"
-                raise BadSettings(f"No move is about topic {topic}. Those given are about: {names}.")
+                raise ConfigError(f"No move is about topic {topic}. Those given are about: {names}.")
         return {key: replicas for key, replicas in told.items() if not self.topics or key[0] in self.topics}
 
     def chosen(self, snapshot: ClusterSnapshot, running: Running) -> Mapping[PartitionKey, Replicas]:
@@ -79,14 +79,14 @@ NOTHING_WANTED: Final = WantedMoves()
 
 
 def parse_partitions(words: Sequence[str]) -> ChosenPartitions:
-    """`orders` and `orders:0,3`; BadSettings says what is wrong. A topic that is named without indexes has none."""
+    """`orders` and `orders:0,3`; ConfigError says what is wrong. A topic that is named without indexes has none."""
     chosen: ChosenPartitions = {}
     whole = set[str]()
     for word in words:
         topic, colon, rest = word.partition(":")
         topic = topic.strip()
         if not topic:
-            raise BadSettings(f"{word!r} names no topic: write orders, or orders:0,3.")
+            raise ConfigError(f"{word!r} names no topic: write orders, or orders:0,3.")
         indexes = tuple(_index(part, word) for part in rest.split(",")) if colon else ()
         if not colon:
             whole.add(topic)
@@ -95,17 +95,17 @@ def parse_partitions(words: Sequence[str]) -> ChosenPartitions:
 
 
 def parse_moves(words: Sequence[str]) -> dict[PartitionKey, Replicas]:
-    """`orders:0=1:2:3`; BadSettings says what is wrong."""
+    """`orders:0=1:2:3`; ConfigError says what is wrong."""
     moves: dict[PartitionKey, Replicas] = {}
     for word in words:
         which, equals, brokers = word.partition("=")
         topic, colon, index = which.partition(":")
         topic = topic.strip()
         if not (equals and colon and topic):
-            raise BadSettings(f"Move {word!r}: write TOPIC:PARTITION=BROKER:BROKER, as orders:0=1:2.")
+            raise ConfigError(f"Move {word!r}: write TOPIC:PARTITION=BROKER:BROKER, as orders:0=1:2.")
         key = topic, _index(index, word)
         if key in moves:
-            raise BadSettings(f"{topic}-{key[1]} is moved twice: give one --move for it.")
+            raise ConfigError(f"{topic}-{key[1]} is moved twice: give one --move for it.")
         moves[key] = tuple(_index(part, word) for part in brokers.split(":"))
     return moves
 
@@ -113,7 +113,7 @@ def parse_moves(words: Sequence[str]) -> dict[PartitionKey, Replicas]:
 def _index(text: str, word: str) -> int:
     bare = text.strip()
     if not (bare.isascii() and bare.isdigit()):
-        raise BadSettings(
+        raise ConfigError(
             f"{word!r}: {bare!r} is not a number." if bare else f"{word!r}: a number is missing."
         )
     return int(bare)

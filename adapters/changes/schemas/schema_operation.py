@@ -12,7 +12,7 @@ from typing import TypeVar
 from ktui.adapters.changes.change import Change, Subject, SubjectKind
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.plan import Plan
-from ktui.adapters.common.errors import Refused
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.schemas.subjects import SubjectRegistry, possible_topics, topic_of
 from ktui.frozen import frozen
 
@@ -26,9 +26,9 @@ class SchemaChange(Change):
     """None: all of them."""
 
 
-def changed_meanwhile(subject: str, undone: str) -> Refused:
+def changed_meanwhile(subject: str, undone: str) -> RequestError:
     text = f"{subject} was not {undone}: somebody else changed it meanwhile. Look at it again."
-    return Refused(0, "CHANGED_MEANWHILE", text)
+    return RequestError(0, "CHANGED_MEANWHILE", text)
 
 
 C = TypeVar("C", bound=SchemaChange)

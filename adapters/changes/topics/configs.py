@@ -12,11 +12,11 @@ from typing import Any, Final
 from ktui.adapters.changes.admin_client import AdminClient
 from ktui.adapters.changes.change import Subject, SubjectKind
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
-from ktui.adapters.common.errors import NoAnswer
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.requests.broker_configs import describe_broker_configs
-from ktui.adapters.requests.config_values import ConfigSource, ConfigValue, ResourceType
-from ktui.adapters.requests.topic_configs import describe_topic_configs_all
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.requests.broker_configs import describe_broker_configs
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue, ResourceType
+from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.typed.duration_text import duration_text
 from ktui.adapters.typed.fields import Field, OneOf, each_line, whole_number
 from ktui.frozen import frozen
@@ -136,7 +136,7 @@ async def read_configs(
         if of_one is not UNKNOWN:
             break
     else:  # Without them it would look as if there were no such settings.
-        raise NoAnswer("No broker tells its settings.")
+        raise NoResponseError("No broker tells its settings.")
     return {
         **{name: _not_set_live(value) for name, value in of_one.items()},
         **{name: replace(value, source=ConfigSource.BROKER_DEFAULT) for name, value in of_all.items()},

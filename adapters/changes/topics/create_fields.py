@@ -9,7 +9,7 @@ from ktui.adapters.changes.spec import CreateTopic, assignment_of, parse_configs
 from ktui.adapters.cluster.min_isr import any_strict
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topic_names import collision_fault
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.typed.durations import duration_ms
 from ktui.adapters.typed.fields import Field, Values, each_line, positive_number
 
@@ -49,12 +49,12 @@ CREATE_FIELDS: Final = (
 
 
 def topic_asked(values: Values) -> CreateTopic:
-    """A field without a value is left to the cluster. BadSettings is about the settings."""
+    """A field without a value is left to the cluster. ConfigError is about the settings."""
     configs = parse_configs(values.get("configs", ()))
     for name, key in OWN_LINES.items():
         if values.get(name) not in (None, BROKERS_DEFAULT):
             if key in configs:
-                raise BadSettings(f"{key} has a field of its own above")
+                raise ConfigError(f"{key} has a field of its own above")
             configs[key] = str(values[name])
     numbers = values.get("partitions"), values.get("replication_factor")
     return CreateTopic(values.get("name", ""), *numbers, configs, values.get("assignment"))

@@ -17,7 +17,7 @@ from uuid import UUID
 from ktui.adapters.changes.audit import sync_folder
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.spec import CreateTopic
-from ktui.adapters.common.errors import BadSettings, GuardRefused
+from ktui.adapters.common.errors import ConfigError, GuardRefused
 from ktui.adapters.common.json_file import read_json
 from ktui.frozen import frozen
 
@@ -90,7 +90,7 @@ def save_definition(
 
 
 def load_definition(path: Path) -> CreateTopic:
-    """What a saved file says to create; BadSettings when it is none."""
+    """What a saved file says to create; ConfigError when it is none."""
     document = _document(path)
     try:
         return CreateTopic(
@@ -100,20 +100,20 @@ def load_definition(path: Path) -> CreateTopic:
             configs={str(key): str(value) for key, value in (document["configs"] or {}).items()},
         )
     except (ValueError, KeyError, TypeError, AttributeError) as error:
-        raise BadSettings(f"{path} is not a saved topic definition.") from error
+        raise ConfigError(f"{path} is not a saved topic definition.") from error
 
 
 def newest_definition(folder: Path, name: str | None, cluster_id: str | None) -> CreateTopic | None:
     """The last saved of this cluster, of the topic with this name or of any; None: there is none.
 
-    BadSettings where the newest file of this name is damaged: an older one would be taken for it.
+    ConfigError where the newest file of this name is damaged: an older one would be taken for it.
     """
     files = sorted(folder.glob("*.json"), key=lambda path: path.stat().st_mtime_ns, reverse=True)
     for path in files:
         try:
             document = _document(path)
             is_wanted = document["cluster_id"] == cluster_id and name in (None, document["name"])
-        except (BadSettings, KeyError):
+        except (ConfigError, KeyError):
             if name is not None and re.match(rf"{re.escape(name)}-\d{{8}}T", path.name):
                 load_definition(path)
             continue
@@ -125,7 +125,7 @@ def newest_definition(folder: Path, name: str | None, cluster_id: str | None) ->
 def _document(path: Path) -> dict[str, Any]:
     document = read_json(path)
     if not isinstance(document, dict):
-        raise BadSettings(f"{path} is not a saved topic definition.")
+        raise ConfigError(f"{path} is not a saved topic definition.")
     return document
 
 

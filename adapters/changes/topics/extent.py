@@ -6,9 +6,9 @@ import asyncio
 from functools import partial
 
 from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.requests.list_offsets import At, list_offsets
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.list_offsets import OffsetSpec, list_offsets
+from ktui.adapters.common.errors import RequestError
 from ktui.frozen import frozen
 
 
@@ -47,12 +47,17 @@ async def _at_leader(admin: AdminClient, topic: str, leader: int, indexes: list[
                 leader, partial(list_offsets, partitions={topic: indexes}, at=at), Lane.READ
             )
         ).get(topic, {})
-        for at in (At.EARLIEST, At.LATEST)
+        for at in (OffsetSpec.EARLIEST, OffsetSpec.LATEST)
     ]
     found: dict[int, Extent] = {}
     for index in indexes:
         begins, ends = first.get(index), end.get(index)
-        if begins is None or ends is None or isinstance(begins, Refused) or isinstance(ends, Refused):
+        if (
+            begins is None
+            or ends is None
+            or isinstance(begins, RequestError)
+            or isinstance(ends, RequestError)
+        ):
             continue
         found[index] = Extent(begins, ends)
     return found

@@ -6,18 +6,18 @@ import asyncio
 from functools import partial
 
 from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
-from ktui.adapters.common.errors import NoAnswer
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.requests.last_write import last_write_ms
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.last_write import last_write_ms
+from ktui.adapters.common.errors import NoResponseError
 
 
 async def last_write(admin: AdminClient, topic: TopicSeen) -> int | None:
-    """Milliseconds since the epoch. NoAnswer when a partition has no leader.
+    """Milliseconds since the epoch. NoResponseError when a partition has no leader.
 
     None does not mean that it is empty: leaders look at their disks alone, and not into tiered storage.
     """
     if topic.leaderless:
-        raise NoAnswer(f"{topic.name} has partitions without a leader")
+        raise NoResponseError(f"{topic.name} has partitions without a leader")
     by_leader: dict[int, list[int]] = {}
     for partition in topic.partitions:
         by_leader.setdefault(partition.leader, []).append(partition.index)

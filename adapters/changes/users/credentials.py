@@ -14,10 +14,10 @@ from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.sentences import refusal_error
-from ktui.adapters.common.errors import AdapterError, BadSettings, Refused
-from ktui.adapters.connections.link import Link
-from ktui.adapters.protocol.error_codes import Code
-from ktui.adapters.requests.change_result import ChangeResult
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
 from ktui.adapters.typed.fields import Field, Now
 from ktui.frozen import frozen
 
@@ -54,7 +54,7 @@ def mechanism_words(mechanisms: Collection[str]) -> tuple[str, ...]:
 
 
 async def credentials_now(admin: AdminClient, user: str) -> Iterations:
-    """Empty: there is no such user. NotPermitted needs Describe on Cluster."""
+    """Empty: there is no such user. AuthorizationError needs Describe on Cluster."""
     users = await admin.at_any(partial(describe_scram_users, names=(user,)))
     return next((one.mechanisms for one in users if one.name == user), {})
 
@@ -65,10 +65,10 @@ class CredentialsOperation(Operation[C]):
 
     def check(self, change: C) -> None:
         if not change.user:
-            raise BadSettings("A user needs a name.")
+            raise ConfigError("A user needs a name.")
         for name in change.mechanisms:
             if name not in MECHANISMS:
-                raise BadSettings(f"There is no mechanism {name!r}; there are {' and '.join(MECHANISMS)}.")
+                raise ConfigError(f"There is no mechanism {name!r}; there are {' and '.join(MECHANISMS)}.")
 
     def subject(self, change: C) -> Subject:
         return Subject(SubjectKind.USER, (change.user,))
@@ -91,7 +91,7 @@ class CredentialsOperation(Operation[C]):
         """What is there now would be lost, or would be taken for a proof."""
         if await credentials_now(admin, change.user) != change.before:
             text = f"{self.undone(change)}: somebody has changed the user meanwhile. Look at it again."
-            raise Refused(0, "CHANGED_MEANWHILE", text)
+            raise RequestError(0, "CHANGED_MEANWHILE", text)
 
     async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
         context.sent(plan)
@@ -126,7 +126,7 @@ class CredentialsOperation(Operation[C]):
     async def _send(self, link: Link, change: C, name: str) -> ChangeResult:
         told = await self.send(link, change, name)
         # Deleted by whoever was quicker.
-        return ChangeResult() if told.code == Code.RESOURCE_NOT_FOUND else told
+        return ChangeResult() if told.code == ErrorCode.RESOURCE_NOT_FOUND else told
 
     async def _is_seen(
         self, context: ApplyContext, change: C, sent: Collection[str], lost: Collection[str]

@@ -10,19 +10,19 @@ from operator import attrgetter
 from typing import Any, Final, NamedTuple
 
 from ktui import old_names_of
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.describe_producers import describe_producers
+from ktui.adapters.client.requests.fetch import FetchedTopic
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.topic_configs import describe_topic_configs
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
-from ktui.adapters.common.errors import AdapterError, Refused
+from ktui.adapters.common.errors import AdapterError, RequestError
 from ktui.adapters.common.steps import StepPace, Steps, in_steps
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.groups.causes.facts import OpenTransaction, PartFacts
 from ktui.adapters.groups.causes.unread_records import Next, next_record, next_since
 from ktui.adapters.groups.model import PartKey
-from ktui.adapters.records.batches.fetch import FetchedTopic
-from ktui.adapters.requests.describe_producers import describe_producers
-from ktui.adapters.requests.log_dirs import describe_log_dirs
-from ktui.adapters.requests.topic_configs import describe_topic_configs
 from ktui.adapters.transactions.diagnosis import PartitionProducer, diagnose
 from ktui.adapters.transactions.verdict import TransactionStatus
 
@@ -219,7 +219,7 @@ class PartitionInspector:
                 self._not_kept = {
                     f"retention of {topic}": str(found)
                     for topic, found in told.items()
-                    if isinstance(found, Refused)
+                    if isinstance(found, RequestError)
                 }
         unknown |= self._not_kept
 
@@ -265,7 +265,7 @@ async def holder_of(
     `coordinators` are all brokers by ID. Without the IDs, a transaction can never be shown to be hanging.
     """
     told = (await describe_producers(leader, {topic: [partition]}))[topic, partition]
-    if isinstance(told, Refused):
+    if isinstance(told, RequestError):
         raise told
     open_ones = [(one.open_since_offset, one) for one in told if one.open_since_offset is not None]
     if not open_ones:
@@ -297,12 +297,12 @@ class Kept(NamedTuple):
     """What is above `retention.bytes` goes when it makes up a whole segment."""
 
 
-async def kept_by(link: Link, topics: Sequence[str]) -> dict[str, Kept | Refused]:
+async def kept_by(link: Link, topics: Sequence[str]) -> dict[str, Kept | RequestError]:
     """By topic. AdapterError."""
     told = await describe_topic_configs(link, topics, (_AGE, _SIZE, _SEGMENT, _POLICY))
     return {
         topic: values
-        if isinstance(values, Refused)
+        if isinstance(values, RequestError)
         else kept({k: one.value or "" for k, one in values.items()})
         for topic, values in told.items()
     }

@@ -11,7 +11,7 @@ from typing import Final
 from ktui.adapters.groups.causes.facts import HABIT, OffsetMove, Roster
 from ktui.adapters.groups.causes.offsets import BACK_S
 from ktui.adapters.groups.causes.restless import WINDOW_S
-from ktui.adapters.groups.model import MOVING_STATES, GroupSeen, Member
+from ktui.adapters.groups.model import MOVING_STATES, GroupDescription, Member
 
 KEPT_S: Final = BACK_S[0]
 """What a pace is told by. A large group makes thousands of commits in that time."""
@@ -83,12 +83,12 @@ class MemberHistory:
         """Since then everybody has what he has now; None: nobody was told yet."""
         return self.rosters[-1].at if self.rosters else None
 
-    def with_sessions(self, seen: GroupSeen) -> GroupSeen:
+    def with_sessions(self, seen: GroupDescription) -> GroupDescription:
         """Coordinators do not describe them."""
         members = (replace(one, session_s=self._sessions.get(one.id)) for one in seen.members)
         return replace(seen, members=tuple(members))
 
-    def take(self, at: float, seen: GroupSeen) -> None:
+    def take(self, at: float, seen: GroupDescription) -> None:
         """As the coordinator describes it at this moment."""
         self._add(Roster(at, names(seen.members)))
         if seen.state not in MOVING_STATES:

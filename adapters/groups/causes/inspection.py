@@ -10,13 +10,13 @@ from itertools import groupby
 from operator import itemgetter
 from typing import Final, TypeVar
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.cluster.partitions import Column, column, partition_at
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, NotSupported, Refused
+from ktui.adapters.common.errors import AdapterError, NotSupported, RequestError
 from ktui.adapters.common.steps import StepPace, Steps, in_steps
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.groups.causes.closer import PartitionInspector
 from ktui.adapters.groups.causes.facts import BrokerTrouble, GroupFacts, OffsetMove, PartFacts, Roster
 from ktui.adapters.groups.causes.history import MemberHistory, PartHistory, names
@@ -269,7 +269,7 @@ class Inspection:
             self._silent_since.pop((broker, parts is None), None)
             self._unknown.pop(f"offsets of broker {broker}", None)
             return answer
-        except (NotSupported, Refused) as error:
+        except (NotSupported, RequestError) as error:
             self._unknown[f"offsets of broker {broker}"] = str(error)
             return None
         except AdapterError as error:

@@ -5,11 +5,11 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from ktui.adapters.connections.link import Link
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.list_offsets import OffsetSpec, known_offsets
 from ktui.adapters.groups.causes.facts import OffsetMove
 from ktui.adapters.groups.ends import Parts
 from ktui.adapters.groups.model import PartKey
-from ktui.adapters.requests.list_offsets import At, known_offsets
 
 BACK_S: Final = (320, 160, 80, 40, 20, 10, 5)
 """The moments, in seconds before now."""
@@ -29,9 +29,9 @@ async def bounds(link: Link, parts: Parts) -> dict[PartKey, Bounds]:
 
     The end is asked for before the last stable offset: what is written between them would look like a transaction.
     """
-    starts = await known_offsets(link, parts, At.EARLIEST)
-    ends = await known_offsets(link, parts, At.LATEST)
-    stable = await known_offsets(link, parts, At.LATEST, reads_committed=True)
+    starts = await known_offsets(link, parts, OffsetSpec.EARLIEST)
+    ends = await known_offsets(link, parts, OffsetSpec.LATEST)
+    stable = await known_offsets(link, parts, OffsetSpec.LATEST, reads_committed=True)
     return {
         key: Bounds(starts[key], end, min(end, stable[key]))
         for key, end in ends.items()

@@ -7,15 +7,15 @@ from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import Final, NamedTuple
 
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.connections.link import Link
+from ktui.adapters.client.batches.compiled_reader import Raw, chunks_of
+from ktui.adapters.client.batches.walk import walk
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, needs_read
+from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchOptions, PartitionFetch
+from ktui.adapters.client.requests.list_offsets import list_offsets
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.groups.causes.facts import BusyKey, Unread
-from ktui.adapters.records.batches.compiled_reader import Raw, chunks_of
-from ktui.adapters.records.batches.fetch import FetchedTopic, fetch, needs_read
-from ktui.adapters.records.batches.fetch_wire import FetchedPartition, PartitionFetch, Terms
-from ktui.adapters.records.batches.walk import walk
 from ktui.adapters.records.reading.scan import Aborted
-from ktui.adapters.requests.list_offsets import list_offsets
 
 _BYTES: Final = 1 << 15
 _MOST_FETCHES: Final = 5
@@ -36,7 +36,7 @@ async def next_record(
 ) -> Next:
     """From this offset on. AdapterError; the partition alone is asked for, so that its answer is never empty."""
     for _ in range(_MOST_FETCHES):
-        terms = Terms(0, _BYTES, reads_committed)
+        terms = FetchOptions(0, _BYTES, reads_committed)
         answer = await fetch(link, topic, [PartitionFetch(partition, offset, _BYTES)], terms)
         (part,) = answer.parts
         if part.error:
@@ -57,7 +57,7 @@ async def next_since(link: Link, topic: FetchedTopic, partition: int, since: flo
     """The first one as young as that. AdapterError."""
     told = await list_offsets(link, {topic.name: [partition]}, round(since * 1000))
     offset = told[topic.name][partition]
-    if isinstance(offset, Refused):
+    if isinstance(offset, RequestError):
         raise offset
     return (
         Next(None) if offset < 0 else await next_record(link, topic, partition, offset, reads_committed=True)

@@ -101,14 +101,14 @@ class CommitColumns:
 
 
 def part_of(key: bytes) -> PartKey:
-    """What a commit is about; BadAnswer."""
+    """What a commit is about; ProtocolError."""
     told = read_key(CONSUMER_OFFSETS, key)
     assert told is not None
     return told.fields["topic"], told.fields["partition"]
 
 
 def read_commit(key: bytes, value: bytes) -> tuple[int, int]:
-    """Offset and time of a value; BadAnswer."""
+    """Offset and time of a value; ProtocolError."""
     version = int.from_bytes(value[:2], "big")
     if version <= _LAST_PLAIN:
         head = _WITH_EPOCH if version >= _FIRST_WITH_EPOCH else _PLAIN

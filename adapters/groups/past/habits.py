@@ -9,8 +9,8 @@ from itertools import pairwise
 from math import inf
 from typing import Final, NamedTuple
 
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.groups.judgement import LEFT_S, has_stopped_unseen, is_far_behind, is_quiet, lacks_habit
 from ktui.adapters.groups.lag import DENIED_AGAIN_S
 from ktui.adapters.groups.model import GroupDetail, LastActive, PartKey

@@ -11,9 +11,9 @@ from itertools import pairwise
 from statistics import median
 from typing import Final, NamedTuple
 
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.groups.ends import by_leader
 from ktui.adapters.groups.lag import LATE_S
 from ktui.adapters.groups.model import CLOCK_SKEW_S, PartitionOffset, PartKey

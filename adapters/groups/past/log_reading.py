@@ -7,21 +7,21 @@ import time
 from collections.abc import Mapping
 from typing import Final, NamedTuple
 
-from ktui.adapters.common.errors import AdapterError, NoAnswer, NotPermitted, Refused
+from ktui.adapters.client.batches.walk import RecordBatch, walk
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, needs_read
+from ktui.adapters.client.requests.fetch_wire import FetchOptions, PartitionFetch
+from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, RequestError
 from ktui.adapters.common.steps import in_steps
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.groups.past.folding import fold
 from ktui.adapters.groups.past.log_scan import LogScan
 from ktui.adapters.groups.past.model import GroupPast
 from ktui.adapters.groups.past.partition_of import partition_of
-from ktui.adapters.protocol.error_code_list import Code
-from ktui.adapters.records.batches.fetch import FetchedTopic, fetch, needs_read
-from ktui.adapters.records.batches.fetch_wire import PartitionFetch, Terms
-from ktui.adapters.records.batches.walk import RecordBatch, walk
 from ktui.adapters.records.decoding.internal_records import CONSUMER_OFFSETS
 from ktui.adapters.records.reading.lookup import Lookup
-from ktui.adapters.requests.list_offsets import At
 
 _PIECE: Final = 1 << 20
 """Bytes that are asked for at once."""
@@ -59,7 +59,7 @@ async def read_past(
         await reading.run()
         return await reading.told(topics or {})
     except AdapterError as error:
-        is_denied = isinstance(error, NotPermitted)
+        is_denied = isinstance(error, AuthorizationError)
         return GroupPast(group, read_at=_now_ms(), reason=str(error), is_denied=is_denied)
 
 
@@ -75,17 +75,18 @@ async def _find(pool: BrokerPool, group: str) -> _Place:
     lookup = Lookup(pool, CONSUMER_OFFSETS, timeout_s=_ANSWER_S)
     topic = await lookup.find()
     if topic is None or not topic.partitions:
-        raise Refused(
-            Code.UNKNOWN_TOPIC_OR_PARTITION,
+        raise RequestError(
+            ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
             "UNKNOWN_TOPIC_OR_PARTITION",
             f"there is no topic {CONSUMER_OFFSETS}, or this principal may not Describe it",
         )
     index = partition_of(group, len(topic.partitions))
     leader = next(part.leader for part in topic.partitions if part.index == index)
     if leader < 0:
-        raise NoAnswer(f"partition {index} of {CONSUMER_OFFSETS} has no leader now")
+        raise NoResponseError(f"partition {index} of {CONSUMER_OFFSETS} has no leader now")
     start, end = await asyncio.gather(
-        lookup.offsets({index: leader}, At.EARLIEST), lookup.offsets({index: leader}, At.LATEST)
+        lookup.offsets({index: leader}, OffsetSpec.EARLIEST),
+        lookup.offsets({index: leader}, OffsetSpec.LATEST),
     )
     return _Place(
         FetchedTopic(CONSUMER_OFFSETS, topic.id), index, leader, _offset(start[index]), _offset(end[index])
@@ -159,7 +160,7 @@ class _Reading:
     async def _fetch(self, first: int, most_bytes: int) -> tuple[bytes, list[RecordBatch]]:
         place, most = self._place, min(most_bytes, _PIECE)
         ask = PartitionFetch(place.partition, first, most)
-        answer = await fetch(self._link, place.topic, [ask], Terms(0, most, reads_committed=False))
+        answer = await fetch(self._link, place.topic, [ask], FetchOptions(0, most, reads_committed=False))
         self._bytes += len(answer.data)
         for part in answer.parts:
             if part.error:

@@ -6,12 +6,12 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.client.batches.compiled_reader import Raw, body_of, chunks_of
+from ktui.adapters.client.batches.walk import LEGACY, RecordBatch
 from ktui.adapters.common.steps import StepPace, Steps
 from ktui.adapters.groups.model import PartKey
 from ktui.adapters.groups.past.commits import CommitColumns, Commits, part_of, read_commit
 from ktui.adapters.groups.past.folding import OwnRecord
-from ktui.adapters.records.batches.compiled_reader import Raw, body_of, chunks_of
-from ktui.adapters.records.batches.walk import LEGACY, RecordBatch
 
 _COMMIT: Final = 1
 """The type in the key of a control record: the transaction was committed."""

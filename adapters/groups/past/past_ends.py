@@ -6,13 +6,13 @@ import asyncio
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from typing import Final
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.list_offsets import OffsetSpec, known_offsets
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.groups.ends import Parts, by_leader
 from ktui.adapters.groups.model import PartKey
-from ktui.adapters.requests.list_offsets import At, known_offsets
 
 _ANSWER_S: Final = 5.0
 _NONE: Final = -1
@@ -64,8 +64,8 @@ class PastEnds:
     async def _ask(self, leader: int, parts: Parts, moments: Sequence[int]) -> None:
         try:
             if not any((topic, indexes[0]) in self._last for topic, indexes in parts.items()):
-                self._first |= await self._offsets(leader, parts, At.EARLIEST)
-                self._last |= await self._offsets(leader, parts, At.LATEST)
+                self._first |= await self._offsets(leader, parts, OffsetSpec.EARLIEST)
+                self._last |= await self._offsets(leader, parts, OffsetSpec.LATEST)
             for at_ms in moments:
                 self.asked += sum(map(len, parts.values()))
                 for key, offset in (await self._offsets(leader, parts, at_ms)).items():
@@ -82,7 +82,7 @@ class PastEnds:
         if end > first or not first:
             self._found[at_ms][key] = end
 
-    async def _offsets(self, leader: int, parts: Parts, at: At | int) -> dict[PartKey, int]:
+    async def _offsets(self, leader: int, parts: Parts, at: OffsetSpec | int) -> dict[PartKey, int]:
         link = self._pool.link(leader, Lane.TAIL, timeout_s=_ANSWER_S)
         return await known_offsets(link, parts, at)
 

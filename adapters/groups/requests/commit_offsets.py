@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui.adapters.connections.kio_requests import Api, exchange
-from ktui.adapters.connections.link import Link
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.groups.model import PartKey
-from ktui.adapters.requests.change_result import ChangeResult
 
 _LOWEST: Final = 5
 """Before it a retention had to be given with each commit."""
@@ -32,7 +32,7 @@ async def commit_offsets(
         "member_id": _NO_MEMBER,
         "topics": [{"name": topic, "partitions": rows} for topic, rows in by_topic.items()],
     }
-    answer = await exchange(link, Api.OFFSET_COMMIT, request, lowest=_LOWEST, highest=_LAST_BY_NAME)
+    answer = await exchange(link, ApiKey.OFFSET_COMMIT, request, lowest=_LOWEST, highest=_LAST_BY_NAME)
     return {
         (str(topic.name), part.partition_index): ChangeResult.by(part)
         for topic in answer.topics

@@ -6,10 +6,10 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Final
 from urllib.parse import urlsplit
 
-from ktui.adapters.common.errors import BadAnswer
-from ktui.adapters.connections.kio_requests import Api, exchange
-from ktui.adapters.connections.link import Link
-from ktui.adapters.protocol.primitive_types import WireReader, decoding
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
+from ktui.adapters.common.errors import ProtocolError
 
 PROTOCOL: Final = "connect"
 _SETTLED: Final = frozenset({"Stable", "Empty"})
@@ -19,7 +19,7 @@ _SETTLED: Final = frozenset({"Stable", "Empty"})
 async def connect_workers(link: Link, names: Sequence[str]) -> Mapping[str, frozenset[str] | None]:
     """The members of each group as HOST:PORT, which is how connectors name their workers; None: not told now."""
     asked = {"groups": list(names), "include_authorized_operations": False}
-    answer = await exchange(link, Api.DESCRIBE_GROUPS, asked)
+    answer = await exchange(link, ApiKey.DESCRIBE_GROUPS, asked)
     return {str(group.group_id): _workers(group) for group in answer.groups}
 
 
@@ -28,7 +28,7 @@ def _workers(group: Any) -> frozenset[str] | None:
         return None
     try:
         return frozenset(_worker(bytes(member.member_metadata)) for member in group.members)
-    except (BadAnswer, ValueError):
+    except (ProtocolError, ValueError):
         return None
 
 

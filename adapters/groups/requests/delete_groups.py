@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from ktui.adapters.connections.kio_requests import Api, exchange
-from ktui.adapters.connections.link import Link
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.groups.model import PartKey
-from ktui.adapters.requests.change_result import ChangeResult
 
 
 async def delete_group(link: Link, group: str) -> ChangeResult:
     """Asked of its coordinator."""
-    answer = await exchange(link, Api.DELETE_GROUPS, {"groups_names": [group]})
+    answer = await exchange(link, ApiKey.DELETE_GROUPS, {"groups_names": [group]})
     return ChangeResult.by(answer.results[0])
 
 
@@ -25,7 +25,7 @@ async def delete_offsets(link: Link, group: str, parts: Collection[PartKey]) -> 
         "group_id": group,
         "topics": [{"name": topic, "partitions": rows} for topic, rows in by_topic.items()],
     }
-    answer = await exchange(link, Api.OFFSET_DELETE, request)
+    answer = await exchange(link, ApiKey.OFFSET_DELETE, request)
     if answer.error_code:
         return dict.fromkeys(parts, ChangeResult.by(answer))
     return {

@@ -6,22 +6,22 @@ import struct
 from collections.abc import Mapping, Sequence
 from typing import Any, Final
 
-from ktui.adapters.common.errors import BadAnswer, Refused
-from ktui.adapters.connections.kio_requests import Api, exchange
-from ktui.adapters.connections.link import Link
-from ktui.adapters.groups.model import GroupSeen, GroupType, Member
-from ktui.adapters.protocol.authorized_operations import NOT_TOLD, AclOperation, operations_of
-from ktui.adapters.protocol.error_codes import Code, refusal
-from ktui.adapters.protocol.primitive_types import WireReader, decoding
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.authorized_operations import NOT_TOLD, AclOperation, operations_of
+from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
+from ktui.adapters.common.errors import ProtocolError, RequestError
+from ktui.adapters.groups.model import GroupDescription, GroupType, Member
 
-Described = dict[str, GroupSeen | Refused]
+Described = dict[str, GroupDescription | RequestError]
 
 _CONSUMER: Final = "consumer"
 _APIS: Final = {
-    GroupType.CLASSIC: (Api.DESCRIBE_GROUPS, "groups"),
-    GroupType.CONSUMER: (Api.CONSUMER_GROUP_DESCRIBE, "group_ids"),
-    GroupType.SHARE: (Api.SHARE_GROUP_DESCRIBE, "group_ids"),
-    GroupType.STREAMS: (Api.STREAMS_GROUP_DESCRIBE, "group_ids"),
+    GroupType.CLASSIC: (ApiKey.DESCRIBE_GROUPS, "groups"),
+    GroupType.CONSUMER: (ApiKey.CONSUMER_GROUP_DESCRIBE, "group_ids"),
+    GroupType.SHARE: (ApiKey.SHARE_GROUP_DESCRIBE, "group_ids"),
+    GroupType.STREAMS: (ApiKey.STREAMS_GROUP_DESCRIBE, "group_ids"),
 }
 """The request that describes groups of a type, and its field for their names."""
 
@@ -48,16 +48,16 @@ async def _ask(link: Link, kind: GroupType, names: Sequence[str], *, with_operat
     return await exchange(link, api, {key: list(names), "include_authorized_operations": with_operations})
 
 
-def _refused(group: Any) -> Refused | None:
+def _refused(group: Any) -> RequestError | None:
     if not group.error_code:
         return None
     message = getattr(group, "error_message", None)
-    is_for_topics = group.error_code == Code.TOPIC_AUTHORIZATION_FAILED
+    is_for_topics = group.error_code == ErrorCode.TOPIC_AUTHORIZATION_FAILED
     of = f"the topics of group {group.group_id}" if is_for_topics else f"group {group.group_id}"
     return refusal(group.error_code, message, needs=f"Describe on {of}")
 
 
-def _classic(group: Any) -> GroupSeen | Refused:
+def _classic(group: Any) -> GroupDescription | RequestError:
     refused = _refused(group)
     if refused is not None:
         return refused
@@ -72,7 +72,7 @@ def _classic(group: Any) -> GroupSeen | Refused:
         )
         for member in group.members
     )
-    return GroupSeen(str(group.group_id), group.group_state, members, group.protocol_data)
+    return GroupDescription(str(group.group_id), group.group_state, members, group.protocol_data)
 
 
 def read_assignment(data: bytes) -> Mapping[str, tuple[int, ...]] | None:
@@ -91,17 +91,17 @@ def read_assignment(data: bytes) -> Mapping[str, tuple[int, ...]] | None:
                 topic = wire.string()
                 count = wire.array_length(item_bytes=4)
                 assigned[topic] = struct.unpack(f">{count}i", wire.take(4 * count))
-    except BadAnswer:
+    except ProtocolError:
         return None
     return assigned
 
 
-def _described(group: Any, read: Any) -> GroupSeen | Refused:
+def _described(group: Any, read: Any) -> GroupDescription | RequestError:
     refused = _refused(group)
     if refused is not None:
         return refused
     members = tuple(read(member) for member in group.members)
-    return GroupSeen(
+    return GroupDescription(
         str(group.group_id), group.group_state, members, getattr(group, "assignor_name", "") or ""
     )
 
@@ -119,7 +119,7 @@ def _member(member: Any) -> Member:
     )
 
 
-def _streams(group: Any) -> GroupSeen | Refused:
+def _streams(group: Any) -> GroupDescription | RequestError:
     """Members hold tasks; a task reads its partition of every topic that its part of the topology reads from."""
     topology = group.topology
     sources = {

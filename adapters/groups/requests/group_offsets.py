@@ -13,13 +13,13 @@ import struct
 from collections.abc import Collection, Mapping, Sequence
 from typing import Any, Final
 
-from ktui.adapters.common.errors import Refused
+from ktui.adapters.client.connections.codec import ApiKey, agreed_version, codec_of, exchange, supports
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.steps import StepPace, Steps, in_steps
-from ktui.adapters.connections.kio_requests import Api, agreed_version, codec_of, exchange, supports
-from ktui.adapters.connections.link import Link
 from ktui.adapters.groups.model import Committed, GroupType, PartKey
-from ktui.adapters.protocol.error_codes import Code, refusal
-from ktui.adapters.protocol.primitive_types import WireReader, decoding
 
 CommittedOffsets = dict[PartKey, Committed]
 """Partitions without one are absent."""
@@ -41,14 +41,14 @@ _Topics = list[Mapping[str, object]]
 
 async def fetch_offsets(
     link: Link, groups: Sequence[str], parts: Mapping[str, Sequence[int]] | None = None
-) -> dict[str, CommittedOffsets | Refused]:
+) -> dict[str, CommittedOffsets | RequestError]:
     """Committed offsets by group, of these partitions or of all. One request from Kafka 3.0 on, before one a group."""
     topics: _Topics | None = None
     if parts is not None:
         topics = [{"name": name, "partition_indexes": list(indexes)} for name, indexes in parts.items()]
-    if await supports(link, Api.OFFSET_FETCH, _FIRST_BATCHED):
+    if await supports(link, ApiKey.OFFSET_FETCH, _FIRST_BATCHED):
         return await _ask(link, groups, topics)
-    found: dict[str, CommittedOffsets | Refused] = {}
+    found: dict[str, CommittedOffsets | RequestError] = {}
     for group in groups:
         found |= await _ask(link, [group], topics)
     return found
@@ -56,8 +56,8 @@ async def fetch_offsets(
 
 async def _ask(
     link: Link, groups: Sequence[str], topics: _Topics | None
-) -> dict[str, CommittedOffsets | Refused]:
-    api = Api.OFFSET_FETCH
+) -> dict[str, CommittedOffsets | RequestError]:
+    api = ApiKey.OFFSET_FETCH
     version = await agreed_version(link, api, lowest=_FIRST_WITH_ALL, highest=_LAST_BY_NAME)
     codec = codec_of(api, version)
     body = codec.encode(_request(groups, topics))
@@ -71,10 +71,12 @@ def _request(groups: Sequence[str], topics: _Topics | None) -> Mapping[str, obje
     return {"groups": several, "group_id": groups[0], "topics": topics}
 
 
-def decode_offsets(data: bytes, version: int, group: str) -> Steps[dict[str, CommittedOffsets | Refused]]:
+def decode_offsets(
+    data: bytes, version: int, group: str
+) -> Steps[dict[str, CommittedOffsets | RequestError]]:
     """Decode an answer of versions 2 to 9. `group`: whom it is about, where it does not say so."""
-    found: dict[str, CommittedOffsets | Refused] = {}
-    with decoding(Api.OFFSET_FETCH.title):
+    found: dict[str, CommittedOffsets | RequestError] = {}
+    with decoding(ApiKey.OFFSET_FETCH.title):
         wire = WireReader(data, is_flexible=version >= _FIRST_FLEXIBLE)
         if version >= _FIRST_WITH_THROTTLE:
             wire.int32()
@@ -90,7 +92,7 @@ def decode_offsets(data: bytes, version: int, group: str) -> Steps[dict[str, Com
     return found
 
 
-def _read_group(wire: WireReader, version: int, group: str) -> Steps[CommittedOffsets | Refused]:
+def _read_group(wire: WireReader, version: int, group: str) -> Steps[CommittedOffsets | RequestError]:
     offsets: CommittedOffsets = {}
     head, pace = _WITH_EPOCH if version >= _FIRST_WITH_EPOCH else _PLAIN, StepPace()
     for _ in range(wire.array_length(item_bytes=2)):
@@ -116,25 +118,27 @@ async def hidden_topics(link: Link, kind: GroupType, group: str, topics: Collect
     if kind is GroupType.SHARE:
         named = [{"topic_name": topic, "partitions": [0]} for topic in topics]
         request: Mapping[str, object] = {"groups": [{"group_id": group, "topics": named}]}
-        answer = await exchange(link, Api.DESCRIBE_SHARE_GROUP_OFFSETS, request)
+        answer = await exchange(link, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, request)
     else:
         request = _request([group], [{"name": topic, "partition_indexes": [0]} for topic in topics])
         answer = await exchange(
-            link, Api.OFFSET_FETCH, request, lowest=_FIRST_WITH_ALL, highest=_LAST_BY_NAME
+            link, ApiKey.OFFSET_FETCH, request, lowest=_FIRST_WITH_ALL, highest=_LAST_BY_NAME
         )
     return frozenset(
         str(topic.topic_name if kind is GroupType.SHARE else topic.name)
         for one in getattr(answer, "groups", (answer,))
         for topic in one.topics
-        if any(part.error_code == Code.TOPIC_AUTHORIZATION_FAILED for part in topic.partitions)
+        if any(part.error_code == ErrorCode.TOPIC_AUTHORIZATION_FAILED for part in topic.partitions)
     )
 
 
-async def fetch_share_offsets(link: Link, groups: Sequence[str]) -> dict[str, CommittedOffsets | Refused]:
+async def fetch_share_offsets(
+    link: Link, groups: Sequence[str]
+) -> dict[str, CommittedOffsets | RequestError]:
     """Start offsets of share groups: everything before them has been acknowledged. With their lag from Kafka 4.2 on."""
     request = {"groups": [{"group_id": group, "topics": None} for group in groups]}
-    answer = await exchange(link, Api.DESCRIBE_SHARE_GROUP_OFFSETS, request)
-    found: dict[str, CommittedOffsets | Refused] = {}
+    answer = await exchange(link, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, request)
+    found: dict[str, CommittedOffsets | RequestError] = {}
     for group in answer.groups:
         if group.error_code:
             needs = f"Describe on group {group.group_id}"

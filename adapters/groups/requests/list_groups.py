@@ -7,12 +7,12 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
+from ktui.adapters.client.connections.codec import ApiKey, agreed_version, codec_of
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
 from ktui.adapters.common.steps import StepPace, Steps, in_steps
-from ktui.adapters.connections.kio_requests import Api, agreed_version, codec_of
-from ktui.adapters.connections.link import Link
 from ktui.adapters.groups.model import GroupListed, GroupType
-from ktui.adapters.protocol.error_codes import check
-from ktui.adapters.protocol.primitive_types import WireReader, decoding
 
 _HIGHEST: Final = 5
 _FIRST_WITH_THROTTLE: Final = 1
@@ -32,8 +32,8 @@ class _Rest(NamedTuple):
 
 
 async def list_groups(link: Link, broker: int) -> tuple[GroupListed, ...]:
-    """Those that the principal may Describe. Refused while the broker is still loading them."""
-    api = Api.LIST_GROUPS
+    """Those that the principal may Describe. RequestError while the broker is still loading them."""
+    api = ApiKey.LIST_GROUPS
     version = await agreed_version(link, api, highest=_HIGHEST)
     codec = codec_of(api, version)
     body = codec.encode({"states_filter": [], "types_filter": []})
@@ -44,7 +44,7 @@ async def list_groups(link: Link, broker: int) -> tuple[GroupListed, ...]:
 def decode_groups(data: bytes, version: int, broker: int) -> Steps[tuple[GroupListed, ...]]:
     """Decode an answer of versions 0 to 5."""
     found: list[GroupListed] = []
-    with decoding(Api.LIST_GROUPS.title):
+    with decoding(ApiKey.LIST_GROUPS.title):
         pace = StepPace()
         wire = WireReader(data, is_flexible=version >= _FIRST_FLEXIBLE)
         if version >= _FIRST_WITH_THROTTLE:

@@ -10,6 +10,7 @@ import struct
 from collections.abc import Iterable
 from typing import Final
 
+from ktui.adapters.client.protocol.primitive_types import WireReader, uvarint
 from ktui.adapters.common.steps import StepPace, Steps
 from ktui.adapters.metadata_log.decoding.batches import LogBatch
 from ktui.adapters.metadata_log.decoding.bodies import BODIES
@@ -31,7 +32,6 @@ from ktui.adapters.metadata_log.decoding.records import (
     UnreadableRecord,
 )
 from ktui.adapters.metadata_log.decoding.runs import Runs
-from ktui.adapters.protocol.primitive_types import WireReader, uvarint
 
 _FRAME_VERSION: Final = 1
 _BETWEEN_LOOKS: Final = 64

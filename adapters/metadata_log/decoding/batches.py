@@ -13,8 +13,8 @@ from typing import Final
 
 from crc32c import crc32c
 
+from ktui.adapters.client.protocol.compression import decompress
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.protocol.compression import decompress
 from ktui.frozen import frozen
 
 _HEADER: Final = struct.Struct(">qiibIhiqqqhii")

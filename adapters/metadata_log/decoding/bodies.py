@@ -6,6 +6,7 @@ import struct
 from collections.abc import Callable, Mapping
 from typing import Final
 
+from ktui.adapters.client.protocol.primitive_types import WireReader, uvarint
 from ktui.adapters.cluster.events import SENSITIVE
 from ktui.adapters.cluster.redaction import shown_value
 from ktui.adapters.metadata_log.decoding.records import (
@@ -24,7 +25,6 @@ from ktui.adapters.metadata_log.decoding.records import (
     RegisteredListener,
     TopicRemoved,
 )
-from ktui.adapters.protocol.primitive_types import WireReader, uvarint
 
 _UUID: Final = 16
 _SCRAM: Final[Mapping[int, str]] = {1: "SCRAM-SHA-256", 2: "SCRAM-SHA-512"}

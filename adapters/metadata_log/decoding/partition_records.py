@@ -5,6 +5,7 @@ from __future__ import annotations
 import struct
 from typing import Final, TypeAlias
 
+from ktui.adapters.client.protocol.primitive_types import after_tags, uvarint
 from ktui.adapters.cluster.replica_sets import number_of
 from ktui.adapters.metadata_log.decoding.records import (
     LEADER_UNCHANGED,
@@ -12,7 +13,6 @@ from ktui.adapters.metadata_log.decoding.records import (
     PartitionSet,
     TopicCreated,
 )
-from ktui.adapters.protocol.primitive_types import after_tags, uvarint
 
 _HEAD: Final = struct.Struct(">i16s")
 _LEADER: Final = struct.Struct(">iii")

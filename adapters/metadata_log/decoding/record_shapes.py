@@ -10,10 +10,10 @@ from itertools import pairwise
 from operator import itemgetter
 from typing import Final, NamedTuple, TypeAlias
 
+from ktui.adapters.client.requests.metadata.tables import big_endian_column
 from ktui.adapters.cluster.replica_sets import NOT_TOLD, numbers_in
 from ktui.adapters.metadata_log.decoding.partition_records import set_number
 from ktui.adapters.metadata_log.decoding.records import RecordType, TopicCreated
-from ktui.adapters.requests.metadata.tables import big_endian_column
 
 _INT: Final = 4
 _UUID: Final = 16

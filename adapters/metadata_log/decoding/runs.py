@@ -12,10 +12,10 @@ from itertools import accumulate
 from operator import add, itemgetter
 from typing import Final, TypeAlias
 
+from ktui.adapters.client.requests.metadata.tables import ascending
 from ktui.adapters.metadata_log.decoding.partition_records import MOST_PARTITIONS
 from ktui.adapters.metadata_log.decoding.record_shapes import RecordParts, RecordShape, RowForm, shape_of
 from ktui.adapters.metadata_log.decoding.records import PartitionRun
-from ktui.adapters.requests.metadata.tables import ascending
 
 _INT: Final = 4
 _UUID: Final = 16

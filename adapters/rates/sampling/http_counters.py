@@ -12,7 +12,7 @@ from typing import Final
 from urllib.parse import urlsplit
 
 from ktui.adapters.common.daemon_thread import start
-from ktui.adapters.common.errors import AdapterError, BadAnswer, BadSettings, NoAnswer
+from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, ProtocolError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
 from ktui.adapters.rates.exact import Counters
@@ -26,17 +26,17 @@ MOST_BYTES: Final = 30_000_000
 
 
 def check_url(url: str) -> None:
-    """BadSettings for an address that cannot be asked."""
+    """ConfigError for an address that cannot be asked."""
     parts = urlsplit(url)
     if parts.scheme not in ("http", "https") or not parts.hostname:
-        raise BadSettings(f"metrics address {url}: needed is http://HOST:PORT/… or https://HOST:PORT/…")
+        raise ConfigError(f"metrics address {url}: needed is http://HOST:PORT/… or https://HOST:PORT/…")
 
 
 class CountersAt:
     """One address. A question that is not answered in time goes on in its thread, and no second one is begun."""
 
     def __init__(self, url: str, via: Route | None = None) -> None:
-        """BadSettings. An address with /jolokia in it is asked as Jolokia, others for text. A login may stand in it."""
+        """ConfigError. An address with /jolokia in it is asked as Jolokia, others for text. A login may stand in it."""
         check_url(url)
         self._address = parse_web_address(url, "metrics address: needed is http://HOST:PORT/…")
         parts = urlsplit(url)
@@ -47,17 +47,17 @@ class CountersAt:
         """`time.monotonic()` of the last counters, however late the program gets round to them."""
 
     async def fetch(self, *, timeout_s: float = TIMEOUT_S) -> Counters:
-        """NoAnswer, BadAnswer."""
+        """NoResponseError, ProtocolError."""
         if self._open is None:
             self._open = start(self._read, f"metrics of {self._url}")
         await asyncio.wait([self._open], timeout=timeout_s)
         if not self._open.done():
-            raise NoAnswer(f"{self._url}: no answer within {timeout_s:g} s")
+            raise NoResponseError(f"{self._url}: no answer within {timeout_s:g} s")
         outcome, self._open = self._open.result(), None
         if isinstance(outcome, AdapterError):
             raise outcome
         if isinstance(outcome, Exception):
-            raise NoAnswer(f"{self._url}: {_reason(outcome)}") from outcome
+            raise NoResponseError(f"{self._url}: {_reason(outcome)}") from outcome
         return outcome
 
     def _read(self) -> Counters:
@@ -85,19 +85,19 @@ def _read(url: str, via: Route | None, login: Secret | None) -> Counters:
             data = answer.read(MOST_BYTES + 1)
     except urllib.error.HTTPError as error:
         with error:
-            told = partial(NoAnswer, f"{url}: HTTP {error.code} {error.reason}")
+            told = partial(NoResponseError, f"{url}: HTTP {error.code} {error.reason}")
         if login is not None and error.code == http.client.UNAUTHORIZED:
             raise NotLetIn(told) from None
         raise told() from None
     if len(data) > MOST_BYTES:
-        raise BadAnswer(f"{url}: the answer is larger than {MOST_BYTES // 1_000_000} MB")
+        raise ProtocolError(f"{url}: the answer is larger than {MOST_BYTES // 1_000_000} MB")
     text = data.decode(errors="replace")
     try:
         counters = parse_jolokia(text) if is_jolokia else parse_prometheus(text.splitlines())
     except ValueError as error:
-        raise BadAnswer(f"{url}: {error}") from error
+        raise ProtocolError(f"{url}: {error}") from error
     if counters == Counters():
-        raise BadAnswer(f"{url}: tells neither bytes in and out nor how idle the request handlers are")
+        raise ProtocolError(f"{url}: tells neither bytes in and out nor how idle the request handlers are")
     return counters
 
 

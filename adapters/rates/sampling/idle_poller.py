@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from typing import Final, NamedTuple
 
 from ktui import old_names_of
+from ktui.adapters.client.requests.offsets.table import EndOffsets, decode
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic, TopicMap
@@ -20,7 +21,6 @@ from ktui.adapters.rates.sampling.offsets_requests import requests_for
 from ktui.adapters.rates.sampling.poller import RatesPoller
 from ktui.adapters.rates.sleep import SleepWatch
 from ktui.adapters.rates.track import ENTRY_BYTES
-from ktui.adapters.requests.offsets.table import EndOffsets, decode
 
 FIRST_PERIOD_S: Final = 1.0
 PERIOD_S: Final = 2.0

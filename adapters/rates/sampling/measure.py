@@ -8,19 +8,19 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.response_times import timed
+from ktui.adapters.client.protocol.error_codes import refusal
+from ktui.adapters.client.requests.log_dirs import describe_log_dirs
+from ktui.adapters.client.requests.offsets.table import EndOffsets, decode
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.steps import in_steps
-from ktui.adapters.connections.answer_times import timed
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.protocol.error_codes import refusal
 from ktui.adapters.rates.keys import Method
 from ktui.adapters.rates.sampling.offsets_line import OffsetsAnswer, OffsetsLine, OffsetsLinks, Request
 from ktui.adapters.rates.sampling.offsets_requests import requests_for
-from ktui.adapters.requests.log_dirs import describe_log_dirs
-from ktui.adapters.requests.offsets.table import EndOffsets, decode
 from ktui.frozen import frozen
 
 _pause = asyncio.sleep

@@ -8,11 +8,18 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple, Protocol
 
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.response_times import timed
+from ktui.adapters.client.requests.offsets.wire import (
+    API_KEY,
+    LATEST,
+    OffsetsEntry,
+    encode,
+    form_of,
+    version_for,
+)
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.answer_times import timed
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.requests.offsets.wire import API_KEY, LATEST, OffsetsEntry, encode, form_of, version_for
 
 ANSWER_S: Final = 2.0
 REMEMBERED_S: Final = 15.0

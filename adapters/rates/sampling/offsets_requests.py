@@ -6,11 +6,11 @@ from collections import defaultdict
 from collections.abc import Iterable, Sequence
 from typing import Final, TypeVar
 
+from ktui.adapters.client.requests.offsets.wire import MOST_PARTITIONS
 from ktui.adapters.cluster.partitions import led_by
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.steps import StepPace, Steps
 from ktui.adapters.rates.sampling.offsets_line import Request
-from ktui.adapters.requests.offsets.wire import MOST_PARTITIONS
 
 T = TypeVar("T")
 _AT_ONCE: Final = 32

@@ -5,19 +5,19 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Final, NamedTuple
 
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.requests.offsets.table import EndOffsets, Rows
+from ktui.adapters.client.requests.offsets.template import RepeatedResponses
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.steps import StepPace, Steps, in_steps
-from ktui.adapters.protocol.error_code_list import Code
 from ktui.adapters.rates.sampling.busy_topics import by_leader
 from ktui.adapters.rates.sampling.offsets_line import OffsetsLine, Request
 from ktui.adapters.rates.sampling.offsets_requests import packed
 from ktui.adapters.rates.track import Track
-from ktui.adapters.requests.offsets.table import EndOffsets, Rows
-from ktui.adapters.requests.offsets.template import RepeatedAnswers
 
 STALE_LEADER: Final = frozenset({
-    Code.UNKNOWN_TOPIC_OR_PARTITION, Code.LEADER_NOT_AVAILABLE, Code.NOT_LEADER_OR_FOLLOWER,
-    Code.FENCED_LEADER_EPOCH, Code.UNKNOWN_LEADER_EPOCH,
+    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.LEADER_NOT_AVAILABLE, ErrorCode.NOT_LEADER_OR_FOLLOWER,
+    ErrorCode.FENCED_LEADER_EPOCH, ErrorCode.UNKNOWN_LEADER_EPOCH,
 })  # fmt: skip
 """Codes that say: somebody else leads this now."""
 
@@ -41,7 +41,7 @@ class Share:
         """Error codes of the last answer by topic."""
         self._parts = tuple(parts)
         self._tracks = {track.name: track for track, _ in parts}
-        self._answers: dict[int, RepeatedAnswers] = {}
+        self._answers: dict[int, RepeatedResponses] = {}
         self._rows: Rows | None = None
         self._bound: tuple[_Bound, ...] = ()
         self._failed: tuple[tuple[Track, list[int]], ...] = ()
@@ -57,7 +57,7 @@ class Share:
         """Ask, and hand every topic its offsets. AdapterError: the partitions have no sample then."""
         try:
             told = await line.ask(self.request)
-            answers = self._answers.setdefault(told.version, RepeatedAnswers(told.version))
+            answers = self._answers.setdefault(told.version, RepeatedResponses(told.version))
             answer = await in_steps(answers.decode(told.data))
         except AdapterError:
             self.fail()

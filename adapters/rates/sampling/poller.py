@@ -9,12 +9,12 @@ from itertools import chain
 from typing import Final
 
 from ktui import old_names_of
+from ktui.adapters.client.protocol.error_code_list import PERMISSION
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.steps import Steps, in_steps
 from ktui.adapters.polling.poller import Poller, PollState
-from ktui.adapters.protocol.error_code_list import PERMISSION
 from ktui.adapters.rates.meter import Meter
 from ktui.adapters.rates.sampling.busy_topics import BusyTopics
 from ktui.adapters.rates.sampling.offsets_line import OffsetsLines

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.recordings.documents import Broken, Step
 from ktui.adapters.recordings.folders.files import files_in
 from ktui.adapters.recordings.frames import FILE_HEADER_BYTES, FRAME_HEADER_BYTES, frame_header
@@ -19,7 +19,7 @@ _MOST_NAMED: Final = 5
 
 
 class FolderTape:
-    """As far as it was written when this is made. BadSettings, with a sentence, when nothing in it can be played."""
+    """As far as it was written when this is made. ConfigError, with a sentence, when nothing in it can be played."""
 
     def __init__(self, folder: Path) -> None:
         self._folder = folder
@@ -28,7 +28,7 @@ class FolderTape:
         try:
             named = files_in(folder)
         except OSError as error:
-            raise BadSettings(f"{folder}: {error.strerror or error}") from error
+            raise ConfigError(f"{folder}: {error.strerror or error}") from error
         begun = [(at, each.path) for each in named if (at := _beginning(each.path, each.at)) is not None]
         self._moments, self._paths = [at for at, _ in begun], [path for _, path in begun]
         self._last = self._newest()
@@ -41,7 +41,7 @@ class FolderTape:
                 return recording
             del self._paths[-1], self._moments[-1]
         why = next(iter(self._lost.values()), None)
-        raise BadSettings(why or f"{self._folder} has no recording")
+        raise ConfigError(why or f"{self._folder} has no recording")
 
     @property
     def name(self) -> str:
@@ -96,7 +96,7 @@ class FolderTape:
         path = self._paths[number]
         try:
             recording = self._open.pop(path, None) or Recording(path)
-        except BadSettings as error:
+        except ConfigError as error:
             self._lost[path] = str(error)
             return None
         self._open[path] = recording
@@ -130,14 +130,14 @@ def tape_of(folder: Path) -> FolderTape:
         within = [] if files_in(folder) else sorted(filter(_has_recordings, folder.iterdir()))
         is_empty = not within and not files_in(folder)
     except OSError as error:
-        raise BadSettings(f"{folder}: {error.strerror or error}") from error
+        raise ConfigError(f"{folder}: {error.strerror or error}") from error
     if is_empty:
         how = f"ktui replay --metadata-log {shlex.quote(str(folder))}"
-        raise BadSettings(f"{folder} is a folder: to play a metadata log, {how}; it has no recording")
+        raise ConfigError(f"{folder} is a folder: to play a metadata log, {how}; it has no recording")
     if len(within) > 1:
         names = ", ".join(path.name for path in within)
         how = f"ktui replay {shlex.quote(str(within[0]))}"
-        raise BadSettings(f"{folder} has recordings of several clusters ({names}): name one, as in {how}")
+        raise ConfigError(f"{folder} has recordings of several clusters ({names}): name one, as in {how}")
     return FolderTape(within[0] if within else folder)
 
 

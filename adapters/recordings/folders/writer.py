@@ -9,7 +9,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.recordings.folders.files import Named, files_in, is_own, name_for
 from ktui.adapters.recordings.folders.places import leave_note
 from ktui.adapters.recordings.recording import Recording
@@ -41,7 +41,7 @@ class RecordingFolder:
     """Any: when a cluster is made anew under the same name, recording goes on."""
 
     def __init__(self, path: Path, keeping: Keeping) -> None:
-        """It is made where there is none. BadSettings, with a sentence, when it cannot be written."""
+        """It is made where there is none. ConfigError, with a sentence, when it cannot be written."""
         self.path, self.keeping = path, keeping
         self.limit_bytes = keeping.bytes
         self._file: RecordingFile | None = None
@@ -53,11 +53,11 @@ class RecordingFolder:
             self._lock: int | None = _locked(path)
             files = files_in(path)
         except BlockingIOError:
-            raise BadSettings(f"{path} is being written by another recorder") from None
+            raise ConfigError(f"{path} is being written by another recorder") from None
         except FileExistsError:
-            raise BadSettings(f"{path} is not a folder") from None
+            raise ConfigError(f"{path} is not a folder") from None
         except OSError as error:
-            raise BadSettings(f"{path}: {error.strerror or error}") from error
+            raise ConfigError(f"{path}: {error.strerror or error}") from error
         self.earlier_ends_at = _end_of(files)
         self._name_at = files[-1].at if files else 0
         self._others_bytes = sum(_size(each.path) for each in files)
@@ -122,7 +122,7 @@ class RecordingFolder:
         path = self.path / name_for(name_at)
         try:
             file = RecordingFile(path, limit_bytes=self.limit_bytes, mode=_FILE_MODE)
-        except BadSettings as error:
+        except ConfigError as error:
             raise OSError(errno.EIO, str(error)) from error
         try:
             file.begin_chapter(at, payload, begins_anew=begins_anew)
@@ -197,6 +197,6 @@ def _size(path: Path) -> int:
 def _end_of(files: list[Named]) -> float | None:
     """When the newest readable file ends."""
     for each in reversed(files):
-        with suppress(BadSettings):
+        with suppress(ConfigError):
             return Recording(each.path).ends_at
     return None

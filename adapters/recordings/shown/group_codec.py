@@ -50,7 +50,7 @@ def _places(owners: list[Member | None], members: list[Member]) -> list[int | No
 
 
 def read_group(written: Plain) -> GroupDetail:
-    """BadAnswer, TypeError and the like for what is not a group."""
+    """ProtocolError, TypeError and the like for what is not a group."""
     detail = from_plain(written["group"], GroupDetail)
     if "parts" not in written:
         return detail

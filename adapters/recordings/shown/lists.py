@@ -11,7 +11,7 @@ import json
 from collections.abc import Callable, Iterable, Sequence
 from typing import Any, Generic, NamedTuple, TypeVar
 
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.common.garbage import WORTH_KEEPING, kept
 from ktui.adapters.recordings.payload import Blobs, blob_putter
 from ktui.adapters.recordings.plain import Plain
@@ -107,5 +107,5 @@ class ListReader(Generic[T]):
     def _decoded(self, blob: bytes) -> T | None:
         try:
             return self._read(json.loads(blob))
-        except (BadAnswer, TypeError, ValueError, LookupError, AttributeError, RecursionError):
+        except (ProtocolError, TypeError, ValueError, LookupError, AttributeError, RecursionError):
             return None

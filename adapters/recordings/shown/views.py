@@ -9,7 +9,7 @@ from operator import attrgetter
 from typing import Any, Final
 
 from ktui.adapters.cluster.model import Fault
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.connectors.model import Connector, ConnectorsView
 from ktui.adapters.groups.model import GroupListed
 from ktui.adapters.groups.view import GroupsView
@@ -116,7 +116,7 @@ class ShownState:
         self._made = ClusterPicture()
 
     def take(self, written: Any, blobs: Sequence[bytes]) -> None:
-        """What `ShownWriter` gave. BadAnswer for what cannot be read."""
+        """What `ShownWriter` gave. ProtocolError for what cannot be read."""
         heads = {GROUPS: _GroupsHead, CONNECTORS: _ConnectorsHead, PROBLEMS: _ProblemsHead}
         try:
             for view in written.keys() & heads.keys():
@@ -127,7 +127,7 @@ class ShownState:
                 for name in news.keys() & self._lists[view].keys():
                     self._lists[view][name].take(news[name], blobs)
         except (TypeError, ValueError, LookupError, AttributeError) as error:
-            raise BadAnswer(f"groups, connectors or problems cannot be read: {error}") from error
+            raise ProtocolError(f"groups, connectors or problems cannot be read: {error}") from error
 
     def _is_due(self, view: str) -> bool:
         is_due = view in self._due

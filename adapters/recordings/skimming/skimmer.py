@@ -16,7 +16,7 @@ from ktui.adapters.cluster.events import (
     TopicsReplaced,
     VersionsInferred,
 )
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.recordings.documents import Batch, ShownMoment, Step, read_batch
 from ktui.adapters.recordings.frames import FrameHeader
 from ktui.adapters.recordings.payload import split
@@ -48,7 +48,7 @@ class Skimmer:
         self._at = 0.0
 
     def frame(self, header: FrameHeader, payload: bytes) -> Iterator[Step]:
-        """Of many routine frames in a row only the last ones are read. BadAnswer for one that cannot be."""
+        """Of many routine frames in a row only the last ones are read. ProtocolError for one that cannot be."""
         self._routine.append((header.at, payload))
         if not header.is_routine:
             yield from self._waiting_steps()
@@ -77,7 +77,7 @@ class Skimmer:
                 else:
                     yield Batch(self._at, ())  # time passes: the timeline tells what it has held back
         except (TypeError, ValueError, LookupError, AttributeError) as error:
-            raise BadAnswer(f"the steps of a recording cannot be read: {error}") from error
+            raise ProtocolError(f"the steps of a recording cannot be read: {error}") from error
 
     def is_routine(self, steps: Sequence[Any]) -> bool:
         """For the recorder: whether skimming would find nothing in it."""

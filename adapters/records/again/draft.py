@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Iterator, Mapping
 from typing import Final, NamedTuple
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.exact_json import last_of_each
 from ktui.adapters.records.again.differences import changed_fields, old_and_new, short
 from ktui.adapters.records.again.parts import Form, Part
@@ -64,7 +64,7 @@ class Draft:
                 faults[name] = str(error)
         try:
             headers = tuple(self._headers(texts["headers"]))
-        except BadSettings as error:
+        except ConfigError as error:
             faults["headers"] = str(error)
         number = texts["partition"].strip()
         if number and not (number.isdecimal() and len(number) < 10):
@@ -99,7 +99,7 @@ class Draft:
         """One that was shown in hexadecimal stays bytes, also under a new name."""
         name, value = parse_header(line)
         if _LEFT_OUT in line:
-            raise BadSettings(
+            raise ConfigError(
                 f"Header {name}: it is too long to edit. Leave its line as it is, or delete it."
             )
         if value is None or not value.startswith(b"0x"):
@@ -110,7 +110,7 @@ class Draft:
         try:
             return name, bytes.fromhex(value[2:].decode())
         except ValueError:
-            raise BadSettings(f"Header {name}: write two hexadecimal digits for each byte.") from None
+            raise ConfigError(f"Header {name}: write two hexadecimal digits for each byte.") from None
 
     def _differences(self, topic: str, new: NewRecord, texts: Texts) -> Iterator[str]:
         old = self.original

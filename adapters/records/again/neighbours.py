@@ -8,7 +8,7 @@ from contextlib import suppress
 from operator import attrgetter
 from typing import Final, NamedTuple
 
-from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.records.filters.conditions import KeyIs
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.reading.record_buffer import Handover
@@ -44,7 +44,9 @@ async def whole(cluster: TailedCluster, record: Record) -> Record:
     looking = look_around(asyncio.get_running_loop(), cluster, run, record.place, (0, 0))
     found = await asyncio.wrap_future(looking)
     if not found or not _is_whole_of(record, found[0]):
-        raise NoAnswer("The record is not there any more, and only the beginning of its value was kept.")
+        raise NoResponseError(
+            "The record is not there any more, and only the beginning of its value was kept."
+        )
     return found[0]
 
 

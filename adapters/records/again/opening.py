@@ -6,7 +6,7 @@ from functools import partial
 
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.again.draft import Draft
 from ktui.adapters.records.again.parts import LARGEST, Part, by_schema, fixed, plain
 from ktui.adapters.records.decoding.decoder import Decoder
@@ -44,5 +44,5 @@ async def _part(record: Record, part: RecordPart, decoder: Decoder, registry: Re
         if isinstance(encoder, Exception):
             raise encoder
         return by_schema(data, reading, encoder, has_lines=has_lines)
-    except (Failed, BadSettings, ValueError) as error:
+    except (Failed, ConfigError, ValueError) as error:
         return fixed(data, str(error))

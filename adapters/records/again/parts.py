@@ -9,9 +9,9 @@ from typing import Final
 
 from ktui.adapters.common.decoded_text import Reading
 from ktui.adapters.common.exact_json import last_of_each, parse_json
+from ktui.adapters.common.schema_ids import PREFIX, schema_id
 from ktui.adapters.records.decoding.json_text import is_json, laid_out, on_one_line
 from ktui.adapters.records.encoding.part_encoder import PartEncoder
-from ktui.adapters.records.schema_ids import PREFIX, schema_id
 from ktui.frozen import frozen
 
 LARGEST: Final = 64 << 10

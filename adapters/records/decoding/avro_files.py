@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text, without_comments
 from ktui.adapters.records.decoding.avro import FAILURES, UnknownType, parsed_schema
 from ktui.adapters.records.decoding.registry_client import Reference, Schema
@@ -18,7 +18,7 @@ _MOST_FILES: Final = 1_000
 
 
 def with_references(text: str, path: Path, within: tuple[Path, ...] = ()) -> Schema:
-    """The schema in `path`. BadSettings where it is none, and for a type that no file beside it has.
+    """The schema in `path`. ConfigError where it is none, and for a type that no file beside it has.
 
     `within`: the files that refer to it.
     """
@@ -30,11 +30,11 @@ def with_references(text: str, path: Path, within: tuple[Path, ...] = ()) -> Sch
         except UnknownType as error:
             name = error.name
             if not isinstance(name, str) or name in references:
-                raise BadSettings(f"{path}: {name} is not a type of Avro") from None
+                raise ConfigError(f"{path}: {name} is not a type of Avro") from None
             where = _line(text, name)
             references[name] = Reference(name, _defining(name, path, where, (*within, path)))
         except FAILURES as error:
-            raise BadSettings(f"{path}: not a schema of Avro: {str(error) or type(error).__name__}") from None
+            raise ConfigError(f"{path}: not a schema of Avro: {str(error) or type(error).__name__}") from None
         else:
             return schema
 
@@ -43,13 +43,13 @@ def _defining(name: str, path: Path, where: str, within: tuple[Path, ...]) -> Sc
     """The schema of the file beside `path` that defines this type."""
     found = {text: other for other, text in _others(path, name) if _defines(text, name)}
     if not found:
-        raise BadSettings(f"{path}{where}: the type {name} is in no .avsc file beside it")
+        raise ConfigError(f"{path}{where}: the type {name} is in no .avsc file beside it")
     if len(found) > 1:
         several = " and ".join(sorted(other.name for other in found.values()))
-        raise BadSettings(f"{path}{where}: the type {name} is in {several}, and differs")
+        raise ConfigError(f"{path}{where}: the type {name} is in {several}, and differs")
     ((text, other),) = found.items()
     if other in within:
-        raise BadSettings(f"{path}{where}: {path.name} and {other.name} refer to each other")
+        raise ConfigError(f"{path}{where}: {path.name} and {other.name} refer to each other")
     return with_references(text, other, within)
 
 
@@ -62,7 +62,7 @@ def _others(path: Path, name: str) -> Iterator[tuple[Path, str]]:
         if other != path:
             try:
                 yield other, without_comments(read_text(other))
-            except BadSettings:
+            except ConfigError:
                 continue  # Whatever it is, nothing says that it is meant.
 
 

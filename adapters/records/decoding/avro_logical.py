@@ -16,7 +16,7 @@ from decimal import Decimal, InvalidOperation
 from typing import Any, Final, NamedTuple
 from uuid import UUID
 
-from ktui.adapters.protocol.primitive_types import uvarint, uvarint_bytes
+from ktui.adapters.client.protocol.primitive_types import uvarint, uvarint_bytes
 
 Content = dict[str, Any]
 Read = Callable[[Any, Content], object]

@@ -10,13 +10,13 @@ from typing import Final, NoReturn
 from ktui.adapters.common.decoded_text import NULL, Reading, RecordPart, SchemaReader, TextForm
 from ktui.adapters.common.masking import MASK, NO_MASKS, Masks
 from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.common.schema_ids import PREFIX, schema_id
 from ktui.adapters.records.decoding.own_records import OWN_TOPICS, read_own
 from ktui.adapters.records.decoding.plain import read_plain, start_of
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, IdFor, Schema
 from ktui.adapters.records.decoding.schemas import NoSchema, SchemaId, SchemaRegistry
 from ktui.adapters.records.decoding.written_by import Headers, WrittenSchema, found_by
 from ktui.adapters.records.record import Record
-from ktui.adapters.records.schema_ids import PREFIX, schema_id
 
 LARGEST: Final = 1 << 20
 """Bytes that are decoded by a schema; of more only the bytes are shown."""

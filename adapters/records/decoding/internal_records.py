@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from typing import Any, Final, NamedTuple
 from uuid import UUID
 
-from ktui.adapters.common.errors import BadAnswer
-from ktui.adapters.protocol.primitive_types import WireReader, decoding, uvarint
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, uvarint
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.records.decoding.internal_fields import (
     EMBEDDED,
     GROUP_RECORDS,
@@ -37,7 +37,7 @@ class KeyFields(NamedTuple):
 
 
 def read_key(topic: str, key: bytes) -> KeyFields | None:
-    """None for another topic, and for a kind of record that is newer than we know. BadAnswer."""
+    """None for another topic, and for a kind of record that is newer than we know. ProtocolError."""
     kind = _KINDS.get(topic, {}).get(int.from_bytes(key[:2], "big", signed=True))
     if kind is None or len(key) < 2:
         return None
@@ -50,7 +50,7 @@ def read_key(topic: str, key: bytes) -> KeyFields | None:
 
 
 def read_value(kind: RecordKind, value: bytes) -> Fields:
-    """Fields that a version lacks are absent. BadAnswer."""
+    """Fields that a version lacks are absent. ProtocolError."""
     with decoding(kind.name):
         version = int.from_bytes(value[:2], "big", signed=True)
         wire = WireReader(value, is_flexible=version >= kind.flexible_from, position=2)
@@ -67,7 +67,7 @@ def read_embedded(name: str, data: bytes | None) -> Any:
     try:
         with decoding(name):
             return _struct(wire, EMBEDDED[name], 0)["topics"]
-    except BadAnswer:
+    except ProtocolError:
         return data
 
 

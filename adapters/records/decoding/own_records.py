@@ -8,7 +8,7 @@ from typing import Any, Final
 from uuid import UUID
 
 from ktui.adapters.common.decoded_text import Reading, RecordPart, TextForm
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.records.decoding.internal_records import (
     CONSUMER_OFFSETS,
     TRANSACTION_STATE,
@@ -41,7 +41,7 @@ def read_own(record: Record, part: RecordPart) -> Reading | None:
         fields = (
             {**told.fields, "type": kind.name} if part is RecordPart.KEY else _named(read_value(kind, data))
         )
-    except BadAnswer:
+    except ProtocolError:
         return None
     return Reading(
         json.dumps(fields, ensure_ascii=False, default=_plain, separators=(",", ":")),

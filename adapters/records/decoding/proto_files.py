@@ -10,7 +10,7 @@ from typing import Any, Final
 
 from google.protobuf import descriptor_pb2, message
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_data, read_text
 from ktui.adapters.records.decoding.proto_text import descriptor_of
 from ktui.adapters.records.decoding.protobuf import FAILURES, WELL_KNOWN, file_of, message_in
@@ -23,7 +23,7 @@ Parts = tuple[str, tuple[Reference, ...]]
 
 
 def of_text(path: Path, name: str | None) -> Parts:
-    """BadSettings."""
+    """ConfigError."""
     text = read_text(path)
     missing: dict[str, None] = {}
     made, references = _with_imports(text, path, {}, missing)
@@ -31,18 +31,18 @@ def of_text(path: Path, name: str | None) -> Parts:
     if problem is not None:
         # What is imported for options only is not needed, so it is missed here and not before.
         lost = f"; neither beside it nor in a folder above there is {', '.join(missing)}" if missing else ""
-        raise BadSettings(f"{path}: {_in_words(problem, text)}{lost}")
+        raise ConfigError(f"{path}: {_in_words(problem, text)}{lost}")
     return made, references
 
 
 def of_descriptors(path: Path, name: str | None) -> Parts:
-    """The file that has the message, else the last one: protoc writes what it imports before it. BadSettings."""
+    """The file that has the message, else the last one: protoc writes what it imports before it. ConfigError."""
     try:
         files = descriptor_pb2.FileDescriptorSet.FromString(read_data(path, largest=_LARGEST)).file
     except message.DecodeError:
         files = ()
     if not files or not all(file.name for file in files):
-        raise BadSettings(f"{path} is neither .avsc, .json or .proto, nor a descriptor set of Protobuf")
+        raise ConfigError(f"{path} is neither .avsc, .json or .proto, nor a descriptor set of Protobuf")
     main = next((file for file in files if name is not None and name in _names(file)), files[-1])
     needed = set(main.dependency)
     for file in reversed(files):
@@ -54,7 +54,7 @@ def of_descriptors(path: Path, name: str | None) -> Parts:
     if problem is not None:
         missing = sorted(needed - {file.name for file in files} - WELL_KNOWN)
         advice = f"; protoc adds {', '.join(missing)} with --include_imports" if missing else ""
-        raise BadSettings(f"{path}: {_in_words(problem)}{advice}")
+        raise ConfigError(f"{path}: {_in_words(problem)}{advice}")
     return text, references
 
 
@@ -63,7 +63,7 @@ def _with_imports(text: str, path: Path, known: dict[str, Schema], missing: dict
     try:
         made = descriptor_of(text)
     except ValueError as error:
-        raise BadSettings(f"{path}: {error}") from None
+        raise ConfigError(f"{path}: {error}") from None
     references = []
     for name in made.dependency:
         if name in WELL_KNOWN:

@@ -16,10 +16,10 @@ from typing import Any, Final
 from google.protobuf import descriptor_pb2, descriptor_pool, json_format, message, message_factory
 
 from ktui.adapters.common.decoded_text import SchemaReader
+from ktui.adapters.common.schema_ids import type_reference
 from ktui.adapters.records.decoding.protobuf_json import JsonWriter
 from ktui.adapters.records.decoding.protobuf_known import KNOWN
 from ktui.adapters.records.decoding.registry_client import Schema
-from ktui.adapters.records.schema_ids import type_reference
 
 FAILURES = (
     message.DecodeError, json_format.Error, ValueError, TypeError, LookupError, RecursionError, MemoryError,

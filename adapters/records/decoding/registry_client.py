@@ -118,7 +118,7 @@ class RegistryClient:
     def __init__(
         self, url: str, timeout_s: float, via: Route | None = None, tls: TlsSettings | None = None
     ) -> None:
-        """BadSettings for what is not an http or https address. A name and password may stand in it.
+        """ConfigError for what is not an http or https address. A name and password may stand in it.
 
         Several addresses with commas between them are servers of one registry.
         `tls`: which authorities are trusted beside those of the system.
@@ -278,10 +278,10 @@ def _made_descriptor(text: str) -> str:
 
 
 def parsed(url: str) -> WebAddress:
-    """The first of its addresses. BadSettings."""
+    """The first of its addresses. ConfigError."""
     return addresses_of(url)[0]
 
 
 def addresses_of(url: str) -> tuple[WebAddress, ...]:
-    """BadSettings for what is not an http or https address, or a list of them."""
+    """ConfigError for what is not an http or https address, or a list of them."""
     return parse_web_addresses((url,), "--schema-registry: give an address such as http://registry:8081")

@@ -8,7 +8,7 @@ from pathlib import Path
 from typing import Any, Final
 from urllib.parse import urljoin
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.text_files import quote_complaint, read_text, without_comments
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, Reference, Schema
@@ -20,17 +20,17 @@ _JSON_NAMES: Final = (".avsc", ".json")
 
 
 def read_schema(file: SchemaFile) -> Schema:
-    """For a thread. BadSettings names the file, the line where there is one, and what is wrong."""
+    """For a thread. ConfigError names the file, the line where there is one, and what is wrong."""
     path = Path(file.path)
     kind = path.suffix.lower()
     try:
         if kind in _JSON_NAMES:
             if file.message is not None:
-                raise BadSettings(f"{path} is not a file of Protobuf: it has no message {file.message}")
+                raise ConfigError(f"{path} is not a file of Protobuf: it has no message {file.message}")
             return _of_json(path, is_avro=kind == _JSON_NAMES[0])
         from ktui.adapters.records.decoding import proto_files
     except ImportError:
-        raise BadSettings(f"{path}: reading it needs kafka-ktui[registry]") from None
+        raise ConfigError(f"{path}: reading it needs kafka-ktui[registry]") from None
     read = proto_files.of_text if kind == _PROTO else proto_files.of_descriptors
     return Schema(PROTOBUF, *read(path, file.message), message=file.message)
 
@@ -72,11 +72,11 @@ def _references(content: Any) -> Iterator[str]:
 
 
 def json_in(text: str, path: Path) -> Any:
-    """BadSettings."""
+    """ConfigError."""
     try:
         return json.loads(text)
     except json.JSONDecodeError as error:
         quotes = quote_complaint(text.split("\n")[error.lineno - 1])
-        raise BadSettings(f"{path}: line {error.lineno}: not JSON: {quotes or error.msg}") from None
+        raise ConfigError(f"{path}: line {error.lineno}: not JSON: {quotes or error.msg}") from None
     except (ValueError, RecursionError) as error:
-        raise BadSettings(f"{path}: not JSON: {error}") from None
+        raise ConfigError(f"{path}: not JSON: {error}") from None

@@ -10,8 +10,9 @@ from typing import Final
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.schema_file import SchemaFile, file_of
+from ktui.adapters.common.schema_ids import MAGIC, PREFIX, schema_id
 from ktui.adapters.common.topic_patterns import matches
 from ktui.adapters.records.decoding.registry_client import (
     PROTOBUF,
@@ -24,7 +25,6 @@ from ktui.adapters.records.decoding.registry_client import (
     SchemaId,
     parsed,
 )
-from ktui.adapters.records.schema_ids import MAGIC, PREFIX, schema_id
 from ktui.adapters.routes.route import Route
 from ktui.frozen import frozen
 
@@ -50,7 +50,7 @@ class NoSchema:
 
 
 def checked_address(url: str) -> str:
-    """The address; BadSettings for what is not an http or https address."""
+    """The address; ConfigError for what is not an http or https address."""
     parsed(url)
     return url
 
@@ -71,7 +71,7 @@ class SchemaRegistry:
         timeout_s: float = _TIMEOUT_S,
         clock: Callable[[], float] = time.monotonic,
     ) -> None:
-        """BadSettings for what is not an http or https address. A name and password may stand in it.
+        """ConfigError for what is not an http or https address. A name and password may stand in it.
 
         `files`: for topics that have no schemas in the registry; without a `url` there are only these.
         """
@@ -161,7 +161,7 @@ class SchemaRegistry:
             self._kept.clear()
         if isinstance(outcome, Exception):
             reason = (
-                str(outcome) if isinstance(outcome, Failed | BadSettings) else f"schema {wanted}: {outcome!r}"
+                str(outcome) if isinstance(outcome, Failed | ConfigError) else f"schema {wanted}: {outcome!r}"
             )
             missing = self._kept[wanted] = NoSchema(reason, self._clock() + _RETRY_S)
             if isinstance(outcome, Failed) and outcome.is_silent:

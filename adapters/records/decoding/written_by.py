@@ -12,9 +12,9 @@ from typing import Final, NamedTuple
 from uuid import UUID
 
 from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, schema_id
 from ktui.adapters.records.decoding.registry_client import IdFor
 from ktui.adapters.records.decoding.schemas import SchemaRegistry, Wanted
-from ktui.adapters.records.schema_ids import ID_HEADERS, PREFIX, schema_id
 
 Headers = Sequence[tuple[str, bytes | None]]
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import importlib
 from typing import Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.decoding.registry_client import JSON, PROTOBUF, Schema
 from ktui.adapters.records.encoding.encoder import Encode, Encoder
 from ktui.adapters.records.encoding.misfit import Misfit
@@ -14,18 +14,18 @@ _MODULES: Final = {"AVRO": "avro", PROTOBUF: "protobuf", JSON: "json_schema"}
 
 
 def encoder_of(schema: Schema, what: str) -> Encoder:
-    """`what` names the schema for people. BadSettings for one that cannot be used."""
+    """`what` names the schema for people. ConfigError for one that cannot be used."""
     if schema.kind not in _MODULES:
-        raise BadSettings(f"{what}: schemas of the type {schema.kind} are not known")
+        raise ConfigError(f"{what}: schemas of the type {schema.kind} are not known")
     try:
         module = importlib.import_module(f"ktui.adapters.records.encoding.{_MODULES[schema.kind]}")
     except ImportError:
-        raise BadSettings(f"{what}: writing {schema.kind} needs kafka-ktui[registry]") from None
+        raise ConfigError(f"{what}: writing {schema.kind} needs kafka-ktui[registry]") from None
     try:
         made: Encoder = module.encoder_of(schema)
     except Exception as error:  # noqa: BLE001 - each library has errors of its own for what is not a schema
         reason = str(error).partition("\n")[0] or type(error).__name__
-        raise BadSettings(f"{what} cannot be used: {reason}") from None
+        raise ConfigError(f"{what} cannot be used: {reason}") from None
     again = None if made.encode_read is None else _complaining(made.encode_read)
     return made._replace(encode=_complaining(made.encode), encode_read=again)
 

@@ -8,9 +8,10 @@ from functools import cache
 from typing import Any
 
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.exact_json import parse_json
 from ktui.adapters.common.schema_file import SchemaFile, file_of
+from ktui.adapters.common.schema_ids import ID_HEADERS, MAGIC, type_reference
 from ktui.adapters.records.decoding.registry_client import PROTOBUF, Absent, IdFor, RegistryClient, Schema
 from ktui.adapters.records.decoding.schema_files import read_schema
 from ktui.adapters.records.decoding.written_by import WrittenSchema, guid_header
@@ -18,7 +19,6 @@ from ktui.adapters.records.encoding.kinds import encoder_of
 from ktui.adapters.records.encoding.misfit import Misfit
 from ktui.adapters.records.encoding.part_encoder import PartEncoder
 from ktui.adapters.records.record import Headers
-from ktui.adapters.records.schema_ids import ID_HEADERS, MAGIC, type_reference
 from ktui.frozen import frozen
 
 
@@ -76,7 +76,7 @@ def newest_encoders(
     key_subject: str | None = None,
     value_subject: str | None = None,
 ) -> TopicEncoders:
-    """Waits for the registry. Failed, and Absent where values have no schema; BadSettings for one that cannot be used.
+    """Waits for the registry. Failed, and Absent where values have no schema; ConfigError for one that cannot be used.
 
     `message`: of a value in Protobuf, where it is not the first one of its file. `in_headers`: where schemas are named.
     The subjects are TOPIC-key and TOPIC-value unless others are given.
@@ -91,7 +91,7 @@ def newest_encoders(
 
 
 def file_encoders(files: Sequence[SchemaFile], topic: str) -> TopicEncoders | None:
-    """By the files that are named for the topic; None: there are none. For a thread. BadSettings."""
+    """By the files that are named for the topic; None: there are none. For a thread. ConfigError."""
     found = {part: file_of(files, topic, part) for part in RecordPart}
     encoders = {
         str(part): _of_schema(read_schema(file), file.path, lambda _: (b"", None), has_one_type=True)
@@ -106,7 +106,7 @@ def encoder_as_written(
 ) -> PartEncoder:
     """By the schema and type that these bytes were written by, and naming it as they do. For a thread.
 
-    Failed, BadSettings, ValueError.
+    Failed, ConfigError, ValueError.
     """
     wanted, what = written.schema, f"schema {written.schema}"
     if isinstance(wanted, SchemaFile):
@@ -114,10 +114,10 @@ def encoder_as_written(
     elif registry is not None:
         schema = registry.schema(wanted, is_whole=True)
     else:
-        raise BadSettings("no schema registry is known")
+        raise ConfigError("no schema registry is known")
     if schema.writing_rules:
         rules = ", ".join(schema.writing_rules)
-        raise BadSettings(f"{what} has rules for whoever writes, and ktui cannot carry them out: {rules}")
+        raise ConfigError(f"{what} has rules for whoever writes, and ktui cannot carry them out: {rules}")
     prefix = data[: written.start]
     reference = type_reference(data[written.start :]) if schema.kind == PROTOBUF else b""
     usual = _of_schema(schema, what, lambda path: (prefix + (reference or path) if prefix else b"", None))
@@ -129,17 +129,17 @@ def _newest(
 ) -> PartEncoder:
     found = registry.newest(subject)
     if found.writing_rules:
-        raise BadSettings(
+        raise ConfigError(
             f"the newest schema of {subject} has rules for whoever writes, and ktui cannot carry them out: "
             f"{', '.join(found.writing_rules)}. What they encrypt or check would be written as it is"
         )
     schema = registry.schema(IdFor(found.number, subject), is_whole=True)
     if message is not None and schema.kind != PROTOBUF:
-        raise BadSettings(
+        raise ConfigError(
             f"the newest schema of {subject} is not a schema of Protobuf: it has no message {message}"
         )
     if in_headers and found.guid is None:
-        raise BadSettings(
+        raise ConfigError(
             "the registry gives schemas no GUIDs, which stand in headers: Confluent 8 and later do"
         )
 

@@ -5,9 +5,9 @@ from __future__ import annotations
 from itertools import islice
 from typing import Final
 
+from ktui.adapters.common.schema_ids import has_schema_prefix
 from ktui.adapters.records.keys import is_text
 from ktui.adapters.records.partitioning.partitioners import PARTITIONERS, partition_of
-from ktui.adapters.records.schema_ids import has_schema_prefix
 from ktui.adapters.records.tail_view import Evidence
 
 _LIBRDKAFKA: Final = "crc32"

@@ -5,16 +5,16 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.protocol.error_code_list import Code
-from ktui.adapters.records.batches.fetch import FetchedTopic
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.requests.fetch import FetchedTopic
+from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.records.reading.lookup import Lookup
 from ktui.adapters.records.reading.next_record import fetched_records
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_spec import Isolation
-from ktui.adapters.requests.list_offsets import At
 
 _ANSWER_S: Final = 10.0
 _BYTES: Final = 1 << 18
@@ -47,18 +47,20 @@ class Around:
     async def _leader(self) -> int:
         found = await self._lookup.find()
         if found is None:
-            raise Refused(Code.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC", "the topic is not there any more")
+            raise RequestError(
+                ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC", "the topic is not there any more"
+            )
         row = next((row for row in found.partitions if row.index == self._partition), None)
         if row is None or row.leader < 0:
-            raise Refused(
-                Code.LEADER_NOT_AVAILABLE, "LEADER_NOT_AVAILABLE", "the partition has no leader now"
+            raise RequestError(
+                ErrorCode.LEADER_NOT_AVAILABLE, "LEADER_NOT_AVAILABLE", "the partition has no leader now"
             )
         return row.leader
 
     async def _range(self, leader: int) -> tuple[int, int]:
         leaders = {self._partition: leader}
-        earliest = (await self._lookup.offsets(leaders, At.EARLIEST))[self._partition]
-        latest = (await self._lookup.offsets(leaders, At.LATEST, reads_committed=self._committed))[
+        earliest = (await self._lookup.offsets(leaders, OffsetSpec.EARLIEST))[self._partition]
+        latest = (await self._lookup.offsets(leaders, OffsetSpec.LATEST, reads_committed=self._committed))[
             self._partition
         ]
         if not isinstance(earliest, int):

@@ -6,17 +6,17 @@ import asyncio
 import logging
 from typing import Final
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.common.errors import (
     AdapterError,
-    BadSettings,
-    NotPermitted,
+    AuthorizationError,
+    ConfigError,
     NotSupported,
-    Refused,
+    RequestError,
     WrongCluster,
 )
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.protocol.error_code_list import Code
 from ktui.adapters.records.partitioning.learner import Learner
 from ktui.adapters.records.reading.budget import keep_memory
 from ktui.adapters.records.reading.handing_on import hand_on
@@ -144,7 +144,7 @@ class Engine:
             return
         try:
             found = await self._lookup.find()
-        except (NotPermitted, NotSupported, WrongCluster) as error:
+        except (AuthorizationError, NotSupported, WrongCluster) as error:
             run.fail(error)
             return
         except AdapterError as error:
@@ -199,7 +199,7 @@ class Engine:
         absent = sorted((run.filter.partitions or frozenset()) - run.cursors.keys())
         if not before and absent:
             run.fail(
-                BadSettings(
+                ConfigError(
                     f"topic {run.spec.topic} has {len(run.cursors)} partitions, 0 to {len(run.cursors) - 1}:"
                     f" there is no partition {absent[0]}"
                 )
@@ -331,10 +331,10 @@ def how_it_ended(unreadable: int) -> str:
     return f"The end was reached, but {what} could not be read."
 
 
-def no_such_topic(name: str) -> Refused:
+def no_such_topic(name: str) -> RequestError:
     """There is no such topic, or this principal may not see it."""
-    code = Code.UNKNOWN_TOPIC_OR_PARTITION
-    return Refused(code, code.name, f"There is no topic {name}, or this principal may not see it.")
+    code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    return RequestError(code, code.name, f"There is no topic {name}, or this principal may not see it.")
 
 
 class UnreadablePartitions(AdapterError):

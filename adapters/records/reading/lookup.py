@@ -6,20 +6,22 @@ import asyncio
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol import error_codes
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.requests.list_offsets import OffsetSpec, list_offsets
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.cluster.partitions import Partition, partitions
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, Refused, WrongCluster
+from ktui.adapters.common.errors import AdapterError, RequestError, WrongCluster
 from ktui.adapters.common.steps import in_steps
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.protocol import error_codes
-from ktui.adapters.protocol.error_code_list import Code
-from ktui.adapters.requests.list_offsets import At, list_offsets
-from ktui.adapters.requests.metadata.decoder import MetadataDecoder
-from ktui.adapters.requests.metadata.request import fetch_metadata
 from ktui.frozen import frozen
 
-GONE = frozenset({Code.UNKNOWN_TOPIC_OR_PARTITION, Code.UNKNOWN_TOPIC_ID, Code.INVALID_TOPIC_EXCEPTION})
+GONE = frozenset(
+    {ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID, ErrorCode.INVALID_TOPIC_EXCEPTION}
+)
 """Codes that say that there is no such topic."""
 
 
@@ -63,7 +65,7 @@ class Lookup:
     async def offsets(
         self,
         leaders: Mapping[int, int],
-        at: At | int,
+        at: OffsetSpec | int,
         *,
         reads_committed: bool = False,
         lane: Lane = Lane.READ,
@@ -78,7 +80,7 @@ class Lookup:
         return {partition: offset for answer in answers for partition, offset in answer.items()}
 
     async def _offsets_at(
-        self, leader: int, wanted: Iterable[int], at: At | int, reads_committed: bool, lane: Lane
+        self, leader: int, wanted: Iterable[int], at: OffsetSpec | int, reads_committed: bool, lane: Lane
     ) -> dict[int, int | AdapterError]:
         wanted = list(wanted)
         link = self._pool.link(leader, lane, timeout_s=self._timeout_s)
@@ -86,5 +88,5 @@ class Lookup:
             told = await list_offsets(link, {self._topic: wanted}, at, reads_committed=reads_committed)
         except AdapterError as error:
             return dict.fromkeys(wanted, error)
-        found: Mapping[int, int | Refused] = told.get(self._topic, {})
+        found: Mapping[int, int | RequestError] = told.get(self._topic, {})
         return dict(found)

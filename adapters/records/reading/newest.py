@@ -9,16 +9,16 @@ from heapq import nlargest
 from operator import attrgetter
 from typing import Final, TypeVar
 
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.fetch import FetchedTopic
+from ktui.adapters.client.requests.list_offsets import OffsetSpec
 from ktui.adapters.cluster.partitions import led_by
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, NoAnswer
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.records.batches.fetch import FetchedTopic
+from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.records.reading.lookup import Lookup
 from ktui.adapters.records.reading.next_record import fetched_records
 from ktui.adapters.records.record import Record
-from ktui.adapters.requests.list_offsets import At
 from ktui.frozen import frozen
 
 T = TypeVar("T")
@@ -44,7 +44,7 @@ async def newest_records(pool: BrokerPool, topic: Topic, before: Newest | None =
     """Nothing is fetched where the ends are as `before`. AdapterError where no partition can be read."""
     lookup = Lookup(pool, topic.name, timeout_s=_ANSWER_S)
     leaders = {index: leader for leader, indexes in led_by(topic.table) for index in indexes}
-    told = _known(await lookup.offsets(leaders, At.LATEST, reads_committed=True))
+    told = _known(await lookup.offsets(leaders, OffsetSpec.LATEST, reads_committed=True))
     used = nlargest(MOST_PARTITIONS, (index for index, end in told.items() if end), key=told.__getitem__)
     ends = {index: told[index] for index in used}
     unknown = topic.partition_count - sum(not end for end in told.values())
@@ -52,7 +52,7 @@ async def newest_records(pool: BrokerPool, topic: Topic, before: Newest | None =
         return Newest(left_out=unknown)
     if before is not None and (before.ends, before.left_out) == (ends, unknown - len(ends)):
         return before
-    starts = _known(await lookup.offsets({index: leaders[index] for index in used}, At.EARLIEST))
+    starts = _known(await lookup.offsets({index: leaders[index] for index in used}, OffsetSpec.EARLIEST))
     named = FetchedTopic(topic.name, topic.id)
 
     async def last_of(index: int) -> Sequence[Record] | AdapterError:
@@ -88,5 +88,5 @@ def _known(answers: Mapping[int, T | AdapterError]) -> dict[int, T]:
     known = {index: answer for index, answer in answers.items() if not isinstance(answer, AdapterError)}
     if not known:
         errors = (answer for answer in answers.values() if isinstance(answer, AdapterError))
-        raise next(errors, NoAnswer("no partition has a leader"))
+        raise next(errors, NoResponseError("no partition has a leader"))
     return known

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from ktui.adapters.connections.link import Link
-from ktui.adapters.records.batches.fetch import FetchedTopic, fetch, needs_read
-from ktui.adapters.records.batches.fetch_wire import PartitionFetch, Terms
-from ktui.adapters.records.batches.walk import walk
+from ktui.adapters.client.batches.walk import walk
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, needs_read
+from ktui.adapters.client.requests.fetch_wire import FetchOptions, PartitionFetch
 from ktui.adapters.records.filters.filter import EVERYTHING, Filter
 from ktui.adapters.records.reading.scan import Aborted, ScanJob, scan
 from ktui.adapters.records.record import Record
@@ -62,7 +62,7 @@ async def fetched_records(
     reads_committed: bool,
 ) -> tuple[Sequence[Record], int]:
     """Records of one answer below an offset, and where the next one begins."""
-    terms = Terms(0, most_bytes, reads_committed)
+    terms = FetchOptions(0, most_bytes, reads_committed)
     answer = await fetch(link, topic, [PartitionFetch(partition, first, most_bytes)], terms)
     for part in answer.parts:
         if part.error:

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from ktui.adapters.records.batches.fetch_wire import NOTHING
+from ktui.adapters.client.requests.fetch_wire import NOTHING
 from ktui.adapters.records.tail_view import PartitionPlace
 
 SILENT_S: Final = 2.0

@@ -6,15 +6,21 @@ import asyncio
 from collections.abc import Mapping
 from typing import assert_never
 
-from ktui.adapters.common.errors import AdapterError, NotPermitted, NotSupported, Refused, WrongCluster
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.protocol.error_code_list import Code
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    NotSupported,
+    RequestError,
+    WrongCluster,
+)
 from ktui.adapters.records.reading.lookup import Lookup
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor, named
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.tail_spec import Isolation
 from ktui.adapters.records.tail_start import Back, Earliest, Latest, Offset, Since, Start, StartOffsets
-from ktui.adapters.requests.list_offsets import At
 
 _RETRY_S = 0.2
 _NONE = -1
@@ -48,8 +54,8 @@ async def place(run: TailContext, lookup: Lookup) -> None:
     # Before anything is fetched: over the connections that fetches will need anyway.
     lane = Lane.TAIL if len(cursors) == len(run.cursors) else Lane.READ
     earliest, latest, since = await asyncio.gather(
-        lookup.offsets(leaders, At.EARLIEST, lane=lane),
-        lookup.offsets(leaders, At.LATEST, reads_committed=committed, lane=lane),
+        lookup.offsets(leaders, OffsetSpec.EARLIEST, lane=lane),
+        lookup.offsets(leaders, OffsetSpec.LATEST, reads_committed=committed, lane=lane),
         _since(lookup, leaders, start, lane),
     )
     empty = [of for of, offset in since.items() if offset == _NONE and earliest.get(of) != latest.get(of)]
@@ -70,7 +76,7 @@ async def put_in_range(run: TailContext, lookup: Lookup) -> None:
         return
     leaders = {cursor.partition: cursor.leader for cursor in cursors}
     earliest, latest = await asyncio.gather(
-        lookup.offsets(leaders, At.EARLIEST), lookup.offsets(leaders, At.LATEST)
+        lookup.offsets(leaders, OffsetSpec.EARLIEST), lookup.offsets(leaders, OffsetSpec.LATEST)
     )
     for cursor in cursors:
         first, end = earliest.get(cursor.partition), latest.get(cursor.partition)
@@ -114,10 +120,10 @@ def _put(
 ) -> None:
     values = [one.get(cursor.partition) for one in told]
     error = next((value for value in values if isinstance(value, AdapterError)), None)
-    if isinstance(error, NotPermitted | WrongCluster):
+    if isinstance(error, AuthorizationError | WrongCluster):
         run.fail(error)
         return
-    if isinstance(error, Refused) and error.code == Code.UNSUPPORTED_FOR_MESSAGE_FORMAT:
+    if isinstance(error, RequestError) and error.code == ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT:
         run.fail(NoTimes(run.spec.topic))
         return
     earliest, latest, since = (value if isinstance(value, int) else None for value in values)

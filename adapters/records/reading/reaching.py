@@ -6,9 +6,9 @@ import asyncio
 from collections.abc import Sequence
 from typing import Final
 
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.fetch import FetchedTopic
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.records.batches.fetch import FetchedTopic
 from ktui.adapters.records.reading.around import Around
 from ktui.adapters.records.reading.lookup import Lookup
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor

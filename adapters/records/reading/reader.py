@@ -6,21 +6,21 @@ import asyncio
 from collections.abc import Sequence
 from typing import Final
 
+from ktui.adapters.client.batches.walk import walk
+from ktui.adapters.client.connections.frame_reader import give_back
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_code_list import PERMISSION, ErrorCode
+from ktui.adapters.client.protocol.error_codes import sentence_of
+from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, needs_read
+from ktui.adapters.client.requests.fetch_wire import (
+    NOTHING,
+    FetchedPartition,
+    FetchOptions,
+    FetchResponse,
+    PartitionFetch,
+)
 from ktui.adapters.common.errors import AdapterError, NotSupported, WrongCluster
 from ktui.adapters.common.steps import StepPace
-from ktui.adapters.connections.intake import give_back
-from ktui.adapters.connections.link import Link
-from ktui.adapters.protocol.error_code_list import PERMISSION, Code
-from ktui.adapters.protocol.error_codes import sentence_of
-from ktui.adapters.records.batches.fetch import FetchedTopic, fetch, needs_read
-from ktui.adapters.records.batches.fetch_wire import (
-    NOTHING,
-    FetchAnswer,
-    FetchedPartition,
-    PartitionFetch,
-    Terms,
-)
-from ktui.adapters.records.batches.walk import walk
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.scan import Aborted, ScanJob, scan
@@ -135,7 +135,7 @@ class BrokerReader:
                 cursor.holder = None
                 self._run.wake.set()
 
-    async def _fetched(self, cursors: Sequence[PartitionCursor]) -> FetchAnswer | None:
+    async def _fetched(self, cursors: Sequence[PartitionCursor]) -> FetchResponse | None:
         """None: there is no answer, and the cursors know why, or it was abandoned."""
         run = self._run
         await run.budget.ready()
@@ -193,9 +193,9 @@ class BrokerReader:
             for cursor in cursors
         ]
 
-    def _terms(self) -> Terms:
+    def _terms(self) -> FetchOptions:
         spec = self._run.spec
-        return Terms(
+        return FetchOptions(
             MAX_WAIT_MS,
             min(self._run.budget.fetch_bytes, self._portion),
             spec.isolation is Isolation.READ_COMMITTED,
@@ -211,7 +211,7 @@ class BrokerReader:
         self._run.is_dirty = True
         self._run.wake.set()
 
-    def _taken(self, answer: FetchAnswer, cursors: Sequence[PartitionCursor]) -> list[ScanJob]:
+    def _taken(self, answer: FetchResponse, cursors: Sequence[PartitionCursor]) -> list[ScanJob]:
         """Advance the positions; what is to be worked through."""
         by_partition = {cursor.partition: cursor for cursor in cursors}
         jobs: list[ScanJob] = []
@@ -228,7 +228,7 @@ class BrokerReader:
                 jobs += self._jobs(answer, part, cursor)
         return jobs
 
-    def _jobs(self, answer: FetchAnswer, part: FetchedPartition, cursor: PartitionCursor) -> list[ScanJob]:
+    def _jobs(self, answer: FetchResponse, part: FetchedPartition, cursor: PartitionCursor) -> list[ScanJob]:
         run, committed = self._run, self._run.spec.isolation is Isolation.READ_COMMITTED
         if cursor.trouble is not None:
             run.is_dirty = True
@@ -265,7 +265,7 @@ class BrokerReader:
             return
         is_follower = cursor.preferred == self.node
         cursor.preferred = None
-        if code == Code.OFFSET_OUT_OF_RANGE and not is_follower:
+        if code == ErrorCode.OFFSET_OUT_OF_RANGE and not is_follower:
             cursor.is_out_of_range = True
         else:
             cursor.needs_leader = True

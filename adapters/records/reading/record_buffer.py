@@ -7,8 +7,8 @@ from collections import deque
 from collections.abc import AsyncIterator, Sequence
 from typing import Final, Protocol
 
-from ktui.adapters.records.batches.lazy_records import Joined, LazyRecords, MixedRecords
 from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.lazy_records import Joined, LazyRecords, MixedRecords
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.tail_view import Window
 

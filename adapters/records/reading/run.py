@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.client.batches.walk import RecordBatch
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.records.batches.walk import RecordBatch
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.partitioning.learner import Learner
 from ktui.adapters.records.reading.budget import Budget, PaceMeter

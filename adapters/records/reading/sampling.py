@@ -6,13 +6,13 @@ import asyncio
 from collections.abc import Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.client.batches.compiled_reader import body_of, chunks_of, first_keys, has_keys_by_schema
+from ktui.adapters.client.batches.walk import RecordBatch, walk
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.fetch import FetchedTopic, fetch
+from ktui.adapters.client.requests.fetch_wire import FetchOptions, PartitionFetch
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.records.batches.compiled_reader import body_of, chunks_of, first_keys, has_keys_by_schema
-from ktui.adapters.records.batches.fetch import FetchedTopic, fetch
-from ktui.adapters.records.batches.fetch_wire import PartitionFetch, Terms
-from ktui.adapters.records.batches.walk import RecordBatch, walk
 from ktui.adapters.records.partitioning.learner import Learner
 from ktui.adapters.records.reading.run import TailContext
 from ktui.frozen import frozen
@@ -84,7 +84,7 @@ class Sampling:
     async def _take(self, end: _End) -> None:
         run = self._run
         link = self._pool.link(end.leader, Lane.BULK, timeout_s=_ANSWER_S)
-        terms = Terms(0, _BYTES, reads_committed=False)
+        terms = FetchOptions(0, _BYTES, reads_committed=False)
         try:
             topic = FetchedTopic(run.spec.topic, run.topic_id)
             answer = await fetch(link, topic, [PartitionFetch(end.partition, end.offset, _BYTES)], terms)

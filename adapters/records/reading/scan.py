@@ -10,8 +10,7 @@ from collections.abc import Generator, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple, Protocol
 
-from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.records.batches.compiled_reader import (
+from ktui.adapters.client.batches.compiled_reader import (
     Raw,
     body_of,
     chunks_of,
@@ -20,12 +19,13 @@ from ktui.adapters.records.batches.compiled_reader import (
     has_values_by_schema,
     is_intact,
 )
-from ktui.adapters.records.batches.lazy_records import LazyRecords
-from ktui.adapters.records.batches.walk import HEADER_BYTES, LEGACY, NOT_PLAIN, RecordBatch
+from ktui.adapters.client.batches.walk import HEADER_BYTES, LEGACY, NOT_PLAIN, RecordBatch
+from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.filters.by_schema import leaves_of
 from ktui.adapters.records.filters.conditions import OF_KEYS
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.needles import last_in
+from ktui.adapters.records.lazy_records import LazyRecords
 from ktui.adapters.records.record import TimestampType
 from ktui.adapters.typed.json_fields import NotYet
 

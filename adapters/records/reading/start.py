@@ -10,11 +10,11 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final, Protocol
 
 from ktui.adapters.authentication.client_properties import read_rack
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.fetch import FetchedTopic
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import AdapterError, NoAnswer
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.target import Target
-from ktui.adapters.records.batches.fetch import FetchedTopic
+from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.records.filters.by_schema import Texts
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.reading.around import Around
@@ -42,7 +42,7 @@ class TailedCluster(Protocol):
     """What a tail is read from."""
 
     @property
-    def target(self) -> Target: ...
+    def target(self) -> ConnectionConfig: ...
 
     @property
     def pool(self) -> BrokerPool: ...
@@ -232,19 +232,19 @@ def look_around(
 
     if loop.is_closed():
         failed: Future[tuple[Record, ...]] = Future()
-        failed.set_exception(NoAnswer("the console is closing"))
+        failed.set_exception(NoResponseError("the console is closing"))
         return failed
     return asyncio.run_coroutine_threadsafe(look(), loop)
 
 
-def with_rack(spec: TailSpec, target: Target) -> TailSpec:
+def with_rack(spec: TailSpec, target: ConnectionConfig) -> TailSpec:
     """Our rack is what the client's properties say, unless the spec says it."""
     if spec.rack is not None:
         return spec
     return replace(spec, rack=read_rack(target.command_config) if target.command_config else target.rack)
 
 
-def registry_for(target: Target) -> SchemaRegistry | None:
+def registry_for(target: ConnectionConfig) -> SchemaRegistry | None:
     """None: no schemas are known."""
     if not (target.schema_registry or target.schema_files):
         return None

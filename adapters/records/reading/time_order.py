@@ -9,9 +9,9 @@ from dataclasses import dataclass, field
 from itertools import accumulate, chain
 from typing import Final
 
-from ktui.adapters.records.batches.compiled_reader import Raw
-from ktui.adapters.records.batches.lazy_records import LazyRecords, MixedRecords, Origin, Size
+from ktui.adapters.client.batches.compiled_reader import Raw
 from ktui.adapters.records.filters.filter import Filter
+from ktui.adapters.records.lazy_records import LazyRecords, MixedRecords, Origin, Size
 
 _STRETCH: Final = 2_000
 """Records of a partition that are merged in one step: the thread that paints does not wait long for it."""

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Final
 
+from ktui.adapters.common.schema_ids import ID_HEADERS, PREFIX, has_schema_prefix
 from ktui.adapters.records.filters.conditions import ReadJson, ReadText
-from ktui.adapters.records.schema_ids import ID_HEADERS, PREFIX, has_schema_prefix
 from ktui.adapters.typed.json_fields import ABSENT, json_of
 
 Headers = Sequence[tuple[str, bytes | None]]

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.records.batches.lazy_records import MixedRecords
+from ktui.adapters.records.lazy_records import MixedRecords
 from ktui.adapters.records.reading.record_buffer import Keeper, Receiver
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.time_order import MOST_HELD, TimeOrder

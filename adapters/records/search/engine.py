@@ -8,11 +8,13 @@ from dataclasses import replace
 from itertools import cycle
 from typing import Final
 
-from ktui.adapters.common.errors import AdapterError, BadSettings, Refused
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
 from ktui.adapters.common.steps import in_steps
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.protocol.error_code_list import Code
 from ktui.adapters.records.reading.engine import Engine, how_it_ended
 from ktui.adapters.records.reading.handing_on import hand_on
 from ktui.adapters.records.reading.lookup import GONE
@@ -22,8 +24,6 @@ from ktui.adapters.records.running_tail import OnView
 from ktui.adapters.records.search.context import SearchContext
 from ktui.adapters.records.search.topics import MOST_FOLLOWED, NoSuchTopics, is_pattern, topics_of, words_of
 from ktui.adapters.records.tail_view import StopReason, TailSnapshot, TailState
-from ktui.adapters.requests.metadata.decoder import MetadataDecoder
-from ktui.adapters.requests.metadata.request import fetch_metadata
 
 log = logging.getLogger(__name__)
 
@@ -74,15 +74,15 @@ class Search:
         try:
             return topics_of(text, {*(topic.name for topic in answer.topics), *troubled})
         except NoSuchTopics as error:
-            code = Code.UNKNOWN_TOPIC_OR_PARTITION
-            raise Refused(code, code.name, f"{str(error)[0].upper()}{str(error)[1:]}.") from None
+            code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+            raise RequestError(code, code.name, f"{str(error)[0].upper()}{str(error)[1:]}.") from None
 
     def _prepare(self, names: list[str]) -> None:
         run = self.state
         if run.spec.follows and len(names) > MOST_FOLLOWED:
             many = f"This names {len(names)} topics, and ktui follows at most {MOST_FOLLOWED}"
             if self._on_view is None:
-                raise BadSettings(f"{many}: name fewer, or leave out -f.")
+                raise ConfigError(f"{many}: name fewer, or leave out -f.")
             run.note(f"{many}: it reads what is there now and stops.")
             run.spec = replace(run.spec, follows=False)
         # A fetch that follows waits for records, and no other can pass it on its connection.

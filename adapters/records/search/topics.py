@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.topic_patterns import matches
 
 MOST_TOPICS: Final = 500
@@ -27,7 +27,7 @@ def words_of(text: str) -> list[str]:
 
 
 def topics_of(text: str, known: Iterable[str]) -> list[str]:
-    """In the order of the words. BadSettings for a word that names none, and for too many.
+    """In the order of the words. ConfigError for a word that names none, and for too many.
 
     As a shell leaves out files that begin with a dot, a pattern leaves out topics that begin with `_`.
     """
@@ -40,15 +40,15 @@ def topics_of(text: str, known: Iterable[str]) -> list[str]:
             raise NoSuchTopics(f"{none}, or this principal may not see it")
         found |= dict.fromkeys(fitting)
     if not found:
-        raise BadSettings("no topic is named")
+        raise ConfigError("no topic is named")
     if len(found) > MOST_TOPICS:
-        raise BadSettings(
+        raise ConfigError(
             f"{text} names {len(found):,} topics, and ktui searches at most {MOST_TOPICS}: name fewer, such as order*"
         )
     return list(found)
 
 
-class NoSuchTopics(BadSettings):
+class NoSuchTopics(ConfigError):
     """A slip in a name must not look like a step that a record never reached."""
 
 

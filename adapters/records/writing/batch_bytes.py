@@ -9,8 +9,8 @@ import struct
 from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.connections.lean_aiokafka import calc_crc32c
-from ktui.adapters.protocol.primitive_types import uvarint_bytes
+from ktui.adapters.client.connections.lean_aiokafka import calc_crc32c
+from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
 from ktui.adapters.records.writing.new_records import NewRecord
 
 _MAGIC: Final = 2

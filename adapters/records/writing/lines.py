@@ -9,7 +9,7 @@ from collections.abc import Iterable, Mapping
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.exact_json import FieldTwice, parse_json
 from ktui.adapters.common.text_files import UTF_8_MARK, is_utf_16
 from ktui.adapters.records.writing.new_records import Header, NewRecord
@@ -65,11 +65,11 @@ class TextLines:
         return largest_record + len(self.separator or b"") + len(UTF_8_MARK) + len(b"\r")
 
     def record(self, line: bytes, number: int) -> NewRecord | None:
-        """None for a blank line where a key is expected. BadSettings when the separator is missing."""
+        """None for a blank line where a key is expected. ConfigError when the separator is missing."""
         if not self.keeps_bytes:
             line = _plain(line, number, _AS_IT_IS)
             if number == 1 and b"\r" in line:
-                raise BadSettings(
+                raise ConfigError(
                     "the first line has carriage returns in it, as spreadsheets on a Mac end lines. Make them line "
                     f"ends, for example with `tr '\\r' '\\n'`, {_AS_IT_IS}"
                 )
@@ -82,7 +82,7 @@ class TextLines:
                 return None
             if not found:
                 separator = self.separator.decode(errors="backslashreplace")
-                raise BadSettings(f"line {number}: there is no key separator {separator!r} in it")
+                raise ConfigError(f"line {number}: there is no key separator {separator!r} in it")
         key = None if key == self.null else key
         value = None if text == self.null else text
         headers = self.headers
@@ -91,7 +91,7 @@ class TextLines:
                 key = self.encoders.key_of_text(key)
                 value = None if value is None else self.encoders.value_of_line(value)
             except ValueError as error:
-                raise BadSettings(f"line {number}: {error}{_advice(text)}") from None
+                raise ConfigError(f"line {number}: {error}{_advice(text)}") from None
             headers = self.encoders.headers_of(headers, key, value)
         return NewRecord(value, key, headers, self.partition, number=number)
 
@@ -117,25 +117,25 @@ class JsonLines:
         return LONGEST_LINE
 
     def record(self, line: bytes, number: int) -> NewRecord | None:
-        """BadSettings says which line cannot be used, and why."""
+        """ConfigError says which line cannot be used, and why."""
         line = _plain(line, number)
         if not line.strip():
             return None
         try:
             given = parse_json(line)
         except FieldTwice as error:
-            raise BadSettings(f"line {number}: {error}") from None
+            raise ConfigError(f"line {number}: {error}") from None
         except (ValueError, RecursionError) as error:
             reason = (
                 "a whole record stands on one line, as `jq -c` writes it" if line.strip() == b"{" else error
             )
-            raise BadSettings(f"line {number}: not JSON: {reason}") from None
+            raise ConfigError(f"line {number}: not JSON: {reason}") from None
         if not isinstance(given, dict):
-            raise BadSettings(f"line {number}: not a JSON object as `ktui tail --json` writes it")
+            raise ConfigError(f"line {number}: not a JSON object as `ktui tail --json` writes it")
         try:
             return self._record(given, number)
         except ValueError as error:
-            raise BadSettings(f"line {number}: {error}") from None
+            raise ConfigError(f"line {number}: {error}") from None
 
     def _record(self, given: Mapping[str, Any], number: int) -> NewRecord:
         self._check_fields(given)
@@ -211,21 +211,21 @@ def _advice(line: bytes) -> str:
 
 
 def parse_header(text: str) -> Header:
-    """`name=value`; BadSettings without a name or an equals sign."""
+    """`name=value`; ConfigError without a name or an equals sign."""
     name, equals, value = text.partition("=")
     if not equals or not name:
-        raise BadSettings(f"Header {text!r}: write NAME=VALUE.")
+        raise ConfigError(f"Header {text!r}: write NAME=VALUE.")
     if name != name.strip():
-        raise BadSettings(f"Header {text!r}: write {name.strip()}=VALUE, or the blank is a part of the name.")
+        raise ConfigError(f"Header {text!r}: write {name.strip()}=VALUE, or the blank is a part of the name.")
     return name, value.encode("utf-8", "surrogateescape")
 
 
 def _plain(line: bytes, number: int, otherwise: str = "") -> bytes:
-    """Without what only says how a text was saved. BadSettings for UTF-16, whose lines are not lines here."""
+    """Without what only says how a text was saved. ConfigError for UTF-16, whose lines are not lines here."""
     if number == 1:
         if is_utf_16(line):
             other = f", {otherwise}" if otherwise else ""
-            raise BadSettings(
+            raise ConfigError(
                 "the input is UTF-16. Save it as UTF-8, for example with "
                 f"`iconv -f UTF-16 -t UTF-8 FILE`{other}"
             )

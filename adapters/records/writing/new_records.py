@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from ktui import old_names_of
 from ktui.frozen import frozen
 
 Header = tuple[str, bytes | None]
@@ -28,17 +29,20 @@ def at_line(number: int) -> str:
 
 
 @frozen
-class Landed:
+class ProduceResult:
     """What was acknowledged by one partition; offsets are None where the broker knows only that it has them."""
 
     records: int
     first: int | None
     last: int | None
 
-    def plus(self, first: int | None, records: int) -> Landed:
+    def plus(self, first: int | None, records: int) -> ProduceResult:
         """With one more batch, which the partition took after all before it."""
         last = None if first is None else first + records - 1
-        return Landed(self.records + records, first if self.first is None else self.first, last)
+        return ProduceResult(self.records + records, first if self.first is None else self.first, last)
 
 
-NOTHING_LANDED = Landed(0, None, None)
+NOTHING_LANDED = ProduceResult(0, None, None)
+
+
+__getattr__ = old_names_of(__name__)

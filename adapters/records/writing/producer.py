@@ -25,15 +25,21 @@ from aiokafka.protocol.metadata import MetadataRequest
 from aiokafka.protocol.produce import ProduceRequest
 from aiokafka.protocol.transaction import InitProducerIdRequest, InitProducerIdResponse_v0
 
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoAnswer, RequestWithheld, UnknownOutcome
-from ktui.adapters.connections.blocking.classify import may_block
-from ktui.adapters.connections.blocking.guard import BlockingGuard
-from ktui.adapters.connections.connection import Connection
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.request_frames import RawRequest
-from ktui.adapters.protocol import error_codes
-from ktui.adapters.protocol.error_code_list import Code
-from ktui.adapters.records.writing.new_records import NOTHING_LANDED, Landed, NewRecord
+from ktui.adapters.client.connections.blocking.classify import may_block
+from ktui.adapters.client.connections.blocking.guard import BlockingGuard
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.protocol import error_codes
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConnectFailed,
+    NoResponseError,
+    RequestWithheld,
+    UnknownOutcome,
+)
+from ktui.adapters.records.writing.new_records import NOTHING_LANDED, NewRecord, ProduceResult
 
 Open = Callable[[int], Awaitable[Connection]]
 BATCH_BYTES: Final = 64 << 10
@@ -45,14 +51,16 @@ _PATIENCE: Final = 3
 """This many time-outs without an acknowledgement, then it is given up."""
 _CLOSING_S: Final = 1.0
 _WITHOUT_SIGN: Final = 0x7FFFFFFF
-_INIT_PRODUCER_ID: Final = RawRequest(Api.INIT_PRODUCER_ID, 0, struct.pack(">hi", -1, 0), is_flexible=False)
+_INIT_PRODUCER_ID: Final = RawRequest(
+    ApiKey.INIT_PRODUCER_ID, 0, struct.pack(">hi", -1, 0), is_flexible=False
+)
 """What aiokafka sends for an idempotent producer: no transactional id, and no transaction timeout."""
 
 
 class RecordWriter:
     """Writes in the order given, to each partition; used from one loop. `start` first, `close` last.
 
-    All methods but `close` raise AdapterErrors: Refused and NotPermitted with the cluster's reason, NoAnswer when
+    All methods but `close` raise AdapterErrors: RequestError with the cluster's reason, NoResponseError when
     nothing was sent, UnknownOutcome when records were sent and whether they were stored could not be found out.
     After an error nothing more is sent; `landed` and `first_unwritten` say how far it came.
     """
@@ -85,13 +93,13 @@ class RecordWriter:
         self._turn = 0
         self._filling: dict[int, tuple[BatchBuilder, list[int]]] = {}
         self._sent: deque[_Sent] = deque()
-        self._landed: dict[int, Landed] = {}
+        self._landed: dict[int, ProduceResult] = {}
         self._failed: AdapterError | None = None
         self.first_unwritten: int | None = None
         """The number of the first record that is not known to be stored; None: all are."""
 
     @property
-    def landed(self) -> Mapping[int, Landed]:
+    def landed(self) -> Mapping[int, ProduceResult]:
         """What was acknowledged, by partition."""
         return dict(self._landed)
 
@@ -101,7 +109,7 @@ class RecordWriter:
             async with asyncio.timeout(self._timeout_s):
                 await self._producer.start()
         except TimeoutError:
-            raise self._client.trouble or NoAnswer(f"no answer within {self._timeout_s:g} s") from None
+            raise self._client.trouble or NoResponseError(f"no answer within {self._timeout_s:g} s") from None
         except KafkaError as error:
             raise self._refusal(error) from None
 
@@ -225,31 +233,31 @@ class RecordWriter:
             return UnknownOutcome(
                 f"Records were sent to {self._topic} and not acknowledged {within}{why}: they may be stored or not."
             )
-        return self._client.trouble or NoAnswer(f"{self._topic}: no leader could be reached {within}")
+        return self._client.trouble or NoResponseError(f"{self._topic}: no leader could be reached {within}")
 
 
-_MAYBE_STORED: Final = frozenset({Code.REQUEST_TIMED_OUT, Code.NOT_ENOUGH_REPLICAS_AFTER_APPEND})
+_MAYBE_STORED: Final = frozenset({ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND})
 _WORDS: Final = {
-    Code.MESSAGE_TOO_LARGE: "the record is larger than the topic takes (max.message.bytes), as it is or as the broker "
-    "compresses it (compression.type)",
-    Code.RECORD_LIST_TOO_LARGE: "the batch is larger than the topic's segments",
-    Code.NOT_ENOUGH_REPLICAS: "fewer replicas are in sync than min.insync.replicas asks for",
-    Code.NOT_ENOUGH_REPLICAS_AFTER_APPEND: "fewer replicas are in sync than min.insync.replicas asks for",
-    Code.INVALID_RECORD: "the broker takes the record for a wrong one: a compacted topic wants a key, for example",
-    Code.UNSUPPORTED_FOR_MESSAGE_FORMAT: "its message.format.version is older than 0.11, and records that are "
+    ErrorCode.MESSAGE_TOO_LARGE: "the record is larger than the topic takes (max.message.bytes), as it is or as the "
+    "broker compresses it (compression.type)",
+    ErrorCode.RECORD_LIST_TOO_LARGE: "the batch is larger than the topic's segments",
+    ErrorCode.NOT_ENOUGH_REPLICAS: "fewer replicas are in sync than min.insync.replicas asks for",
+    ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND: "fewer replicas are in sync than min.insync.replicas asks for",
+    ErrorCode.INVALID_RECORD: "the broker takes the record for a wrong one: a compacted topic wants a key, for example",
+    ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT: "its message.format.version is older than 0.11, and records that are "
     "stored once need 0.11; write with kafka-console-producer.sh, or raise it once every consumer of the topic "
     "supports the newer format",
-    Code.INVALID_TIMESTAMP: "the timestamp is out of the range that the topic takes",
-    Code.UNKNOWN_TOPIC_OR_PARTITION: "there is no such topic any more",
+    ErrorCode.INVALID_TIMESTAMP: "the timestamp is out of the range that the topic takes",
+    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION: "there is no such topic any more",
 }
 
 
 def refusal_of(code: int, topic: str, *, within: str = "") -> AdapterError:
     """A code of a produce request as an error with a sentence."""
     needs = f"Write on topic {topic}"
-    if code == Code.CLUSTER_AUTHORIZATION_FAILED:
+    if code == ErrorCode.CLUSTER_AUTHORIZATION_FAILED:
         needs += " (or, on brokers before 3.0, IdempotentWrite on the cluster)"
-    words = _WORDS.get(Code(code)) if code in set(Code) else None
+    words = _WORDS.get(ErrorCode(code)) if code in set(ErrorCode) else None
     message = None if words is None else f"{topic}: {words}" + (f"; tried {within}" if within else "")
     return error_codes.refusal(code, message, needs=needs)
 
@@ -301,7 +309,7 @@ class _Client(AIOKafkaClient):  # type: ignore[misc]
             if await self._ask_metadata(self.cluster, connection):
                 break
         else:
-            raise self.trouble or NoAnswer("no broker answered")
+            raise self.trouble or NoResponseError("no broker answered")
         self._sync_task = asyncio.create_task(self._md_synchronizer())
 
     async def _metadata_update(self, cluster_metadata: Any, topics: Any) -> bool:
@@ -321,7 +329,7 @@ class _Client(AIOKafkaClient):  # type: ignore[misc]
                 metadata = await connection.transport.send(request)
         except (KafkaError, TimeoutError, OSError):
             connection.abort()
-            self.trouble = NoAnswer(f"{connection.address}: no answer within {self._timeout_s:g} s")
+            self.trouble = NoResponseError(f"{connection.address}: no answer within {self._timeout_s:g} s")
             return False
         cluster_metadata.update_metadata(metadata)
         return True
@@ -363,7 +371,7 @@ class _Client(AIOKafkaClient):  # type: ignore[misc]
         except TimeoutError:
             if not limit.expired():
                 raise
-            self.trouble = NoAnswer(f"broker {node_id}: no answer within {self._timeout_s:g} s")
+            self.trouble = NoResponseError(f"broker {node_id}: no answer within {self._timeout_s:g} s")
             if (silent := self._opened.get((node_id, group))) is not None:
                 silent.abort()
             raise RequestTimedOutError from None

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.common.errors import Refused
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.records.writing.new_records import NewRecord, at_line
 from ktui.frozen import frozen
 
@@ -17,7 +17,7 @@ _PLAIN_FRAME: Final = 100
 """More than all that stands around key and value of a record without headers."""
 
 
-class RecordTooLarge(Refused):
+class RecordTooLarge(RequestError):
     """A record that was not sent, because the topic would not take it."""
 
     def __init__(self, text: str) -> None:

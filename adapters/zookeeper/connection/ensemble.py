@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.common.addresses import Address, parse_addresses, separate
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.frozen import frozen
 
 DEFAULT_PORT: Final = 2181
@@ -28,10 +28,10 @@ class Ensemble:
 
 
 def parse_ensemble(text: str, what: str) -> Ensemble:
-    """`h:p,h:p/chroot` to an ensemble; the port may be left out. BadSettings names what is wrong."""
+    """`h:p,h:p/chroot` to an ensemble; the port may be left out. ConfigError names what is wrong."""
     servers, slash, folder = text.strip().partition("/")
     if slash and "," in folder:
-        raise BadSettings(
+        raise ConfigError(
             f"{what}: the chroot is written once, after the last address: HOST:PORT,HOST:PORT/CHROOT"
         )
     addresses = parse_addresses(",".join(map(_with_port, separate(servers))), what)
@@ -46,5 +46,5 @@ def _with_port(part: str) -> str:
 def _chroot(folder: str, what: str) -> str:
     names = folder.rstrip("/").split("/") if folder.strip("/") else []
     if any(name in ("", ".", "..") or not name.isprintable() for name in names):
-        raise BadSettings(f"{what}: '/{folder}' is not a path of ZooKeeper")
+        raise ConfigError(f"{what}: '/{folder}' is not a path of ZooKeeper")
     return "".join(f"/{name}" for name in names)

@@ -27,7 +27,7 @@ class SessionState(StrEnum):
 
 
 class ZkSession(Protocol):
-    """One session. Every method that reads raises `NoAnswer` when the connection breaks or is not there.
+    """One session. Every method that reads raises `NoResponseError` when the connection breaks or is not there.
 
     Watches fire once; `get` and `children` set them again. A `watch_tree` stays, and tells of every change.
     After SUSPENDED and LOST all are gone.
@@ -61,10 +61,10 @@ class ZkSession(Protocol):
         """`time.monotonic()` of the oldest question, or of the attempt to connect, that has no answer yet."""
 
     async def get(self, path: str, *, watch: bool = False) -> ZNode | None:
-        """A node, None when there is none. NotPermitted when an ACL hides it."""
+        """A node, None when there is none. AuthorizationError when an ACL hides it."""
 
     async def children(self, path: str, *, watch: bool = False) -> list[str] | None:
-        """The names below a node, None when there is no such node. NotPermitted when an ACL hides it."""
+        """The names below a node, None when there is no such node. AuthorizationError when an ACL hides it."""
 
     async def read_many(self, paths: Sequence[str]) -> bytes:
         """Data of at most some thousand nodes in the form that `wire.nodes_of` decodes."""

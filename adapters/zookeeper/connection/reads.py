@@ -7,7 +7,7 @@ from abc import ABC, abstractmethod
 from collections.abc import Sequence
 from typing import Final
 
-from ktui.adapters.common.errors import NoAnswer, NotPermitted, NotSupported
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupported
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble
 from ktui.adapters.zookeeper.connection.port import SessionState
 from ktui.adapters.zookeeper.connection.wire import (
@@ -50,7 +50,7 @@ class Reads(ABC):
     def _ask_many(self, request: MultiRead | AddWatch) -> asyncio.Future[bytes | None]: ...
 
     async def get(self, path: str, *, watch: bool = False) -> ZNode | None:
-        """A node, None when there is none (a watch then tells of its birth). NotPermitted, NoAnswer."""
+        """A node, None when there is none (a watch then tells of its birth). AuthorizationError, NoResponseError."""
         self._need_connection()
         full = self._ensemble.path(path)
         while True:
@@ -61,7 +61,7 @@ class Reads(ABC):
                 return None
 
     async def children(self, path: str, *, watch: bool = False) -> list[str] | None:
-        """The names below a node, None when there is no such node. NotPermitted, NoAnswer."""
+        """The names below a node, None when there is no such node. AuthorizationError, NoResponseError."""
         self._need_connection()
         full = self._ensemble.path(path)
         while True:
@@ -72,7 +72,7 @@ class Reads(ABC):
                 return None
 
     async def read_many(self, paths: Sequence[str]) -> bytes:
-        """Data of many nodes in the form of a MultiRead's answer, also from servers that have none. NoAnswer."""
+        """Data of many nodes in the form of a MultiRead's answer, also from servers that have none. NoResponseError."""
         self._need_connection()
         if not paths:
             return joined(())
@@ -81,7 +81,7 @@ class Reads(ABC):
         return await self._ask_newer(MultiRead(paths, self._ensemble.chroot))
 
     async def watch_tree(self, path: str) -> bool:
-        """Be told of every change at a path and below; False: this server cannot. NoAnswer."""
+        """Be told of every change at a path and below; False: this server cannot. NoResponseError."""
         self._need_connection()
         if not self._has_multi_read:
             return False
@@ -93,7 +93,7 @@ class Reads(ABC):
             return await self._ask_many(request) or b""
         except NotSupported:
             self._has_multi_read, self._was_refused = False, True
-            raise NoAnswer(
+            raise NoResponseError(
                 "this ZooKeeper is older than 3.6; its nodes are read one by one from now on"
             ) from None
 
@@ -107,13 +107,13 @@ class Reads(ABC):
     async def _read_one(self, path: str) -> bytes | int:
         try:
             answer = await self._ask_data(self._ensemble.path(path), watch=False)
-        except NotPermitted:
+        except AuthorizationError:
             return NO_AUTH
         return NO_NODE if answer is None else answer
 
     def _need_connection(self) -> None:
         if self.state is not SessionState.CONNECTED:
-            raise NoAnswer("there is no connection to ZooKeeper")
+            raise NoResponseError("there is no connection to ZooKeeper")
 
 
 async def _names(answer: bytes) -> list[str]:

@@ -35,10 +35,10 @@ from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
+    AuthorizationError,
     ConnectFailed,
     ConnectStep,
-    NoAnswer,
-    NotPermitted,
+    NoResponseError,
     ZooKeeperFailed,
 )
 from ktui.adapters.zookeeper.connection.attempts import Attempts
@@ -205,7 +205,7 @@ class KazooSession(Reads):
         on_state: Callable[[SessionState], None] = lambda state: None,
         on_change: Callable[[str], None] = lambda path: None,
     ) -> None:
-        """No I/O but reading the TLS files: BadSettings."""
+        """No I/O but reading the TLS files: ConfigError."""
         super().__init__(ensemble)
         self._config = config
         self._on_state = on_state
@@ -240,7 +240,7 @@ class KazooSession(Reads):
         if self._greeting is not None:
             self._greeting.cancel()
         for question in list(self._questions):
-            settle(question, None, NoAnswer("the session with ZooKeeper was closed"))
+            settle(question, None, NoResponseError("the session with ZooKeeper was closed"))
         if self._started_at is not None:
             gone = daemon_thread.start(self._end, "zookeeper good-bye")
             await asyncio.wait([gone], timeout=CLOSE_S)
@@ -308,7 +308,7 @@ class KazooSession(Reads):
 
     async def _wait_for_chroot(self) -> None:
         """One that may not be read is there: of others servers say so before they look at rights (since 3.8.4)."""
-        with contextlib.suppress(NotPermitted):
+        with contextlib.suppress(AuthorizationError):
             while await self._ask_whether(self._ensemble.path("/"), watch=False) is None:
                 reason = f"the folder (chroot) {self._ensemble.chroot} does not exist in this ZooKeeper"
                 self._no_chroot = ZooKeeperFailed(str(self._ensemble), ConnectStep.PROTOCOL, reason)

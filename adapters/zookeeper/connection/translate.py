@@ -7,7 +7,14 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.common.errors import AdapterError, BadAnswer, NoAnswer, NotPermitted, NotSupported, Refused
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    NoResponseError,
+    NotSupported,
+    ProtocolError,
+    RequestError,
+)
 from ktui.adapters.zookeeper.connection.wire import NO_AUTH, UNIMPLEMENTED
 
 CONNECTION_CODES: Final = frozenset({-4, -7, -112, -115, -116, -118, -119})
@@ -18,11 +25,11 @@ def translated(error: Exception, path: str, *, is_zookeepers: bool) -> AdapterEr
     """`error` has a `code` when a server sent it; else it is the client's own, or a bug met in an answer."""
     code: int | None = getattr(error, "code", None)
     if code == NO_AUTH:
-        return NotPermitted(NO_AUTH, "NO_AUTH", f"{path} is hidden by an ACL of ZooKeeper")
+        return AuthorizationError(NO_AUTH, "NO_AUTH", f"{path} is hidden by an ACL of ZooKeeper")
     if code == UNIMPLEMENTED:
         return NotSupported("this ZooKeeper does not know the request")
     if code is None and not is_zookeepers:
-        return BadAnswer(f"ZooKeeper's answer is not what its protocol says: {error!r}")
+        return ProtocolError(f"ZooKeeper's answer is not what its protocol says: {error!r}")
     if code is None or code in CONNECTION_CODES:
-        return NoAnswer("the connection to ZooKeeper broke")
-    return Refused(code, type(error).__name__, f"ZooKeeper answered {type(error).__name__} for {path}")
+        return NoResponseError("the connection to ZooKeeper broke")
+    return RequestError(code, type(error).__name__, f"ZooKeeper answered {type(error).__name__} for {path}")

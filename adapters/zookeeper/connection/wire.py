@@ -12,7 +12,7 @@ from struct import Struct
 from struct import error as struct_error
 from typing import ClassVar, Final, NamedTuple
 
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.zookeeper.interned import Interned
 from ktui.frozen import frozen
 
@@ -107,25 +107,25 @@ class AddWatch:
 
 
 def changed_path(event: bytes, offset: int) -> str:
-    """The path in a watch event after its header; BadAnswer for bytes that are not one."""
+    """The path in a watch event after its header; ProtocolError for bytes that are not one."""
     try:
         _, _, length = _EVENT.unpack_from(event, offset)
         return event[offset + _EVENT.size : offset + _EVENT.size + length].decode(errors="replace")
     except struct_error as error:
-        raise BadAnswer(f"ZooKeeper's watch event is not what its protocol says: {error}") from error
+        raise ProtocolError(f"ZooKeeper's watch event is not what its protocol says: {error}") from error
 
 
 def nodes_of(answer: bytes, offset: int = 0) -> list[ZNode]:
-    """The nodes of a MultiRead's answer from there on, in the order that was asked; BadAnswer."""
+    """The nodes of a MultiRead's answer from there on, in the order that was asked; ProtocolError."""
     return some_nodes(answer, offset)[0]
 
 
 def some_nodes(answer: bytes, offset: int = 0, most: int = -1) -> tuple[list[ZNode], int]:
-    """The next few nodes of a MultiRead's answer, and the offset after them. BadAnswer for other bytes."""
+    """The next few nodes of a MultiRead's answer, and the offset after them. ProtocolError for other bytes."""
     try:
         return _nodes(answer, offset, most)
     except (ValueError, struct_error) as error:
-        raise BadAnswer(f"ZooKeeper's answer is not what its protocol says: {error}") from error
+        raise ProtocolError(f"ZooKeeper's answer is not what its protocol says: {error}") from error
 
 
 def _nodes(answer: bytes, offset: int, most: int) -> tuple[list[ZNode], int]:

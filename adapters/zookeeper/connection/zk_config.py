@@ -16,7 +16,7 @@ from typing import Final
 from ktui.adapters.authentication.key_stores import StorePurpose, read_pem_store
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.authentication.tls import context_of
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import (
     PropertyEntry,
     parse_properties,
@@ -49,7 +49,7 @@ class ZkTls:
     checks_host_name: bool = True
 
     def context(self) -> ssl.SSLContext:
-        """A client's context; BadSettings when a file cannot be used."""
+        """A client's context; ConfigError when a file cannot be used."""
         settings = TlsSettings(
             trusted=read_pem_store(self.trusted, _TRUST_STORE, StorePurpose.TRUST) if self.trusted else None,
             identity=Secret(read_pem_store(self.identity, _KEY_STORE, StorePurpose.IDENTITY))
@@ -80,12 +80,12 @@ NO_ZK_CONFIG: Final = ZkConfig()
 
 
 def zk_config_for(path: str | Path | None, via: Route | None) -> ZkConfig:
-    """Of a file, if there is one. BadSettings."""
+    """Of a file, if there is one. ConfigError."""
     return replace(read_zk_config(path) if path else NO_ZK_CONFIG, via=via)
 
 
 def read_zk_config(path: str | Path) -> ZkConfig:
-    """Read a file; BadSettings names the file, the key and the reason."""
+    """Read a file; ConfigError names the file, the key and the reason."""
     return _config(read_properties(path), str(path))
 
 
@@ -100,7 +100,7 @@ def _config(entries: Mapping[str, PropertyEntry], what: str) -> ZkConfig:
     }
     for key in _NOT_CHECKED:
         if given.get(key, "").lower() in _TRUE:
-            raise BadSettings(f"{what}: {key}: revocation is not checked by this program; leave the line out")
+            raise ConfigError(f"{what}: {key}: revocation is not checked by this program; leave the line out")
     sasl = sasl_of(given, what)
     return ZkConfig(_digest(given, what), _tls(given, what), _session_timeout_s(given, what), sasl)
 
@@ -117,7 +117,7 @@ def _digest(given: Mapping[str, str], what: str) -> Secret | None:
         return None
     scheme, _, credentials = text.partition(":")
     if scheme != "digest" or not all(credentials.partition(":")):
-        raise BadSettings(
+        raise ConfigError(
             f"{what}: zookeeper.auth: write digest:USER:PASSWORD; other schemes are not supported"
         )
     return Secret(credentials)
@@ -140,8 +140,8 @@ def _tls(given: Mapping[str, str], what: str) -> ZkTls | None:
     )
     try:
         tls.context()
-    except BadSettings as error:
-        raise BadSettings(f"{what}: {error}") from None
+    except ConfigError as error:
+        raise ConfigError(f"{what}: {error}") from None
     return tls
 
 
@@ -158,8 +158,8 @@ def _password(given: Mapping[str, str], store: str, what: str) -> Secret | None:
     if text is None and path:
         try:
             text = read_text(path, largest=_LARGEST_SECRET).strip("\n")
-        except BadSettings as error:
-            raise BadSettings(f"{what}: zookeeper.ssl.{store}.passwordPath: {error}") from None
+        except ConfigError as error:
+            raise ConfigError(f"{what}: zookeeper.ssl.{store}.passwordPath: {error}") from None
     return Secret(text) if text else None
 
 
@@ -168,7 +168,7 @@ def _session_timeout_s(given: Mapping[str, str], what: str) -> float:
     if text is None:
         return NO_ZK_CONFIG.session_timeout_s
     if not text.isascii() or not text.isdigit() or not 1_000 <= int(text) <= 300_000:
-        raise BadSettings(
+        raise ConfigError(
             f"{what}: zookeeper.session.timeout.ms: {text!r} is not a number from 1000 to 300000"
         )
     return int(text) / 1000

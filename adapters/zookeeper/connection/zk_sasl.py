@@ -13,7 +13,7 @@ from importlib.util import find_spec
 from typing import Final
 
 from ktui.adapters.authentication.jaas import LoginModule, parse_jaas
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.text_files import read_text
 from ktui.frozen import frozen
@@ -37,21 +37,21 @@ class ZkSasl:
 
 
 def sasl_of(given: Mapping[str, str], what: str) -> ZkSasl | None:
-    """The login that was asked for; BadSettings names the key and the reason, never a value of the login."""
+    """The login that was asked for; ConfigError names the key and the reason, never a value of the login."""
     if given.get(SWITCH, "true").lower() == "false":
         return None
     key = next((key for key in (INLINE, FILE) if given.get(key)), None)
     if key is None:
         if SWITCH in given:
-            raise BadSettings(f"{what}: {SWITCH}: a login needs {INLINE} or java.security.auth.login.config")
+            raise ConfigError(f"{what}: {SWITCH}: a login needs {INLINE} or java.security.auth.login.config")
         return None
     try:
         text = given[key] if key == INLINE else _section(given[key], given.get(SECTION, "Client"))
         login = _login(parse_jaas(text))
-    except BadSettings as error:
-        raise BadSettings(f"{what}: {key}: {error}") from error
+    except ConfigError as error:
+        raise ConfigError(f"{what}: {key}: {error}") from error
     if find_spec(_PACKAGE) is None:
-        raise BadSettings(
+        raise ConfigError(
             f"{what}: {key}: SASL with ZooKeeper needs another package: install 'kafka-ktui[zookeeper-sasl]'"
         )
     return login
@@ -59,10 +59,10 @@ def sasl_of(given: Mapping[str, str], what: str) -> ZkSasl | None:
 
 def _login(module: LoginModule) -> ZkSasl:
     if module.short_name not in _MODULES:
-        raise BadSettings(f"{module.short_name} is not supported, only DigestLoginModule (DIGEST-MD5) is")
+        raise ConfigError(f"{module.short_name} is not supported, only DigestLoginModule (DIGEST-MD5) is")
     username, password = module.options.get("username"), module.options.get("password")
     if not username or not password:
-        raise BadSettings("the login module needs username and password")
+        raise ConfigError("the login module needs username and password")
     return ZkSasl(username, Secret(password))
 
 
@@ -70,4 +70,4 @@ def _section(path: str, wanted: str) -> str:
     for section in _SECTION.finditer(read_text(path, largest=_LARGEST)):
         if section["name"] == wanted:
             return section["body"]
-    raise BadSettings(f"{path} has no section {wanted}")
+    raise ConfigError(f"{path} has no section {wanted}")

@@ -77,7 +77,7 @@ class States(NamedTuple):
 
 
 def states_of(answer: bytes, offset: int) -> States:
-    """From this offset of a MultiRead's answer to its end; BadAnswer for bytes that are not one."""
+    """From this offset of a MultiRead's answer to its end; ProtocolError for bytes that are not one."""
     return _cut(answer, offset) or _one_by_one(answer, offset)
 
 

@@ -34,7 +34,7 @@ class Pipe:
         await asyncio.sleep(0)  # it is sent now, not after the next answers: those may be here already
 
     async def answer(self) -> tuple[NodesQuestion, bytes]:
-        """Of the question that is under way longest. NoAnswer when the connection breaks."""
+        """Of the question that is under way longest. NoResponseError when the connection breaks."""
         question, task = self._under_way.popleft()
         try:
             return question, await task

@@ -16,7 +16,7 @@ from typing import Final
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.partitions import NOT_LOADED, Column, column, count, raw_column
 from ktui.adapters.cluster.replica_sets import EMPTY
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.zookeeper.connection.wire import NO_NODE, ZNode, some_nodes
 from ktui.adapters.zookeeper.decode import UnreadableNode
 from ktui.adapters.zookeeper.topics.partition_states import States, states_of
@@ -175,7 +175,7 @@ class TopicStore:
     # -- answers ----------------------------------------------------------------------------------------
 
     def take(self, question: NodesQuestion, answer: bytes) -> ReadOutcome:
-        """Put in an answer; BadAnswer when it does not fit the question."""
+        """Put in an answer; ProtocolError when it does not fit the question."""
         outcome = ReadOutcome()
         group, mark = question.group, hash(answer)
         if group is not None and group.hashes.get(question.mark) == mark:
@@ -183,7 +183,7 @@ class TopicStore:
         own, offset = some_nodes(answer, most=sum(span.with_node for span in question.spans))
         states, wanted = states_of(answer, offset), question.size
         if len(own) + len(states.leaders) != wanted:
-            raise BadAnswer(f"ZooKeeper answered {len(own) + len(states.leaders)} of {wanted} questions")
+            raise ProtocolError(f"ZooKeeper answered {len(own) + len(states.leaders)} of {wanted} questions")
         nodes, first, changed = iter(own), 0, list[KnownTopic]()
         for record, rows, with_node in question.spans:
             last = first + len(rows)

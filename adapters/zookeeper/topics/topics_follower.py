@@ -14,7 +14,7 @@ from collections.abc import AsyncGenerator, Awaitable, Callable, Collection, Ite
 from contextlib import aclosing
 from typing import Final, NamedTuple
 
-from ktui.adapters.common.errors import NotPermitted
+from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.common.garbage import MANY, kept
 from ktui.adapters.zookeeper.connection.port import ZkSession
 from ktui.adapters.zookeeper.connection.wire import nodes_of
@@ -110,7 +110,7 @@ class TopicsFollower:
         self._wake.set()
 
     async def follow(self, session: ZkSession) -> None:
-        """Read everything, then what changes. Ends with NoAnswer when the connection breaks."""
+        """Read everything, then what changes. Ends with NoResponseError when the connection breaks."""
         await self.read_cluster_id(session)
         self._is_told = await session.watch_tree(TOPICS)
         self.refresh()
@@ -136,7 +136,7 @@ class TopicsFollower:
 
     async def read_cluster_id(self, session: ZkSession) -> None:
         """Update `cluster_id`. A new cluster at the same address numbers its transactions from the start."""
-        with contextlib.suppress(NotPermitted, UnreadableNode):
+        with contextlib.suppress(AuthorizationError, UnreadableNode):
             node = await session.get(CLUSTER_ID)
             if node is not None and self._birth not in (None, (node.czxid, node.data)):
                 self._store.forget_versions()
@@ -161,7 +161,7 @@ class TopicsFollower:
     async def _children(self, session: ZkSession, path: str, what: str, *, watch: bool) -> list[str] | None:
         try:
             names = await session.children(path, watch=watch)
-        except NotPermitted as error:
+        except AuthorizationError as error:
             self._report.fault(what, str(error))
             return None
         is_wanted = names is None and path == TOPICS
@@ -313,7 +313,7 @@ class NodesPiece(NamedTuple):
 
 
 async def own_nodes(session: ZkSession, names: Sequence[str]) -> AsyncGenerator[NodesPiece, None]:
-    """In the order of the names. NoAnswer when the connection breaks."""
+    """In the order of the names. NoResponseError when the connection breaks."""
     starts = range(0, len(names), AT_ONCE)
     pieces = [names[start : start + AT_ONCE] for start in starts]
     ahead: asyncio.Task[bytes] | None = None

@@ -6,7 +6,7 @@ import pytest
 
 from ktui.adapters.acls.evaluate import IMPLYING, OPERATIONS, AccessAnswer, may, verdicts
 from ktui.adapters.acls.model import ALL, AclEntry, Pattern, Permission, ResourceKind
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 
 ALICE, BOB, ALL_USERS = "User:alice", "User:bob", "User:*"
 

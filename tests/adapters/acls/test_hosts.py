@@ -8,8 +8,8 @@ from ktui.adapters.acls.evaluate import AccessAnswer, may
 from ktui.adapters.acls.hosts import cluster_supports_cidr, host_matches
 from ktui.adapters.acls.model import Permission, ResourceKind
 from ktui.adapters.changes.acls.idle_rules import idle_warnings
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Mode
-from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.tui.cli.acls.reading import verdict_document
 from tests.adapters.acls.test_evaluate import ALICE, rule
 

@@ -23,7 +23,7 @@ from ktui.adapters.alerts.book import AlertBook
 from ktui.adapters.alerts.courier import Courier
 from ktui.adapters.alerts.model import Alert, Sighting
 from ktui.adapters.alerts.receivers import AlertRefused, CommandReceiver, NotDelivered, Receiver, WebReceiver
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.login_tries import LoginTries
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.problems.model import Severity
@@ -120,7 +120,7 @@ def test_nobody_listens(hook: Webhook) -> None:
     "url", ["", "s3cret", "ftp://h/s3cret", "http://h:x/s3cret", "http://h/s3cret\nb", "http://ü/"]
 )
 def test_an_address_that_is_none_is_refused_and_not_repeated(url: str) -> None:
-    with pytest.raises(BadSettings, match="--alert: give an address") as raised:
+    with pytest.raises(ConfigError, match="--alert: give an address") as raised:
         web(url)
     assert "s3cret" not in str(raised.value)
 

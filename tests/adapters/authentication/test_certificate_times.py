@@ -10,9 +10,9 @@ import pytest
 
 from ktui.adapters.authentication.certificate_times import Lifetime, lifetime_of, lifetime_of_identity
 from ktui.adapters.authentication.security import Security, SecurityProtocol, TlsSettings
+from ktui.adapters.client.connections import reasons
 from ktui.adapters.common.errors import ConnectStep
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.connections import reasons
 from ktui.adapters.live.advice import advice
 from ktui.adapters.live.checkup import OwnCertificate
 

@@ -17,7 +17,7 @@ from ktui.adapters.authentication.security import (
     Security,
     SecurityProtocol,
 )
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
@@ -37,7 +37,7 @@ def read(*lines: str) -> Security:
 
 
 def complaint(*lines: str) -> str:
-    with pytest.raises(BadSettings) as caught:
+    with pytest.raises(ConfigError) as caught:
         read(*lines)
     message = str(caught.value)
     assert message.startswith("client.properties: ")
@@ -58,7 +58,7 @@ def test_a_file(tmp_path: Path) -> None:
     file = tmp_path / "client.properties"
     file.write_text("security.protocol=SSL\n", encoding="utf-8")
     assert read_security(file).protocol is SecurityProtocol.SSL
-    with pytest.raises(BadSettings, match=r"missing\.properties cannot be read"):
+    with pytest.raises(ConfigError, match=r"missing\.properties cannot be read"):
         read_security(str(tmp_path / "missing.properties"))
 
 

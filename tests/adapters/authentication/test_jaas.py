@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.authentication.jaas import parse_jaas
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 
 
 @pytest.mark.parametrize(
@@ -43,7 +43,7 @@ def test_read(text: str, name: str, options: dict[str, str]) -> None:
     ],
 )
 def test_refused_without_quoting_values(text: str, reason: str) -> None:
-    with pytest.raises(BadSettings, match=reason) as caught:
+    with pytest.raises(ConfigError, match=reason) as caught:
         parse_jaas(text)
     assert "hunter2" not in str(caught.value)
 

@@ -12,7 +12,7 @@ from typing import Final
 import pytest
 
 from ktui.adapters.authentication.key_stores import StorePurpose, read_pem_store
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 
 CERTIFICATES: Final = Path(__file__).parents[2] / "support" / "certificates"
 AUTHORITY: Final = (CERTIFICATES / "authority.pem").read_text(encoding="ascii")
@@ -69,7 +69,7 @@ def test_a_store_that_cannot_be_used_is_told_by_what_it_is(
 def complaint(folder: Path, data: bytes, role: StorePurpose) -> str:
     file = folder / "truststore.x"  # the advice follows the role, never the name
     file.write_bytes(data)
-    with pytest.raises(BadSettings) as told:
+    with pytest.raises(ConfigError) as told:
         read_pem_store(str(file), "client.properties: line 2: ssl.x.location", role)
     return str(told.value)
 

@@ -16,10 +16,10 @@ import pytest
 from ktui.adapters.authentication import client_login, msk_iam
 from ktui.adapters.authentication.client_properties import security_of
 from ktui.adapters.authentication.security import AwsLogin
-from ktui.adapters.common.errors import BadSettings, ConnectFailed
-from ktui.adapters.connections.connection import ConnectionOpener
-from tests.adapters.connections.stub import Stub, running
-from tests.adapters.connections.test_connection_sasl import AUTHENTICATE, HANDSHAKE, offers, verdict
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.common.errors import ConfigError, ConnectFailed
+from tests.adapters.client.connections.stub import Stub, running
+from tests.adapters.client.connections.test_connection_sasl import AUTHENTICATE, HANDSHAKE, offers, verdict
 
 AS_JAVA: Final = """
 security.protocol=SASL_PLAINTEXT
@@ -133,11 +133,11 @@ def test_options_of_the_login_module() -> None:
     options = 'awsProfileName="dev" awsRoleArn="arn:aws:iam::1:role/r" awsRoleSessionName="me"'
     told = security_of(AS_JAVA.replace("required;", f"required {options};"), "x")
     assert told.login == AwsLogin("dev", "arn:aws:iam::1:role/r", "me")
-    with pytest.raises(BadSettings, match="not supported"):
+    with pytest.raises(ConfigError, match="not supported"):
         security_of(AS_JAVA.replace("required;", 'required awsRoleExternalId="7";'), "x")
 
 
 def test_without_the_extra_it_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client_login, "find_spec", lambda _: None)
-    with pytest.raises(BadSettings, match=r"install 'kafka-ktui\[msk-iam\]'"):
+    with pytest.raises(ConfigError, match=r"install 'kafka-ktui\[msk-iam\]'"):
         security_of(AS_JAVA, "x")

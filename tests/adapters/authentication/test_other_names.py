@@ -8,7 +8,7 @@ import pytest
 
 from ktui.adapters.authentication.client_properties import security_of
 from ktui.adapters.authentication.security import PLAINTEXT, Mechanism, PasswordLogin
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
@@ -45,7 +45,7 @@ ssl.endpoint.identification.algorithm=none
     ],
 )
 def test_encryption_under_another_name_is_not_passed_over(text: str, key: str) -> None:
-    with pytest.raises(BadSettings) as caught:
+    with pytest.raises(ConfigError) as caught:
         security_of(text, "client.properties")
     assert f"line {text.count(chr(10)) + 1}: {key}: names are read without a prefix" in str(caught.value)
 
@@ -56,7 +56,7 @@ def test_a_worker_has_settings_for_its_clients_too() -> None:
 
 def test_a_login_in_quotes() -> None:
     text = "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config='PlainLoginModule required;'"
-    with pytest.raises(BadSettings, match=r"line 3: sasl\.jaas\.config: leave out the quotes around it"):
+    with pytest.raises(ConfigError, match=r"line 3: sasl\.jaas\.config: leave out the quotes around it"):
         security_of(text, "x")
 
 

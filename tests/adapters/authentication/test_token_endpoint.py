@@ -10,8 +10,8 @@ import pytest
 
 from ktui.adapters.authentication.client_properties import security_of
 from ktui.adapters.authentication.token_source import tokens_of
-from ktui.adapters.common.errors import BadSettings
-from tests.adapters.connections.test_connection_sasl import TokenEndpoint, another_endpoint
+from ktui.adapters.common.errors import ConfigError
+from tests.adapters.client.connections.test_connection_sasl import TokenEndpoint, another_endpoint
 
 CERTIFICATES = Path(__file__).parents[2] / "support" / "certificates"
 MODULE = "org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required"
@@ -100,5 +100,5 @@ async def test_an_endpoint_that_calls_it_id_token(monkeypatch: pytest.MonkeyPatc
     ],
 )
 def test_what_is_not_supported_is_named(lines: str, reason: str) -> None:
-    with pytest.raises(BadSettings, match=reason):
+    with pytest.raises(ConfigError, match=reason):
         security_of(START + lines, "client.properties")

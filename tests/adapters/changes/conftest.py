@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 
@@ -25,7 +25,7 @@ def paths(tmp_path: Path) -> Paths:
 
 @pytest.fixture
 def operator_of(admin: FakeAdmin, paths: Paths) -> Callable[..., Operator]:
-    def make(target: Target | None = None) -> Operator:
-        return Operator(admin, target or Target(), paths=paths, patience=Patience(0.3, 0.005))
+    def make(target: ConnectionConfig | None = None) -> Operator:
+        return Operator(admin, target or ConnectionConfig(), paths=paths, patience=Patience(0.3, 0.005))
 
     return make

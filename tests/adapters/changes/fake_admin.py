@@ -9,14 +9,14 @@ from typing import TypeVar
 from ktui.adapters.changes.admin_client import Defaults, Identity, TopicSeen
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.link import Lane, Link
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.records.writing.new_records import Landed, NewRecord
-from ktui.adapters.requests.change_result import ChangeResult
+from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.answering_link import AnsweringLink
 
 T = TypeVar("T")
@@ -39,9 +39,9 @@ class FakeWriter:
     on_change: Callable[[], None] | None = None
 
     @property
-    def landed(self) -> dict[int, Landed]:
+    def landed(self) -> dict[int, ProduceResult]:
         count = len(self.stored)
-        return {0: Landed(count, 0, count - 1)} if count else {}
+        return {0: ProduceResult(count, 0, count - 1)} if count else {}
 
     async def start(self) -> None:
         if self.fails_at == 0:
@@ -169,7 +169,7 @@ class FakeAdmin:
         self.writer_made.on_change = self.on_change
         return self.writer_made
 
-    def confirm(self, api: Api) -> None:
+    def confirm(self, api: ApiKey) -> None:
         pass
 
     async def is_marked_for_deletion(self, name: str) -> bool | None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 
-from ktui.adapters.common.errors import Refused
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.connectors.configuration import Configuration, Setting, Values
@@ -37,7 +37,7 @@ class FakeWorker(Worker):
 
     async def connector(self, name: str) -> Connector:
         if self._state is None:
-            raise Refused(404, "NOT_FOUND", f"There is no connector {name}.")
+            raise RequestError(404, "NOT_FOUND", f"There is no connector {name}.")
         tasks = () if self._state == "STOPPED" else (Task(0, self._state, "w"),)
         return Connector(name, "sink", self._state, "w", tasks)
 

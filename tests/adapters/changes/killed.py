@@ -18,7 +18,7 @@ from ktui.adapters.changes.guard import Guard
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.registry import BY_NAME
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import FakeAdmin
 
@@ -80,7 +80,7 @@ async def change(name: str, folder: Path, step: str) -> None:
     admin, example = FakeAdmin(), EXAMPLES[name]
     example.prepare(admin)
     paths = Paths(folder / "audit.jsonl", folder / "deleted")
-    operator = Operator(admin, Target(), paths=paths, patience=Patience(0.02, 0.005))
+    operator = Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.02, 0.005))
     plan = await operator.plan(example.change)
     STEPS[step](admin)
     await operator.apply(plan, typed=plan.confirmation.expected)

@@ -7,8 +7,8 @@ from dataclasses import dataclass, field, replace
 from datetime import timedelta
 from typing import Any
 
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.requests.config_values import ResourceType
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.config_values import ResourceType
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 Values = dict[str, str]
@@ -43,7 +43,7 @@ class LittleCluster:
     """By topic that the principal may not describe: how many partitions lie on each broker."""
     gone: dict[str, int] = field(default_factory=dict)
     """The same of deleted topics, whose directories are still there."""
-    errors: dict[Api, tuple[int, str | None]] = field(default_factory=dict)
+    errors: dict[ApiKey, tuple[int, str | None]] = field(default_factory=dict)
     """Code and words that a request is answered with, and does nothing."""
 
     refusing: dict[str, int] = field(default_factory=dict)
@@ -53,19 +53,19 @@ class LittleCluster:
     read_only: set[str] = field(default_factory=lambda: {"node.id"})
 
     def __post_init__(self) -> None:
-        answers: Mapping[Api, Callable[[Any], Mapping[str, Any]]] = {
-            Api.DESCRIBE_CONFIGS: self._describe_configs,
-            Api.INCREMENTAL_ALTER_CONFIGS: self._alter_configs,
-            Api.CREATE_PARTITIONS: self._create_partitions,
-            Api.LIST_OFFSETS: self._list_offsets,
-            Api.DELETE_RECORDS: self._delete_records,
-            Api.ELECT_LEADERS: self._elect,
-            Api.ALTER_PARTITION_REASSIGNMENTS: self._reassign,
-            Api.LIST_PARTITION_REASSIGNMENTS: self._list_moves,
-            Api.UNREGISTER_BROKER: self._unregister,
-            Api.DESCRIBE_CLUSTER: self._describe_cluster,
-            Api.DESCRIBE_LOG_DIRS: self._describe_log_dirs,
-            Api.METADATA: self._metadata,
+        answers: Mapping[ApiKey, Callable[[Any], Mapping[str, Any]]] = {
+            ApiKey.DESCRIBE_CONFIGS: self._describe_configs,
+            ApiKey.INCREMENTAL_ALTER_CONFIGS: self._alter_configs,
+            ApiKey.CREATE_PARTITIONS: self._create_partitions,
+            ApiKey.LIST_OFFSETS: self._list_offsets,
+            ApiKey.DELETE_RECORDS: self._delete_records,
+            ApiKey.ELECT_LEADERS: self._elect,
+            ApiKey.ALTER_PARTITION_REASSIGNMENTS: self._reassign,
+            ApiKey.LIST_PARTITION_REASSIGNMENTS: self._list_moves,
+            ApiKey.UNREGISTER_BROKER: self._unregister,
+            ApiKey.DESCRIBE_CLUSTER: self._describe_cluster,
+            ApiKey.DESCRIBE_LOG_DIRS: self._describe_log_dirs,
+            ApiKey.METADATA: self._metadata,
         }
         for api, answering in answers.items():
             self.admin.link.answer(api, answering)
@@ -74,7 +74,7 @@ class LittleCluster:
     def has_effect(self) -> bool:
         return self.admin.takes_effect
 
-    def _fault(self, api: Api) -> dict[str, Any]:
+    def _fault(self, api: ApiKey) -> dict[str, Any]:
         code, message = self.errors.get(api, (0, None))
         if not code and self.admin.on_change is not None:
             self.admin.on_change()
@@ -112,8 +112,8 @@ class LittleCluster:
         }
 
     def _alter_configs(self, request: Any) -> Mapping[str, Any]:
-        fault = {"error_code": 0} if request.validate_only else self._fault(Api.INCREMENTAL_ALTER_CONFIGS)
-        fault = self._fault(Api.INCREMENTAL_ALTER_CONFIGS) if request.validate_only else fault
+        fault = {"error_code": 0} if request.validate_only else self._fault(ApiKey.INCREMENTAL_ALTER_CONFIGS)
+        fault = self._fault(ApiKey.INCREMENTAL_ALTER_CONFIGS) if request.validate_only else fault
         faults = [
             fault | ({"error_code": code} if (code := self.refusing.get(one.resource_name)) else {})
             for one in request.resources
@@ -138,7 +138,7 @@ class LittleCluster:
         }
 
     def _create_partitions(self, request: Any) -> Mapping[str, Any]:
-        fault = self._fault(Api.CREATE_PARTITIONS)
+        fault = self._fault(ApiKey.CREATE_PARTITIONS)
         (asked,) = request.topics
         if not fault["error_code"] and not request.validate_only and self.admin.takes_effect:
             rows = [partition.replicas for partition in self.admin.topics[asked.name].partitions]
@@ -176,7 +176,7 @@ class LittleCluster:
         return {"offset": timestamp if timestamp < self.end else -1}
 
     def _delete_records(self, request: Any) -> Mapping[str, Any]:
-        fault = self._fault(Api.DELETE_RECORDS)
+        fault = self._fault(ApiKey.DELETE_RECORDS)
         (topic,) = request.topics
         if not fault["error_code"] and self.has_effect:
             cut = self.cut | {part.partition_index: part.offset for part in topic.partitions}
@@ -192,7 +192,7 @@ class LittleCluster:
         return {"topics": [{"name": topic.name, "partitions": parts}]}
 
     def _elect(self, request: Any) -> Mapping[str, Any]:
-        fault = self._fault(Api.ELECT_LEADERS)
+        fault = self._fault(ApiKey.ELECT_LEADERS)
         results = []
         for one in request.topic_partitions:
             if not fault["error_code"] and self.admin.takes_effect:
@@ -207,7 +207,7 @@ class LittleCluster:
         return {"replica_election_results": results}
 
     def _reassign(self, request: Any) -> Mapping[str, Any]:
-        fault = self._fault(Api.ALTER_PARTITION_REASSIGNMENTS)
+        fault = self._fault(ApiKey.ALTER_PARTITION_REASSIGNMENTS)
         responses = []
         for one in request.topics:
             for part in one.partitions:
@@ -240,7 +240,7 @@ class LittleCluster:
         return {"topics": [{"name": name, "partitions": rows} for name, rows in topics.items()]}
 
     def _unregister(self, request: Any) -> Mapping[str, Any]:
-        fault = self._fault(Api.UNREGISTER_BROKER)
+        fault = self._fault(ApiKey.UNREGISTER_BROKER)
         if not fault["error_code"] and self.has_effect:
             self.registered.discard(int(request.broker_id))
         return fault

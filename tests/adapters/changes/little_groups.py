@@ -8,9 +8,9 @@ from typing import Any
 
 from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.acls.requests.acls import _KINDS, _OPERATIONS, _PATTERNS, _PERMISSIONS
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.protocol.error_codes import Code
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
 
@@ -36,9 +36,9 @@ class LittleGroups:
     members: dict[str, list[Mapping[str, Any]]] = field(default_factory=dict)
     types: dict[str, str] = field(default_factory=dict)
     rules: list[AclEntry] = field(default_factory=lambda: [READ])
-    errors: dict[Api, list[int]] = field(default_factory=dict)
+    errors: dict[ApiKey, list[int]] = field(default_factory=dict)
     """Codes that a request is answered with, one after the other, and does nothing."""
-    breaks: dict[Api, AdapterError] = field(default_factory=dict)
+    breaks: dict[ApiKey, AdapterError] = field(default_factory=dict)
     """Raised after it took effect."""
     takes_effect: bool = True
     hidden: set[str] = field(default_factory=set)
@@ -47,37 +47,37 @@ class LittleGroups:
     """Rules that are neither made nor deleted."""
 
     def __post_init__(self) -> None:
-        answers: Mapping[Api, Callable[[Any], Mapping[str, Any]]] = {
-            Api.LIST_GROUPS: self._list,
-            Api.FIND_COORDINATOR: self._find,
-            Api.DESCRIBE_GROUPS: self._describe,
-            Api.OFFSET_FETCH: self._fetch,
-            Api.OFFSET_COMMIT: self._commit,
-            Api.DELETE_GROUPS: self._delete,
-            Api.OFFSET_DELETE: self._delete_offsets,
-            Api.DESCRIBE_ACLS: self._describe_acls,
-            Api.CREATE_ACLS: self._create_acls,
-            Api.DELETE_ACLS: self._delete_acls,
-            Api.SHARE_GROUP_DESCRIBE: self._describe_share,
-            Api.DESCRIBE_SHARE_GROUP_OFFSETS: self._share_offsets,
+        answers: Mapping[ApiKey, Callable[[Any], Mapping[str, Any]]] = {
+            ApiKey.LIST_GROUPS: self._list,
+            ApiKey.FIND_COORDINATOR: self._find,
+            ApiKey.DESCRIBE_GROUPS: self._describe,
+            ApiKey.OFFSET_FETCH: self._fetch,
+            ApiKey.OFFSET_COMMIT: self._commit,
+            ApiKey.DELETE_GROUPS: self._delete,
+            ApiKey.OFFSET_DELETE: self._delete_offsets,
+            ApiKey.DESCRIBE_ACLS: self._describe_acls,
+            ApiKey.CREATE_ACLS: self._create_acls,
+            ApiKey.DELETE_ACLS: self._delete_acls,
+            ApiKey.SHARE_GROUP_DESCRIBE: self._describe_share,
+            ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS: self._share_offsets,
         }
         for api, answering in answers.items():
             self.admin.link.answer(api, answering)
 
-    def _code(self, api: Api) -> int:
+    def _code(self, api: ApiKey) -> int:
         codes = self.errors.get(api, [])
         code = codes.pop(0) if codes else 0
         if not code and self.admin.on_change is not None:
             self.admin.on_change()
         return code
 
-    def _told(self, api: Api, answer: Mapping[str, Any]) -> Mapping[str, Any]:
+    def _told(self, api: ApiKey, answer: Mapping[str, Any]) -> Mapping[str, Any]:
         if api in self.breaks:
             raise self.breaks[api]
         return answer
 
     def _find(self, request: Any) -> Mapping[str, Any]:
-        codes = self.errors.get(Api.FIND_COORDINATOR, [])
+        codes = self.errors.get(ApiKey.FIND_COORDINATOR, [])
         told = {"node_id": 1, "host": "one", "port": 9092, "error_code": codes.pop(0) if codes else 0}
         return {
             "coordinators": [{"key": key, "error_message": None, **told} for key in request.coordinator_keys]
@@ -127,13 +127,17 @@ class LittleGroups:
             for (topic, index), offset in known
             if topic not in self.hidden
         ]
-        part = {"partition_index": 0, "committed_offset": -1, "error_code": Code.TOPIC_AUTHORIZATION_FAILED}
+        part = {
+            "partition_index": 0,
+            "committed_offset": -1,
+            "error_code": ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+        }
         named = {str(topic.name) for topic in group.topics or ()}
         refused = [{"name": topic, "partitions": [part]} for topic in sorted(named & self.hidden)]
         return {"group_id": str(group.group_id), "topics": told + refused}
 
     def _commit(self, request: Any) -> Mapping[str, Any]:
-        code = self._code(Api.OFFSET_COMMIT)
+        code = self._code(ApiKey.OFFSET_COMMIT)
         topics = []
         for topic in request.topics:
             parts = []
@@ -144,17 +148,17 @@ class LittleGroups:
                     ] = part.committed_offset
                 parts.append({"partition_index": part.partition_index, "error_code": code})
             topics.append({"name": topic.name, "partitions": parts})
-        return self._told(Api.OFFSET_COMMIT, {"topics": topics})
+        return self._told(ApiKey.OFFSET_COMMIT, {"topics": topics})
 
     def _delete(self, request: Any) -> Mapping[str, Any]:
-        code = self._code(Api.DELETE_GROUPS)
+        code = self._code(ApiKey.DELETE_GROUPS)
         (name,) = request.groups_names
         if not code and self.takes_effect:
             del self.offsets[str(name)]
-        return self._told(Api.DELETE_GROUPS, {"results": [{"group_id": str(name), "error_code": code}]})
+        return self._told(ApiKey.DELETE_GROUPS, {"results": [{"group_id": str(name), "error_code": code}]})
 
     def _delete_offsets(self, request: Any) -> Mapping[str, Any]:
-        code = self._code(Api.OFFSET_DELETE)
+        code = self._code(ApiKey.OFFSET_DELETE)
         topics = []
         for topic in request.topics:
             indexes = [part.partition_index for part in topic.partitions]
@@ -162,36 +166,36 @@ class LittleGroups:
                 del self.offsets[str(request.group_id)][str(topic.name), index]
             parts = [{"partition_index": index, "error_code": code} for index in indexes]
             topics.append({"name": topic.name, "partitions": parts})
-        return self._told(Api.OFFSET_DELETE, {"topics": topics})
+        return self._told(ApiKey.OFFSET_DELETE, {"topics": topics})
 
     def _describe_acls(self, request: Any) -> Mapping[str, Any]:
         del request
         return {"resources": [_resource(rule) for rule in self.rules]}
 
     def _create_acls(self, request: Any) -> Mapping[str, Any]:
-        code, results = self._code(Api.CREATE_ACLS), []
+        code, results = self._code(ApiKey.CREATE_ACLS), []
         for one in request.creations:
             rule = AclEntry(
                 one.principal, _KINDS[one.resource_type], one.resource_name,
                 _PATTERNS[one.resource_pattern_type], _OPERATIONS[one.operation],
                 _PERMISSIONS[one.permission_type], one.host,
             )  # fmt: skip
-            results.append({"error_code": Code.SECURITY_DISABLED if rule in self.refused else code})
+            results.append({"error_code": ErrorCode.SECURITY_DISABLED if rule in self.refused else code})
             if not results[-1]["error_code"] and self.takes_effect:
                 self.rules.append(rule)
-        return self._told(Api.CREATE_ACLS, {"results": results})
+        return self._told(ApiKey.CREATE_ACLS, {"results": results})
 
     def _delete_acls(self, request: Any) -> Mapping[str, Any]:
-        code = self._code(Api.DELETE_ACLS)
+        code = self._code(ApiKey.DELETE_ACLS)
         results = []
         for one in request.filters:
             hit = [rule for rule in self.rules if rule.principal == one.principal_filter]
             hit = [rule for rule in hit if _OPERATIONS[one.operation] == rule.operation]
-            own = Code.SECURITY_DISABLED if set(hit) & set(self.refused) else code
+            own = ErrorCode.SECURITY_DISABLED if set(hit) & set(self.refused) else code
             if not own and self.takes_effect:
                 self.rules = [rule for rule in self.rules if rule not in hit]
             results.append({"error_code": own, "matching_acls": [{} for _ in hit]})
-        return self._told(Api.DELETE_ACLS, {"filter_results": results})
+        return self._told(ApiKey.DELETE_ACLS, {"filter_results": results})
 
 
 def _resource(rule: AclEntry) -> Mapping[str, Any]:

@@ -10,8 +10,8 @@ from uuid import UUID, uuid4
 
 from aiokafka.record.default_records import DefaultRecordBatch, DefaultRecordBatchBuilder
 
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.protocol.error_codes import Code
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_groups import with_groups
 from tests.support.clients.dead_letters import Headers, connect_headers
@@ -38,7 +38,7 @@ class LittleLetters:
 
     admin: FakeAdmin
     logs: dict[Place, list[Stored]] = field(default_factory=dict)
-    errors: dict[Api, tuple[int, str | None]] = field(default_factory=dict)
+    errors: dict[ApiKey, tuple[int, str | None]] = field(default_factory=dict)
     allows_transactions: bool = True
     epoch: int = 0
     transactions: int = 0
@@ -48,9 +48,9 @@ class LittleLetters:
     def __post_init__(self) -> None:
         self.admin.cluster_id = uuid4().hex  # What was sent back on another one does not count.
         answers = {
-            Api.FETCH: self._fetch, Api.LIST_OFFSETS: self.list_offsets, Api.FIND_COORDINATOR: self._find,
-            Api.INIT_PRODUCER_ID: self._init, Api.ADD_PARTITIONS_TO_TXN: self._add, Api.PRODUCE: self._produce,
-            Api.END_TXN: self._end,
+            ApiKey.FETCH: self._fetch, ApiKey.LIST_OFFSETS: self.list_offsets, ApiKey.FIND_COORDINATOR: self._find,
+            ApiKey.INIT_PRODUCER_ID: self._init, ApiKey.ADD_PARTITIONS_TO_TXN: self._add, ApiKey.PRODUCE: self._produce,
+            ApiKey.END_TXN: self._end,
         }  # fmt: skip
         for api, answering in answers.items():
             self.admin.link.answer(api, answering)
@@ -94,8 +94,8 @@ class LittleLetters:
         )
         return offset
 
-    def _code(self, api: Api, epoch: int | None = None) -> int:
-        fenced = Code.PRODUCER_FENCED if epoch not in (None, self.epoch) else 0
+    def _code(self, api: ApiKey, epoch: int | None = None) -> int:
+        fenced = ErrorCode.PRODUCER_FENCED if epoch not in (None, self.epoch) else 0
         code = self.errors.get(api, (0, None))[0] or fenced
         if not code and self.admin.on_change is not None:
             self.admin.on_change()
@@ -117,7 +117,7 @@ class LittleLetters:
         found = [one for at, one in enumerate(found) if all(each.state != "aborted" for each in found[:at])]
         part = {
             "partition_index": asked.partition,
-            "error_code": Code.OFFSET_OUT_OF_RANGE if asked.fetch_offset > self._end_of(place) else 0,
+            "error_code": ErrorCode.OFFSET_OUT_OF_RANGE if asked.fetch_offset > self._end_of(place) else 0,
             "high_watermark": self._end_of(place),
             "last_stable_offset": stable,
             "aborted_transactions": [
@@ -143,23 +143,25 @@ class LittleLetters:
         }
 
     def _find(self, request: Any) -> Mapping[str, Any]:
-        return {"node_id": 1, "error_code": self.errors.get(Api.FIND_COORDINATOR, (0, None))[0]}
+        return {"node_id": 1, "error_code": self.errors.get(ApiKey.FIND_COORDINATOR, (0, None))[0]}
 
     def _init(self, request: Any) -> Mapping[str, Any]:
         if request.transactional_id is not None and not self.allows_transactions:
-            return {"error_code": Code.TRANSACTIONAL_ID_AUTHORIZATION_FAILED}
+            return {"error_code": ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED}
         if not request.transaction_timeout:
             return {
-                "error_code": self.errors.get(Api.INIT_PRODUCER_ID, (Code.INVALID_TRANSACTION_TIMEOUT,))[0]
+                "error_code": self.errors.get(
+                    ApiKey.INIT_PRODUCER_ID, (ErrorCode.INVALID_TRANSACTION_TIMEOUT,)
+                )[0]
             }
-        if code := self._code(Api.INIT_PRODUCER_ID):
+        if code := self._code(ApiKey.INIT_PRODUCER_ID):
             return {"error_code": code}
         self._finish("aborted")
         self.epoch += 1
         return {"producer_id": 7, "producer_epoch": self.epoch}
 
     def _add(self, request: Any) -> Mapping[str, Any]:
-        code = self._code(Api.ADD_PARTITIONS_TO_TXN, request.v3_and_below_producer_epoch)
+        code = self._code(ApiKey.ADD_PARTITIONS_TO_TXN, request.v3_and_below_producer_epoch)
         parts = [{"partition_index": 0, "partition_error_code": code}]
         return {"results_by_topic_v3_and_below": [{"name": "orders", "results_by_partition": parts}]}
 
@@ -169,7 +171,7 @@ class LittleLetters:
         place, data = (topic.name, part.index), bytes(part.records)
         assert DefaultRecordBatch(data).validate_crc()
         producer, epoch, sequence = struct.unpack_from(">qhi", data, 43)
-        code = self._code(Api.PRODUCE, epoch)
+        code = self._code(ApiKey.PRODUCE, epoch)
         if not code and (place, epoch, sequence) not in self.written:
             state = "committed" if request.transactional_id is None else "open"
             self.written[place, epoch, sequence] = self._append(place, data, producer, state)
@@ -181,7 +183,7 @@ class LittleLetters:
         return {"responses": [{"name": topic.name, "partition_responses": [told]}]}
 
     def _end(self, request: Any) -> Mapping[str, Any]:
-        code = self._code(Api.END_TXN, request.producer_epoch)
+        code = self._code(ApiKey.END_TXN, request.producer_epoch)
         if not code:
             self.transactions += 1
             self._finish("committed" if request.committed else "aborted")

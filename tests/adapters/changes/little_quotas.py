@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ktui.adapters.acls.model import Quota
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 Entity = tuple[tuple[str, str | None], ...]
@@ -22,18 +22,18 @@ class LittleQuotas:
     quotas: dict[Entity, dict[str, float]] = field(
         default_factory=lambda: {ALICE: {"producer_byte_rate": 5e6}}
     )
-    errors: dict[Api, tuple[int, str | None]] = field(default_factory=dict)
+    errors: dict[ApiKey, tuple[int, str | None]] = field(default_factory=dict)
     """Code and words that a request is answered with, and does nothing."""
 
     def __post_init__(self) -> None:
-        self.admin.link.answer(Api.DESCRIBE_CLIENT_QUOTAS, self._describe)
-        self.admin.link.answer(Api.ALTER_CLIENT_QUOTAS, self._alter)
+        self.admin.link.answer(ApiKey.DESCRIBE_CLIENT_QUOTAS, self._describe)
+        self.admin.link.answer(ApiKey.ALTER_CLIENT_QUOTAS, self._alter)
 
     @property
     def listed(self) -> tuple[Quota, ...]:
         return tuple(Quota(dict(entity), dict(limits)) for entity, limits in self.quotas.items())
 
-    def _fault(self, api: Api) -> dict[str, Any]:
+    def _fault(self, api: ApiKey) -> dict[str, Any]:
         code, message = self.errors.get(api, (0, None))
         return {"error_code": code, "error_message": message}
 
@@ -46,10 +46,10 @@ class LittleQuotas:
             }
             for entity, limits in self.quotas.items()
         ]
-        return {"entries": entries, **self._fault(Api.DESCRIBE_CLIENT_QUOTAS)}
+        return {"entries": entries, **self._fault(ApiKey.DESCRIBE_CLIENT_QUOTAS)}
 
     def _alter(self, request: Any) -> Mapping[str, Any]:
-        fault = self._fault(Api.ALTER_CLIENT_QUOTAS)
+        fault = self._fault(ApiKey.ALTER_CLIENT_QUOTAS)
         (entry,) = request.entries
         entity = tuple((part.entity_type, part.entity_name) for part in entry.entity)
         if not fault["error_code"] and not request.validate_only and self.admin.takes_effect:

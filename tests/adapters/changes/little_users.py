@@ -7,8 +7,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, Final
 
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.protocol.error_codes import Code
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 OLD: Final = "old password"
@@ -29,14 +29,14 @@ class LittleUsers:
 
     admin: FakeAdmin
     users: dict[str, Credentials] = field(default_factory=lambda: {"ann": {"SCRAM-SHA-256": (8192, OLD)}})
-    errors: dict[Api, tuple[int, str | None]] = field(default_factory=dict)
+    errors: dict[ApiKey, tuple[int, str | None]] = field(default_factory=dict)
     """Code and words that a request is answered with, and does nothing."""
     refused: str = ""
     """A mechanism of which nothing is changed."""
 
     def __post_init__(self) -> None:
-        self.admin.link.answer(Api.DESCRIBE_USER_SCRAM_CREDENTIALS, self._describe)
-        self.admin.link.answer(Api.ALTER_USER_SCRAM_CREDENTIALS, self._alter)
+        self.admin.link.answer(ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, self._describe)
+        self.admin.link.answer(ApiKey.ALTER_USER_SCRAM_CREDENTIALS, self._alter)
 
     def _describe(self, request: Any) -> Mapping[str, Any]:
         asked = [str(one.name) for one in request.users or ()] or sorted(self.users)
@@ -48,19 +48,19 @@ class LittleUsers:
         infos = [{"mechanism": codes[text], "iterations": count} for text, (count, _) in known.items()]
         return {
             "user": name,
-            "error_code": 0 if infos else Code.RESOURCE_NOT_FOUND,
+            "error_code": 0 if infos else ErrorCode.RESOURCE_NOT_FOUND,
             "credential_infos": infos,
         }
 
     def _alter(self, request: Any) -> Mapping[str, Any]:
         (one,) = (*request.deletions, *request.upsertions)
-        code, words = self.errors.get(Api.ALTER_USER_SCRAM_CREDENTIALS, (0, None))
+        code, words = self.errors.get(ApiKey.ALTER_USER_SCRAM_CREDENTIALS, (0, None))
         name, mechanism = str(one.name), NAMES[one.mechanism]
         known = self.users.setdefault(name, {})
         if mechanism == self.refused:
-            code = Code.UNACCEPTABLE_CREDENTIAL
+            code = ErrorCode.UNACCEPTABLE_CREDENTIAL
         elif not code and request.deletions and mechanism not in known:
-            code = Code.RESOURCE_NOT_FOUND
+            code = ErrorCode.RESOURCE_NOT_FOUND
         if not code and self.admin.on_change is not None:
             self.admin.on_change()
         if not code and self.admin.takes_effect:

@@ -12,28 +12,28 @@ from ktui.adapters.changes.broker_admin import BrokerAdmin
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.groups import coordinators as groups
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.api_versions import ApiVersions
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.create_topics import NewTopic
+from ktui.adapters.client.requests.delete_topics import OldTopic
+from ktui.adapters.client.requests.describe_cluster import ClusterDescription
+from ktui.adapters.client.requests.log_dirs import LogDirs
+from ktui.adapters.client.requests.metadata.header import MetadataBroker, MetadataHeader
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
+    AuthorizationError,
     ConnectFailed,
     ConnectionBroke,
     ConnectStep,
-    NoAnswer,
-    NotPermitted,
-    Refused,
+    NoResponseError,
+    RequestError,
 )
-from ktui.adapters.connections.link import Lane
 from ktui.adapters.groups.model import GroupListed, GroupType
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.requests.api_versions import ApiVersions
-from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.requests.create_topics import NewTopic
-from ktui.adapters.requests.delete_topics import OldTopic
-from ktui.adapters.requests.describe_cluster import ClusterDescription
-from ktui.adapters.requests.log_dirs import LogDirs
-from ktui.adapters.requests.metadata.header import MetadataBroker, MetadataHeader
 
 Where = tuple[int | str, Lane]
 
@@ -161,7 +161,7 @@ async def test_a_controller_that_keeps_moving_is_told_in_the_end(context: FakeAn
 
 async def test_without_a_controller_nothing_is_sent(context: FakeAnswers) -> None:
     context.mode, context.controllers = Mode.ZOOKEEPER, [None]
-    with pytest.raises(NoAnswer, match="nothing was sent"):
+    with pytest.raises(NoResponseError, match="nothing was sent"):
         await BrokerAdmin(context.pool).delete(DeleteTopic("a"), timeout_s=0.02)
     assert context.sent == []
 
@@ -206,7 +206,7 @@ async def test_brokers_that_do_not_answer_are_no_witnesses(
 
     async def topic_at(self: BrokerAdmin, link: Any, name: str) -> TopicSeen | None:
         if link[0] == 1:
-            raise NoAnswer("hung")
+            raise NoResponseError("hung")
         return topic if link[0] == 2 else None
 
     monkeypatch.setattr(BrokerAdmin, "_topic_at", topic_at)
@@ -245,7 +245,7 @@ async def test_rights_on_a_group_are_asked_of_its_coordinator(
     admin = BrokerAdmin(context.pool)
     told = await admin.rights(SubjectKind.GROUP, "billing")
     assert told == (None if kind is None else {AclOperation.READ})
-    with pytest.raises(Refused, match="no group other"):
+    with pytest.raises(RequestError, match="no group other"):
         await admin.rights(SubjectKind.GROUP, "other")
 
 
@@ -266,10 +266,10 @@ async def test_a_missing_right_is_told_by_any_witness(
     context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def topic_at(self: BrokerAdmin, link: Any, name: str) -> TopicSeen | None:
-        raise NotPermitted(29, "TOPIC_AUTHORIZATION_FAILED")
+        raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
 
     monkeypatch.setattr(BrokerAdmin, "_topic_at", topic_at)
-    with pytest.raises(NotPermitted):
+    with pytest.raises(AuthorizationError):
         await BrokerAdmin(context.pool).views("a")
 
 
@@ -296,7 +296,7 @@ async def test_defaults_from_the_first_broker_that_answers(
 
 async def test_defaults_that_may_not_be_read(context: FakeAnswers, monkeypatch: pytest.MonkeyPatch) -> None:
     async def configs(link: Any, broker: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
-        raise NotPermitted(31, "CLUSTER_AUTHORIZATION_FAILED")
+        raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED")
 
     monkeypatch.setattr(broker_admin, "describe_broker_configs", configs)
     assert await BrokerAdmin(context.pool).defaults() == Defaults()

@@ -10,7 +10,7 @@ from ktui.adapters.changes.endings import Evidence, Proof, ended
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.plan import Outcome, OutcomeState
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.common.errors import NoAnswer, UnknownOutcome
+from ktui.adapters.common.errors import NoResponseError, UnknownOutcome
 from tests.adapters.changes.fake_admin import FakeAdmin
 
 LOST = "The connection was lost."
@@ -23,7 +23,7 @@ async def end(lost: str | None, *told: int | None) -> Outcome:
     async def read() -> int:
         now = left.pop(0) if len(left) > 1 else left[0]
         if now is None:
-            raise NoAnswer("nobody is there")
+            raise NoResponseError("nobody is there")
         return now
 
     context = ApplyContext(FakeAdmin(), Patience(0.03, 0.001), 1.0, lambda progress: None)

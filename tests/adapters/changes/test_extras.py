@@ -8,7 +8,7 @@ from collections.abc import Awaitable
 import pytest
 
 from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
-from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.common.errors import NoResponseError
 
 
 async def none_there() -> None:
@@ -20,7 +20,7 @@ async def silent() -> None:
 
 
 async def failing() -> None:
-    raise NoAnswer("nobody is there")
+    raise NoResponseError("nobody is there")
 
 
 @pytest.mark.parametrize(

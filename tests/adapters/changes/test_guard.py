@@ -6,8 +6,8 @@ import pytest
 
 from ktui.adapters.changes.change import NO_CONFIRMATION, YES, Confirmation, Subject, SubjectKind
 from ktui.adapters.changes.guard import Guard, GuardedChange, GuardName, check_cluster, check_typed
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardRefused
-from ktui.adapters.connections.target import Target
 
 ORDERS = Subject.topics("orders")
 
@@ -24,7 +24,7 @@ def names(guard: Guard, question: GuardedChange) -> list[GuardName]:
 
 
 def test_nothing_in_the_way() -> None:
-    assert names(Guard.of(Target(expect_cluster_id="a", protected_topics=("pay*",))), asked()) == []
+    assert names(Guard.of(ConnectionConfig(expect_cluster_id="a", protected_topics=("pay*",))), asked()) == []
 
 
 @pytest.mark.parametrize("cluster_id", [None, "b"])

@@ -16,9 +16,9 @@ from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.registry import BY_NAME, OPERATIONS, operation_of
 from ktui.adapters.changes.watch import Patience
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.common.errors import GuardRefused, NotPermitted
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import AuthorizationError, GuardRefused
 from ktui.tui.actions.commands import COMMANDS
 from tests.adapters.changes.audit_lines import phases
 from tests.adapters.changes.examples import EXAMPLES, Example
@@ -52,9 +52,11 @@ class Gate:
         self.example.prepare(self.admin)
         self.paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
 
-    def operator(self, target: Target | None = None, lock: Lock | None = None) -> Operator:
+    def operator(self, target: ConnectionConfig | None = None, lock: Lock | None = None) -> Operator:
         patience = Patience(0.02, 0.005)
-        return Operator(self.admin, target or Target(), lock=lock, paths=self.paths, patience=patience)
+        return Operator(
+            self.admin, target or ConnectionConfig(), lock=lock, paths=self.paths, patience=patience
+        )
 
     async def plan(self, operator: Operator | None = None, change: Change | None = None) -> Plan:
         plan = await (operator or self.operator()).plan(change or self.example.change)
@@ -63,7 +65,7 @@ class Gate:
 
     async def refused(self, operator: Operator, plan: Plan, guard: GuardName, **typed: str | None) -> None:
         given = typed.get("typed", plan.confirmation.expected)
-        kind = NotPermitted if guard is GuardName.PERMISSION else GuardRefused
+        kind = AuthorizationError if guard is GuardName.PERMISSION else GuardRefused
         with pytest.raises(kind) as caught:
             await operator.apply(plan, typed=given)
         if isinstance(caught.value, GuardRefused):
@@ -106,7 +108,7 @@ async def test_a_plan_is_complete_and_sends_nothing(gate: Gate) -> None:
 
 @EVERY
 async def test_read_only(gate: Gate) -> None:
-    operator = gate.operator(Target(is_read_only=True))
+    operator = gate.operator(ConnectionConfig(is_read_only=True))
     plan = await gate.plan(operator)
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.READ_ONLY]
     await gate.refused(operator, plan, GuardName.READ_ONLY)
@@ -114,7 +116,7 @@ async def test_read_only(gate: Gate) -> None:
 
 @EVERY
 async def test_a_production_cluster_is_locked_until_it_is_unlocked(gate: Gate) -> None:
-    target = Target(environment="production")
+    target = ConnectionConfig(environment="production")
     now = [0.0]
     lock = Lock(is_locked=target.is_locked, monotonic=lambda: now[0])
     operator = gate.operator(target, lock)
@@ -131,13 +133,13 @@ async def test_a_production_cluster_is_locked_until_it_is_unlocked(gate: Gate) -
 async def test_unlocking_never_goes_past_read_only(gate: Gate) -> None:
     lock = Lock(is_locked=True)
     lock.unlock(60)
-    operator = gate.operator(Target(environment="production", is_read_only=True), lock)
+    operator = gate.operator(ConnectionConfig(environment="production", is_read_only=True), lock)
     await gate.refused(operator, await gate.plan(operator), GuardName.READ_ONLY)
 
 
 @EVERY
 async def test_another_cluster_than_expected(gate: Gate) -> None:
-    operator = gate.operator(Target(expect_cluster_id="other"))
+    operator = gate.operator(ConnectionConfig(expect_cluster_id="other"))
     plan = await gate.plan(operator)
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.CLUSTER]
     await gate.refused(operator, plan, GuardName.CLUSTER)
@@ -153,7 +155,7 @@ async def test_another_cluster_than_the_one_planned_for(gate: Gate) -> None:
 
 @TOUCHING_TOPICS
 async def test_a_protected_topic(gate: Gate) -> None:
-    operator = gate.operator(Target(protected_topics=("o*",)))
+    operator = gate.operator(ConnectionConfig(protected_topics=("o*",)))
     plan = await gate.plan(operator)
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.PROTECTED]
     await gate.refused(operator, plan, GuardName.PROTECTED)

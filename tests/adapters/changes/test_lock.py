@@ -3,20 +3,20 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.changes.lock import Lock
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 
 
 def test_production_starts_locked_unless_writes_are_allowed() -> None:
-    assert Lock.of(Target(environment="production")).is_locked
-    assert not Lock.of(Target(environment="production", allows_writes=True)).is_locked
-    assert not Lock.of(Target(environment="staging")).is_locked
+    assert Lock.of(ConnectionConfig(environment="production")).is_locked
+    assert not Lock.of(ConnectionConfig(environment="production", allows_writes=True)).is_locked
+    assert not Lock.of(ConnectionConfig(environment="staging")).is_locked
 
 
 @pytest.mark.parametrize(
     "word", ["Production", "PRODUCTION", " prod ", "Prd", "LIVE", "eu-prod", "prod_2", "EUprod", "usprd1"]
 )
 def test_production_is_known_however_it_is_written(word: str) -> None:
-    assert Lock.of(Target(environment=word)).is_locked
+    assert Lock.of(ConnectionConfig(environment=word)).is_locked
 
 
 @pytest.mark.parametrize(
@@ -34,8 +34,8 @@ def test_production_is_known_however_it_is_written(word: str) -> None:
     ],
 )
 def test_other_environments_are_not_locked(word: str | None) -> None:
-    assert not Lock.of(Target(environment=word)).is_locked
-    assert not Lock.of(Target()).is_locked
+    assert not Lock.of(ConnectionConfig(environment=word)).is_locked
+    assert not Lock.of(ConnectionConfig()).is_locked
 
 
 def test_unlocked_for_a_while() -> None:

@@ -11,7 +11,7 @@ from ktui.adapters.changes.groups import partition_reads
 from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget
 from ktui.adapters.changes.mistaken_moments import is_like_moment
 from ktui.adapters.changes.operations.delete_records import DeleteRecords
-from ktui.adapters.common.errors import Refused
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.records.record import Record, TimestampType
 from tests.adapters.changes.little_cluster import LittleCluster
 from tests.adapters.changes.operations.test_groups import Stage, stage
@@ -51,7 +51,7 @@ async def test_a_time_is_refused_where_an_offset_is_expected(
     stage: Stage, change: Change, option: str
 ) -> None:
     with pytest.raises(
-        Refused, match=f"behind the end of every partition. If it is a time, give it with {option}"
+        RequestError, match=f"behind the end of every partition. If it is a time, give it with {option}"
     ):
         await stage.plan(change)
 
@@ -73,7 +73,7 @@ async def test_records_without_a_time_are_not_taken_for_older(
     if at >= 0:
         await stage.plan(change)
         return
-    with pytest.raises(Refused, match="records of orders 0 have no time, so an offset must be given"):
+    with pytest.raises(RequestError, match="records of orders 0 have no time, so an offset must be given"):
         await stage.plan(change)
 
 
@@ -81,7 +81,7 @@ async def test_nothing_is_deleted_by_a_time_that_records_are_not_seen_to_have(st
     """Nobody answers in time, or there is no right to read them."""
     LittleCluster(stage.admin, has_times=False)
     with pytest.raises(
-        Refused, match="records of orders 0 cannot be seen to have a time, so an offset must be"
+        RequestError, match="records of orders 0 cannot be seen to have a time, so an offset must be"
     ):
         await stage.plan(DeleteRecords("orders", time_ms=99))
 

@@ -25,13 +25,19 @@ from ktui.adapters.changes.registry import operation_of
 from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.watch import Patience
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.errors import BadSettings, ConnectionBroke, NotPermitted, Refused, UnknownOutcome
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.target import Target
-from ktui.adapters.protocol.error_codes import Code
-from ktui.adapters.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import (
+    AuthorizationError,
+    ConfigError,
+    ConnectionBroke,
+    RequestError,
+    UnknownOutcome,
+)
 from tests.adapters.changes.audit_lines import audit_lines, phases
 from tests.adapters.changes.examples import EXAMPLES
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
@@ -40,14 +46,14 @@ from tests.tui.builders import topic
 
 DAY_MS = 86_400_000
 REQUESTS = {
-    "add-partitions": Api.CREATE_PARTITIONS,
-    "alter-config": Api.INCREMENTAL_ALTER_CONFIGS,
-    "alter-configs": Api.INCREMENTAL_ALTER_CONFIGS,
-    "delete-records": Api.DELETE_RECORDS,
-    "elect-leaders": Api.ELECT_LEADERS,
-    "reassign": Api.ALTER_PARTITION_REASSIGNMENTS,
-    "cancel-reassignment": Api.ALTER_PARTITION_REASSIGNMENTS,
-    "unregister-broker": Api.UNREGISTER_BROKER,
+    "add-partitions": ApiKey.CREATE_PARTITIONS,
+    "alter-config": ApiKey.INCREMENTAL_ALTER_CONFIGS,
+    "alter-configs": ApiKey.INCREMENTAL_ALTER_CONFIGS,
+    "delete-records": ApiKey.DELETE_RECORDS,
+    "elect-leaders": ApiKey.ELECT_LEADERS,
+    "reassign": ApiKey.ALTER_PARTITION_REASSIGNMENTS,
+    "cancel-reassignment": ApiKey.ALTER_PARTITION_REASSIGNMENTS,
+    "unregister-broker": ApiKey.UNREGISTER_BROKER,
 }
 """By kind of change: the request that carries it."""
 EVERY = pytest.mark.parametrize("name", REQUESTS)
@@ -71,7 +77,9 @@ class Stage:
 @pytest.fixture
 def stage(tmp_path: Path) -> Stage:
     admin, paths = FakeAdmin(), Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    return Stage(admin, Operator(admin, Target(), paths=paths, patience=Patience(0.05, 0.005)), paths)
+    return Stage(
+        admin, Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.05, 0.005)), paths
+    )
 
 
 @EVERY
@@ -111,16 +119,20 @@ async def test_connection_lost_and_nothing_to_be_seen_is_unknown(stage: Stage, n
 @EVERY
 @pytest.mark.parametrize(
     ("code", "words", "kind"),
-    [(44, "Not on a Friday", Refused), (42, "No such thing", Refused), (31, None, NotPermitted)],
+    [
+        (44, "Not on a Friday", RequestError),
+        (42, "No such thing", RequestError),
+        (31, None, AuthorizationError),
+    ],
 )
 async def test_refused_with_the_clusters_own_words(
-    stage: Stage, name: str, code: int, words: str | None, kind: type[Refused]
+    stage: Stage, name: str, code: int, words: str | None, kind: type[RequestError]
 ) -> None:
     EXAMPLES[name].prepare(stage.admin)
     plan = await stage.operator.plan(EXAMPLES[name].change)
     little = LittleCluster(stage.admin, errors={REQUESTS[name]: (code, words)})
     little.moving = {("orders", 0): ((3,), (1,))} if name == "cancel-reassignment" else {}
-    with pytest.raises(Refused) as caught:
+    with pytest.raises(RequestError) as caught:
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
     if name != "delete-records" and words is not None:
         assert words in str(caught.value)
@@ -141,7 +153,7 @@ async def test_what_kafka_takes_by_name_spares_a_topic_made_anew(stage: Stage, c
     LittleCluster(stage.admin)
     plan = await stage.operator.plan(change)
     stage.admin.put("orders", ((1, 2), (2, 3)), topic_id=SECOND_ID)
-    with pytest.raises(Refused, match="left alone"):
+    with pytest.raises(RequestError, match="left alone"):
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
     assert stage.admin.link.changes == []
 
@@ -175,10 +187,10 @@ async def test_several_topics_are_all_or_none(stage: Stage) -> None:
     plan = await stage.operator.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
     assert [fact.split()[0] for fact in plan.facts] == ["orders", "others"]
     stage.admin.put("others", ((1,),), topic_id=SECOND_ID)
-    with pytest.raises(Refused, match="left alone"):
+    with pytest.raises(RequestError, match="left alone"):
         await stage.operator.apply(plan, typed="delete 2 topics")
     assert stage.admin.sent == []
-    with pytest.raises(BadSettings, match="From 2 to 50 topics"):
+    with pytest.raises(ConfigError, match="From 2 to 50 topics"):
         await stage.operator.plan(DeleteTopics((DeleteTopic("orders"),) * 51))
 
 
@@ -234,7 +246,7 @@ async def test_secret_values_are_neither_shown_nor_written_down(stage: Stage) ->
 async def test_what_cannot_be_is_refused_before_anything(stage: Stage, change: Change, part: str) -> None:
     with_orders(stage.admin)
     LittleCluster(stage.admin)
-    with pytest.raises(Refused, match=part):
+    with pytest.raises(RequestError, match=part):
         await stage.operator.plan(change)
     assert stage.admin.link.changes == []
 
@@ -257,7 +269,7 @@ async def test_what_cannot_be_is_refused_before_anything(stage: Stage, change: C
     ],
 )
 def test_values_that_cannot_be_used(change: Change) -> None:
-    with pytest.raises(BadSettings):
+    with pytest.raises(ConfigError):
         operation_of(change).check(change)
 
 
@@ -302,7 +314,7 @@ async def test_records_are_deleted_unless_a_topic_is_compacted_only(
     if is_taken:
         assert (await stage.operator.plan(DeleteRecords("orders", 5))).facts
     else:
-        with pytest.raises(Refused, match="compacted only"):
+        with pytest.raises(RequestError, match="compacted only"):
             await stage.operator.plan(DeleteRecords("orders", 5))
 
 
@@ -312,16 +324,16 @@ async def test_a_throttle_is_put_on_before_and_taken_off_after(stage: Stage) -> 
     outcome = await stage.run(Reassign({("orders", 0): (2, 3)}, throttle=5000))
     assert outcome.is_done
     order = [api for api, _ in stage.admin.link.changes]
-    moved = order.index(Api.ALTER_PARTITION_REASSIGNMENTS)
-    assert set(order[:moved]) == set(order[moved + 1 :]) == {Api.INCREMENTAL_ALTER_CONFIGS}
+    moved = order.index(ApiKey.ALTER_PARTITION_REASSIGNMENTS)
+    assert set(order[:moved]) == set(order[moved + 1 :]) == {ApiKey.INCREMENTAL_ALTER_CONFIGS}
     assert little.topics["orders"] == {"retention.ms": "1000"}
     assert not any(little.brokers.values())
 
 
 async def test_a_refused_move_leaves_no_throttle_behind(stage: Stage) -> None:
     with_orders(stage.admin)
-    little = LittleCluster(stage.admin, errors={Api.ALTER_PARTITION_REASSIGNMENTS: (39, "No.")})
-    with pytest.raises(Refused):
+    little = LittleCluster(stage.admin, errors={ApiKey.ALTER_PARTITION_REASSIGNMENTS: (39, "No.")})
+    with pytest.raises(RequestError):
         await stage.run(Reassign({("orders", 0): (2, 3)}, throttle=5000))
     assert not any(little.brokers.values())
 
@@ -343,7 +355,7 @@ async def test_the_definition_of_a_topic_that_may_be_deleted_is_kept_where_anoth
     async def delete(spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
         del timeout_s
         if spec.name == "orders":
-            return ChangeResult(Code.POLICY_VIOLATION, "not this one")
+            return ChangeResult(ErrorCode.POLICY_VIOLATION, "not this one")
         stage.admin.look_error = ConnectionBroke("the network is gone")
         raise ConnectionBroke("one:9092 closed the connection")
 
@@ -371,5 +383,5 @@ async def test_a_throttle_that_brokers_call_read_only_is_changed_all_the_same(
     assert little.brokers["1"] == {LEADER_RATE: "2000000"}
     assert (await stage.run(AlterConfig(broker, deletes=(LEADER_RATE,)))).is_done
     assert little.brokers["1"] == {}
-    with pytest.raises(Refused, match="in the broker's file only"):
+    with pytest.raises(RequestError, match="in the broker's file only"):
         await stage.run(AlterConfig(broker, {"node.id": "2"}))

@@ -11,19 +11,19 @@ from ktui.adapters.changes.operator import Paths
 from ktui.adapters.changes.plan import ChangeStage, Impact, OutcomeState, Plan
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.topics.definition import load_definition
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
-    BadSettings,
+    AuthorizationError,
+    ConfigError,
     ConnectionBroke,
     GuardRefused,
-    NotPermitted,
-    Refused,
+    RequestError,
     UnknownOutcome,
 )
-from ktui.adapters.connections.target import Target
-from ktui.adapters.requests.change_result import ChangeResult
 from tests.adapters.changes.audit_lines import Make, audit_lines, phases
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
 from tests.tui.builders import topic
@@ -37,7 +37,9 @@ def impact_of(plan: Plan) -> Impact:
 async def test_a_plan_says_everything_and_sends_nothing(
     admin: FakeAdmin, operator_of: Make, paths: Paths
 ) -> None:
-    target = Target(bootstrap_servers=(Address("one", 9092),), command_config="my client.properties")
+    target = ConnectionConfig(
+        bootstrap_servers=(Address("one", 9092),), command_config="my client.properties"
+    )
     plan = await operator_of(target).plan(CreateTopic("orders", 6, 2, {"retention.ms": "1000"}))
     assert plan.request == "CreateTopics: orders, partitions 6, replication factor 2, retention.ms=1000"
     assert plan.receiver == "broker 1 (one:9092)"
@@ -114,7 +116,7 @@ async def test_partitions_without_a_leader_are_not_done(admin: FakeAdmin, operat
 
 async def test_created_without_the_right_to_look(admin: FakeAdmin, operator_of: Make) -> None:
     operator = operator_of()
-    admin.look_error = NotPermitted(29, "TOPIC_AUTHORIZATION_FAILED")
+    admin.look_error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
     plan = await operator.plan(CreateTopic("orders", 2, 1))
     outcome = await operator.apply(plan)
     assert (outcome.state, outcome.sentence) == (OutcomeState.DONE, "Created orders.")
@@ -140,14 +142,14 @@ async def test_bad_values_and_taken_names_are_refused_before_anything(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     operator = operator_of()
-    with pytest.raises(BadSettings):
+    with pytest.raises(ConfigError):
         await operator.plan(CreateTopic("a b"))
     admin.put("orders", ((1,),))
-    with pytest.raises(Refused, match="exists already") as caught:
+    with pytest.raises(RequestError, match="exists already") as caught:
         await operator.plan(CreateTopic("orders"))
     assert caught.value.code == 36
     operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("a.b")]))
-    with pytest.raises(Refused, match=r"collides with the topic a\.b"):
+    with pytest.raises(RequestError, match=r"collides with the topic a\.b"):
         await operator.plan(CreateTopic("a_b"))
     assert admin.sent == []
 
@@ -159,7 +161,7 @@ async def test_zookeeper_mode_would_take_brokers_that_do_not_exist(
     plan = await operator_of().plan(spec)
     assert any("broker 77 is not" in warning for warning in plan.warnings)
     admin.mode = Mode.ZOOKEEPER
-    with pytest.raises(Refused, match="broker 77 is not"):
+    with pytest.raises(RequestError, match="broker 77 is not"):
         await operator_of().plan(spec)
 
 
@@ -167,7 +169,7 @@ async def test_a_name_taken_between_plan_and_apply(admin: FakeAdmin, operator_of
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
     admin.put("orders", ((1,),), topic_id=SECOND_ID)
-    with pytest.raises(Refused, match="exists already"):
+    with pytest.raises(RequestError, match="exists already"):
         await operator.apply(plan)
     assert admin.sent == []
 
@@ -208,14 +210,14 @@ async def test_each_refusal_of_a_creation_is_its_own_sentence(
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 5))
     admin.answer = answer
-    with pytest.raises(Refused) as dry:
+    with pytest.raises(RequestError) as dry:
         await operator.validate(CreateTopic("orders", 1, 5))
-    with pytest.raises(Refused) as caught:
+    with pytest.raises(RequestError) as caught:
         await operator.apply(plan)
     assert part in str(caught.value)
     assert str(caught.value) == str(dry.value)
     assert "\n" not in str(caught.value)
-    assert isinstance(caught.value, NotPermitted) == (answer.code in (29, 31))
+    assert isinstance(caught.value, AuthorizationError) == (answer.code in (29, 31))
     assert phases(paths) == [("intent", None), ("result", "refused")]
 
 
@@ -223,7 +225,7 @@ async def test_a_dry_run_changes_nothing_and_tells_what_would_be(
     admin: FakeAdmin, operator_of: Make, paths: Paths
 ) -> None:
     admin.answer = ChangeResult(partitions=6, replication_factor=3)
-    answer = await operator_of(Target(is_read_only=True)).validate(CreateTopic("orders"))
+    answer = await operator_of(ConnectionConfig(is_read_only=True)).validate(CreateTopic("orders"))
     assert (answer.partitions, answer.replication_factor) == (6, 3)
     assert admin.sent == []
     assert audit_lines(paths) == []
@@ -232,15 +234,20 @@ async def test_a_dry_run_changes_nothing_and_tells_what_would_be(
 @pytest.mark.parametrize(
     ("target", "typed", "guard"),
     [
-        (Target(is_read_only=True), "orders", GuardName.READ_ONLY),
-        (Target(expect_cluster_id="other"), "orders", GuardName.CLUSTER),
-        (Target(protected_topics=("ord*",)), "orders", GuardName.PROTECTED),
-        (Target(), "order", GuardName.NAME),
-        (Target(), None, GuardName.NAME),
+        (ConnectionConfig(is_read_only=True), "orders", GuardName.READ_ONLY),
+        (ConnectionConfig(expect_cluster_id="other"), "orders", GuardName.CLUSTER),
+        (ConnectionConfig(protected_topics=("ord*",)), "orders", GuardName.PROTECTED),
+        (ConnectionConfig(), "order", GuardName.NAME),
+        (ConnectionConfig(), None, GuardName.NAME),
     ],
 )
 async def test_a_refused_deletion_is_not_sent_and_is_written_down(
-    admin: FakeAdmin, operator_of: Make, paths: Paths, target: Target, typed: str | None, guard: GuardName
+    admin: FakeAdmin,
+    operator_of: Make,
+    paths: Paths,
+    target: ConnectionConfig,
+    typed: str | None,
+    guard: GuardName,
 ) -> None:
     admin.put("orders", ((1, 2),))
     operator = operator_of(target)
@@ -257,7 +264,7 @@ async def test_a_refused_deletion_is_not_sent_and_is_written_down(
 
 async def test_the_cluster_is_asked_who_it_is_right_before(admin: FakeAdmin, operator_of: Make) -> None:
     admin.put("orders", ((1, 2),))
-    operator = operator_of(Target(expect_cluster_id="cluster-a"))
+    operator = operator_of(ConnectionConfig(expect_cluster_id="cluster-a"))
     plan = await operator.plan(DeleteTopic("orders"))
     admin.cluster_id = "cluster-b"
     with pytest.raises(GuardRefused, match="cluster-b"):
@@ -308,7 +315,7 @@ async def test_a_topic_made_anew_meanwhile_survives(
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
     admin.put("orders", ((1, 2),), topic_id=SECOND_ID)
-    with pytest.raises(Refused, match=r"another topic of that name .* was left alone"):
+    with pytest.raises(RequestError, match=r"another topic of that name .* was left alone"):
         await operator.apply(plan, typed="orders")
     assert admin.topics["orders"].id == SECOND_ID
     assert list(paths.definitions.iterdir()) == []
@@ -347,7 +354,7 @@ async def test_each_refusal_of_a_deletion_is_its_own_sentence(
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
     admin.answer = answer
-    with pytest.raises(Refused) as caught:
+    with pytest.raises(RequestError) as caught:
         await operator.apply(plan, typed="orders")
     assert part in str(caught.value)
     assert list(paths.definitions.iterdir()) == []
@@ -395,6 +402,6 @@ async def test_a_plan_warns_of_a_pattern_that_was_meant_as_a_regular_expression(
     admin: FakeAdmin, operator_of: Make, patterns: tuple[str, ...], warns: bool
 ) -> None:
     admin.put("orders", ((1, 2),))
-    plan = await operator_of(Target(protected_topics=patterns)).plan(DeleteTopic("orders"))
+    plan = await operator_of(ConnectionConfig(protected_topics=patterns)).plan(DeleteTopic("orders"))
     warning = f"The pattern {patterns[0]!r} does not protect orders"
     assert any(each.startswith(warning) for each in plan.warnings) == warns

@@ -12,14 +12,14 @@ from ktui.adapters.changes.operator import Paths
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
 from ktui.adapters.changes.registry import operation_of
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
+from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import (
+    AuthorizationError,
     ConnectFailed,
     ConnectionBroke,
     ConnectStep,
-    NotPermitted,
     UnknownOutcome,
 )
-from ktui.adapters.requests.change_result import ChangeResult
 from tests.adapters.changes.audit_lines import Make, phases
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
@@ -90,9 +90,9 @@ async def test_not_sent_is_told_from_unknown(admin: FakeAdmin, operator_of: Make
 async def test_all_rights_are_named_with_the_first_that_is_missing(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
-    admin.look_error = NotPermitted(29, "TOPIC_AUTHORIZATION_FAILED", "needs Describe on topic orders")
+    admin.look_error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Describe on topic orders")
     with pytest.raises(
-        NotPermitted, match=r"^needs Describe on topic orders\. To delete a topic it takes Delete"
+        AuthorizationError, match=r"^needs Describe on topic orders\. To delete a topic it takes Delete"
     ):
         await operator_of().plan(DeleteTopic("orders"))
 

@@ -9,7 +9,7 @@ from ktui.adapters.changes.spec import (
     parse_assignment,
     parse_configs,
 )
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 
 
 def test_a_spec_may_leave_everything_to_the_cluster() -> None:
@@ -36,7 +36,7 @@ def test_a_spec_may_leave_everything_to_the_cluster() -> None:
     ],
 )
 def test_a_value_that_cannot_be_used_is_named(spec: CreateTopic, part: str) -> None:
-    with pytest.raises(BadSettings) as caught:
+    with pytest.raises(ConfigError) as caught:
         check_create(spec)
     assert part in str(caught.value)
 
@@ -48,13 +48,13 @@ def test_assignment_as_kafka_topics_takes_it() -> None:
 
 @pytest.mark.parametrize("text", ["", "1:", "1;2", "1:2,,3", "a", "-1", "²"])
 def test_bad_assignment_is_one_sentence(text: str) -> None:
-    with pytest.raises(BadSettings, match="write brokers by colon"):
+    with pytest.raises(ConfigError, match="write brokers by colon"):
         parse_assignment(text)
 
 
 def test_configs() -> None:
     assert parse_configs(["a=1", "b=x=y", "c="]) == {"a": "1", "b": "x=y", "c": ""}
-    with pytest.raises(BadSettings, match="NAME=VALUE"):
+    with pytest.raises(ConfigError, match="NAME=VALUE"):
         parse_configs(["a"])
-    with pytest.raises(BadSettings, match="twice"):
+    with pytest.raises(ConfigError, match="twice"):
         parse_configs(["a=1", "a=2"])

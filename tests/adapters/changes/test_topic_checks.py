@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.changes.admin_client import TopicSeen
 from ktui.adapters.changes.topic_checks import still_the_same
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.common.errors import NotPermitted, Refused
+from ktui.adapters.common.errors import AuthorizationError, RequestError
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
 
 BRIEF = Patience(0.05, 0.005)
@@ -43,12 +43,12 @@ async def test_all_tell_of_the_same() -> None:
 
 
 async def test_one_broker_that_lags_behind_does_not_hide_that_it_was_made_anew() -> None:
-    with pytest.raises(Refused, match="left alone"):
+    with pytest.raises(RequestError, match="left alone"):
         await look([OLD, NEW, NEW])
 
 
 async def test_all_tell_of_another_one() -> None:
-    with pytest.raises(Refused, match="left alone"):
+    with pytest.raises(RequestError, match="left alone"):
         await look([NEW, NEW])
 
 
@@ -58,19 +58,19 @@ async def test_a_broker_that_has_not_heard_yet_is_waited_for() -> None:
 
 
 async def test_brokers_that_do_not_come_to_agree() -> None:
-    with pytest.raises(Refused, match="Not all brokers tell of orders"):
+    with pytest.raises(RequestError, match="Not all brokers tell of orders"):
         await look([OLD, None])
 
 
 async def test_it_is_gone() -> None:
-    with pytest.raises(Refused, match="There is no topic orders"):
+    with pytest.raises(RequestError, match="There is no topic orders"):
         await look([None, None])
 
 
 async def test_what_may_not_be_seen_is_left_to_the_cluster() -> None:
     class Hidden(Brokers):
         async def views(self, name: str) -> Sequence[TopicSeen | None]:
-            raise NotPermitted(29, "TOPIC_AUTHORIZATION_FAILED")
+            raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
 
     await still_the_same(Hidden([]), "orders", FIRST_ID, BRIEF)
 
@@ -78,5 +78,5 @@ async def test_what_may_not_be_seen_is_left_to_the_cluster() -> None:
 async def test_without_topic_ids_it_only_has_to_be_there() -> None:
     bare = replace(OLD, id=None)
     await still_the_same(Brokers([bare, bare]), "orders", None, BRIEF)
-    with pytest.raises(Refused, match="There is no topic orders"):
+    with pytest.raises(RequestError, match="There is no topic orders"):
         await still_the_same(Brokers([None, None]), "orders", None, BRIEF)

@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.common.addresses import Address, parse_addresses
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
 
 
@@ -39,6 +39,6 @@ def test_what_people_put_between_addresses(text: str) -> None:
     ],
 )
 def test_a_wrong_address_is_named_with_the_option(text: str, reason: str) -> None:
-    with pytest.raises(BadSettings, match=reason) as error:
+    with pytest.raises(ConfigError, match=reason) as error:
         parse_addresses(text, "--bootstrap-server")
     assert str(error.value).startswith("--bootstrap-server: ")

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.java_properties import parse_properties, read_properties
 
 
@@ -49,7 +49,7 @@ def test_lines_are_those_that_entries_begin_on() -> None:
 
 @pytest.mark.parametrize("escape", [r"\u12", r"\uxyzw", "\\u"])
 def test_bad_unicode_escape(escape: str) -> None:
-    with pytest.raises(BadSettings, match=r"x: line 2: \\u is not followed by four hexadecimal digits"):
+    with pytest.raises(ConfigError, match=r"x: line 2: \\u is not followed by four hexadecimal digits"):
         parse_properties(f"a=1\nb={escape}", "x")
 
 
@@ -61,16 +61,16 @@ def test_encodings(tmp_path: Path, encoding: str) -> None:
 
 
 def test_files_that_cannot_be_read(tmp_path: Path) -> None:
-    with pytest.raises(BadSettings, match="cannot be read: no such file"):
+    with pytest.raises(ConfigError, match="cannot be read: no such file"):
         read_properties(tmp_path / "missing")
-    with pytest.raises(BadSettings, match="cannot be read: is a directory"):
+    with pytest.raises(ConfigError, match="cannot be read: is a directory"):
         read_properties(tmp_path)
     for name in ("a\0b", "~no-such-user/client.properties"):
-        with pytest.raises(BadSettings, match="not a file name"):
+        with pytest.raises(ConfigError, match="not a file name"):
             read_properties(name)
     binary = tmp_path / "store.jks"
     binary.write_bytes(b"\xfe\xed\xfe\xed\0\0\0\2")
-    with pytest.raises(BadSettings, match=r"store\.jks is not a text file"):
+    with pytest.raises(ConfigError, match=r"store\.jks is not a text file"):
         read_properties(binary)
 
 

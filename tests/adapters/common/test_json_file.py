@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.json_file import read_json
 
 
@@ -28,5 +28,5 @@ def test_files_of_any_editor_are_read(tmp_path: Path) -> None:
 def test_what_cannot_be_read_is_told_with_its_place(tmp_path: Path, text: str, why: str) -> None:
     file = tmp_path / "moves.json"
     file.write_text(text)
-    with pytest.raises(BadSettings, match=rf"moves\.json.*{why}"):
+    with pytest.raises(ConfigError, match=rf"moves\.json.*{why}"):
         read_json(file)

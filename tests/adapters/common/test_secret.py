@@ -8,8 +8,8 @@ import traceback
 import pytest
 
 from ktui.adapters.authentication.security import Mechanism, OAuthLogin, PasswordLogin, Security
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.connections.target import Target
 
 
 def test_prints_as_stars() -> None:
@@ -61,4 +61,4 @@ def test_not_in_a_traceback_with_locals() -> None:
 
 def test_a_target_prints_without_the_logins_in_its_addresses() -> None:
     place = "http://ann:hunter2@host"
-    assert "hunter2" not in repr(Target(schema_registry=place, metrics_urls={1: place}))
+    assert "hunter2" not in repr(ConnectionConfig(schema_registry=place, metrics_urls={1: place}))

@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import is_utf_16, read_text, text_of
 
 LETTERS = 'ab=" {}\tü€😀\n'
@@ -36,7 +36,7 @@ def test_a_text_is_the_same_however_it_was_saved() -> None:
     ],
 )
 def test_what_cannot_be_read_is_told_with_its_cause(data: bytes, sentence: str) -> None:
-    with pytest.raises(BadSettings) as told:
+    with pytest.raises(ConfigError) as told:
         text_of(data, "f")
     assert str(told.value) == sentence
 
@@ -57,7 +57,7 @@ def test_a_file_that_is_too_large_is_told_with_the_limit(tmp_path: Path) -> None
     file = tmp_path / "client.properties"
     file.write_bytes(b"#" * 2049)
     with pytest.raises(
-        BadSettings, match=r"client\.properties is larger than 2 KiB, the limit for such a file"
+        ConfigError, match=r"client\.properties is larger than 2 KiB, the limit for such a file"
     ):
         read_text(file, largest=2048)
     assert len(read_text(file, largest=2049)) == 2049

@@ -5,7 +5,7 @@ from __future__ import annotations
 import struct
 from collections.abc import Mapping
 
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.answering_link import Answering
 
 
@@ -15,7 +15,7 @@ def metadata(worker: str) -> bytes:
     return struct.pack(f">hh{len(url)}sq", 1, len(url), url, 42)
 
 
-def connect_group(*workers: str, state: str = "Stable") -> Mapping[Api, Answering]:
+def connect_group(*workers: str, state: str = "Stable") -> Mapping[ApiKey, Answering]:
     listed = {
         "group_id": "connect",
         "protocol_type": "connect",
@@ -25,6 +25,6 @@ def connect_group(*workers: str, state: str = "Stable") -> Mapping[Api, Answerin
     members = [{"member_id": worker, "member_metadata": metadata(worker)} for worker in workers]
     told = {"group_id": "connect", "protocol_type": "connect", "group_state": state, "members": members}
     return {
-        Api.LIST_GROUPS: lambda _: {"groups": [listed]},
-        Api.DESCRIBE_GROUPS: lambda _: {"groups": [told]},
+        ApiKey.LIST_GROUPS: lambda _: {"groups": [listed]},
+        ApiKey.DESCRIBE_GROUPS: lambda _: {"groups": [told]},
     }

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings, NoAnswer, Refused
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError, NoResponseError, RequestError
 from ktui.adapters.common.web_address import parse_web_addresses
-from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors import clusters
 from ktui.adapters.connectors.clusters import ask_all, worker_at, worker_for_new, worker_with, workers_of
 from ktui.adapters.connectors.model import Connector, ConnectorsView
@@ -32,8 +32,10 @@ def two() -> Iterator[tuple[StubWorker, StubWorker]]:
         yield one, other
 
 
-def target(*stubs: StubWorker, timeout_s: float = 10) -> Target:
-    return Target(connect=parse_web_addresses([stub.url for stub in stubs], ""), timeout_s=timeout_s)
+def target(*stubs: StubWorker, timeout_s: float = 10) -> ConnectionConfig:
+    return ConnectionConfig(
+        connect=parse_web_addresses([stub.url for stub in stubs], ""), timeout_s=timeout_s
+    )
 
 
 async def test_all_are_asked_and_each_connector_says_where_it_is(two: tuple[StubWorker, StubWorker]) -> None:
@@ -50,7 +52,7 @@ async def test_all_are_asked_and_each_connector_says_where_it_is(two: tuple[Stub
 async def test_two_workers_of_one_cluster_tell_of_each_connector_once(
     two: tuple[StubWorker, StubWorker],
 ) -> None:
-    with pytest.raises(BadSettings, match="Which cluster is it for"):
+    with pytest.raises(ConfigError, match="Which cluster is it for"):
         await worker_for_new(workers_of(target(*two)))
     two[1].connectors = two[0].connectors
     workers = workers_of(target(*two))
@@ -121,7 +123,7 @@ async def test_one_that_refuses_at_once_does_not_hurry_the_others(
     asking = asyncio.create_task(ask_all(workers_of(target(*two))))
     assert len((await asking).connectors) == 2
     two[1].refuses["GET"] = (500, {"message": "forward"})
-    with pytest.raises(Refused, match="rebalancing"):
+    with pytest.raises(RequestError, match="rebalancing"):
         await ask_all(workers_of(target(*two)))
 
 
@@ -131,12 +133,12 @@ async def test_a_connector_is_found_where_it_is(two: tuple[StubWorker, StubWorke
     found = await worker_with(workers, "b", notes.append)
     assert not notes
     assert (found.url, found.words) == (two[1].url, ("--kafka-connect", two[1].url))
-    with pytest.raises(Refused, match=r"There is a connector both at .* and at .*: name one with"):
+    with pytest.raises(RequestError, match=r"There is a connector both at .* and at .*: name one with"):
         await worker_with(workers, "both")
-    with pytest.raises(Refused, match=r"There is no connector nope at .* or "):
+    with pytest.raises(RequestError, match=r"There is no connector nope at .* or "):
         await worker_with(workers, "nope")
     two[0].refuses["GET"] = (500, {"message": "forward"})
-    with pytest.raises(NoAnswer, match="the worker that leads"):
+    with pytest.raises(NoResponseError, match="the worker that leads"):
         await worker_with(workers, "nope")
 
 
@@ -160,9 +162,9 @@ async def test_an_authority_is_trusted_as_for_brokers(tmp_path: Path) -> None:
     config.write_text(f"ssl.truststore.type=PEM\nssl.truststore.location={authority}\n")
     with StubWorker(CERTIFICATES / "server.pem") as stub:
         stub.put("a", "RUNNING")
-        with pytest.raises(NoAnswer, match=r"not trusted here .* ssl\.truststore\.location"):
+        with pytest.raises(NoResponseError, match=r"not trusted here .* ssl\.truststore\.location"):
             await worker_at(target(stub), None).connectors()
-        trusting = Target(connect=target(stub).connect, command_config=str(config))
+        trusting = ConnectionConfig(connect=target(stub).connect, command_config=str(config))
         assert len(await worker_at(trusting, None).connectors()) == 1
 
 
@@ -171,5 +173,5 @@ def test_addresses_are_a_list_or_one_text() -> None:
     assert [found.url for found in parse_web_addresses([urls, "http://c"], "")] == [
         "http://a:1", "https://b/x", "http://c",
     ]  # fmt: skip
-    with pytest.raises(BadSettings):
+    with pytest.raises(ConfigError):
         parse_web_addresses(["http://a:1,b:2"], "")

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.connectors.config_file import read_config, read_initial_state, read_settings
 
 
@@ -31,7 +31,7 @@ def test_the_state_in_which_it_begins(file: Path) -> None:
     file.write_text('{"name": "a", "initial_state": "stopped", "config": {"connector.class": "A"}}')
     assert read_initial_state(file) == "STOPPED"
     file.write_text('{"name": "a", "initial_state": "idle", "config": {"connector.class": "A"}}')
-    with pytest.raises(BadSettings, match="initial_state must be RUNNING or PAUSED or STOPPED, not idle"):
+    with pytest.raises(ConfigError, match="initial_state must be RUNNING or PAUSED or STOPPED, not idle"):
         read_initial_state(file)
     file.write_text("connector.class=A\n")
     assert read_initial_state(file) is None
@@ -40,11 +40,11 @@ def test_the_state_in_which_it_begins(file: Path) -> None:
 @pytest.mark.parametrize("before", ["// our sink\n", "# a\n\n# b\n", "```json\n", "/* a\nb */ "])
 def test_json_with_something_before_it(file: Path, before: str) -> None:
     file.write_text(before + '{"connector.class": "A"}')
-    with pytest.raises(BadSettings, match="is JSON with a comment or a fence before it"):
+    with pytest.raises(ConfigError, match="is JSON with a comment or a fence before it"):
         read_config(file)
 
 
 def test_yaml_of_strimzi_is_not_taken_for_properties(file: Path) -> None:
     file.write_text("apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaConnector\nspec:\n  class: A\n")
-    with pytest.raises(BadSettings, match="is YAML for Kubernetes"):
+    with pytest.raises(ConfigError, match="is YAML for Kubernetes"):
         read_settings(file)

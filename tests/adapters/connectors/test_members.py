@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any, cast
 
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
-from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.connectors.members import ConnectMembers
 from ktui.adapters.connectors.model import Connector, Task
 from ktui.adapters.timeline.connector_steps import ConnectorsTold
@@ -28,7 +28,7 @@ class Pool:
         return self.broker
 
     @property
-    def asked(self) -> list[Api]:
+    def asked(self) -> list[ApiKey]:
         return [api for api, _ in self.broker.sent]
 
 
@@ -47,7 +47,7 @@ async def test_what_ran_on_a_dead_worker_waits_for_another() -> None:
     assert paused is FOUND[1]
     pool.broker.answers |= connect_group(state="PreparingRebalance")
     assert (await members.marked(FOUND))[0].gone == ("two:8083",)
-    assert pool.asked == [Api.LIST_GROUPS, *[Api.DESCRIBE_GROUPS] * 3]
+    assert pool.asked == [ApiKey.LIST_GROUPS, *[ApiKey.DESCRIBE_GROUPS] * 3]
 
 
 async def test_brokers_that_are_known_later_are_asked_then() -> None:

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.connectors.offsets import parse_offsets, with_typed
 
 
@@ -16,5 +16,5 @@ def test_what_is_typed_counts_more_than_the_file() -> None:
 
 
 def test_a_partition_is_typed_once() -> None:
-    with pytest.raises(BadSettings, match="orders:3 gets two offsets"):
+    with pytest.raises(ConfigError, match="orders:3 gets two offsets"):
         parse_offsets(["orders:3=1", "orders:3=2"])

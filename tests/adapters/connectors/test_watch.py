@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 import pytest
 
-from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.connectors import watch
 from ktui.adapters.connectors.model import Connector, ConnectorsView
@@ -44,7 +44,7 @@ async def views_of(worker: Told) -> Sequence[ConnectorsView]:
 
 async def test_only_what_is_new_is_told_and_what_was_known_stays(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(watch, "PERIOD_S", 0)
-    gone = NoAnswer("gone")
+    gone = NoResponseError("gone")
     views = await views_of(Told(FOUND, FOUND, gone, gone, ValueError("odd"), FOUND))
     assert [(view.connectors, view.reason) for view in views] == [
         (None, None),

@@ -10,10 +10,17 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui.adapters.common.errors import AdapterError, BadAnswer, BadSettings, NoAnswer, NotPermitted, Refused
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    ConfigError,
+    NoResponseError,
+    ProtocolError,
+    RequestError,
+)
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.causes import cause_of
 from ktui.adapters.connectors.clusters import workers_of
 from ktui.adapters.connectors.model import worst_first
@@ -99,25 +106,25 @@ async def test_everything_is_hidden_while_nobody_says_what_is_a_password(stub: S
 @pytest.mark.parametrize(
     ("answer", "kind", "words"),
     [
-        ((409, {"message": "Cannot complete request"}), Refused, "are rebalancing; try again"),
+        ((409, {"message": "Cannot complete request"}), RequestError, "are rebalancing; try again"),
         (
             (500, {"message": "Request cannot be completed because a rebalance is expected"}),
-            Refused,
+            RequestError,
             "are rebalancing; try again",
         ),
-        ((500, {"message": "Request timed out"}), NoAnswer, "may be rebalancing"),
+        ((500, {"message": "Request timed out"}), NoResponseError, "may be rebalancing"),
         (
             (500, {"message": "Error trying to forward REST request: refused"}),
-            NoAnswer,
+            NoResponseError,
             "the worker that leads",
         ),
-        ((401, ""), NotPermitted, "wants a login"),
-        ((403, {"message": "not you"}), NotPermitted, "does not permit it: not you."),
-        ((302, ""), BadAnswer, "to another address"),
-        ((503, "<html>"), Refused, "says HTTP 503."),
-        ((200, "<html>"), BadAnswer, "does not answer as a worker"),
-        ((200, {"a": {"status": {}, "info": {}}}), BadAnswer, "does not answer as a worker"),
-        ((200, ["a"]), BadAnswer, "Kafka Connect 2.3"),
+        ((401, ""), AuthorizationError, "wants a login"),
+        ((403, {"message": "not you"}), AuthorizationError, "does not permit it: not you."),
+        ((302, ""), ProtocolError, "to another address"),
+        ((503, "<html>"), RequestError, "says HTTP 503."),
+        ((200, "<html>"), ProtocolError, "does not answer as a worker"),
+        ((200, {"a": {"status": {}, "info": {}}}), ProtocolError, "does not answer as a worker"),
+        ((200, ["a"]), ProtocolError, "Kafka Connect 2.3"),
     ],
 )
 async def test_what_is_no_list_is_a_sentence(
@@ -133,14 +140,14 @@ async def test_a_login_in_the_address_is_sent_and_never_told(stub: StubWorker) -
     worker = client(stub.url.replace("//", "//me:hunter2@"))
     assert len(await worker.connectors()) == 1
     assert worker.url == stub.url
-    with pytest.raises(NotPermitted):
+    with pytest.raises(AuthorizationError):
         await client(stub.url).connectors()
 
 
 async def test_a_worker_that_hangs_is_given_up(stub: StubWorker) -> None:
     stub.goes_on.clear()
     began = time.monotonic()
-    with pytest.raises(NoAnswer, match="did not answer"):
+    with pytest.raises(NoResponseError, match="did not answer"):
         await client(stub.url, 0.2).connectors()
     assert time.monotonic() - began < 2
 
@@ -148,9 +155,9 @@ async def test_a_worker_that_hangs_is_given_up(stub: StubWorker) -> None:
 async def test_a_worker_that_is_gone_or_speaks_no_tls(stub: StubWorker) -> None:
     with socket.create_server(("127.0.0.1", 0)) as server:
         gone = f"http://127.0.0.1:{server.getsockname()[1]}"
-    with pytest.raises(NoAnswer, match="connection refused"):
+    with pytest.raises(NoResponseError, match="connection refused"):
         await client(gone).connectors()
-    with pytest.raises(NoAnswer, match="try http://, which sends credentials unencrypted"):
+    with pytest.raises(NoResponseError, match="try http://, which sends credentials unencrypted"):
         await client(stub.url.replace("http", "https")).connectors()
 
 
@@ -171,13 +178,13 @@ async def test_a_class_that_the_worker_does_not_have_is_told_at_its_setting(stub
 
 
 async def test_a_connector_that_is_not_there(stub: StubWorker) -> None:
-    with pytest.raises(Refused, match="There is no connector nope at"):
+    with pytest.raises(RequestError, match="There is no connector nope at"):
         await client(stub.url).connector("nope")
 
 
 def test_without_an_address_it_is_said_how_to_give_one() -> None:
-    with pytest.raises(BadSettings, match="--kafka-connect http://HOST:8083"):
-        workers_of(Target())
+    with pytest.raises(ConfigError, match="--kafka-connect http://HOST:8083"):
+        workers_of(ConnectionConfig())
 
 
 @pytest.mark.parametrize(
@@ -229,9 +236,9 @@ async def test_a_name_that_no_address_may_have_is_found_in_the_list(stub: StubWo
     worker = client(stub.url)
     assert (await worker.connector("team/orders")).config["bucket"] == "b"
     said = f"{stub.url} takes no / % or \\ in an address: team/orders can only be seen"
-    with pytest.raises(Refused, match=re.escape(said)):
+    with pytest.raises(RequestError, match=re.escape(said)):
         await worker.send("PUT", "team/orders", "/pause")
-    with pytest.raises(Refused, match="takes no / % or"):
+    with pytest.raises(RequestError, match="takes no / % or"):
         await worker.connector("team/new")
 
 
@@ -240,7 +247,7 @@ async def test_what_an_older_worker_does_not_know_names_the_release(
     stub: StubWorker, answer: tuple[int, object]
 ) -> None:
     stub.refuses["PUT /connectors/orders-to-s3/stop"] = answer
-    with pytest.raises(Refused, match=r"cannot do this: Kafka Connect 3\.5 or later is needed"):
+    with pytest.raises(RequestError, match=r"cannot do this: Kafka Connect 3\.5 or later is needed"):
         await client(stub.url).send("PUT", "orders-to-s3", "/stop")
 
 
@@ -252,5 +259,5 @@ async def test_a_refusal_about_a_name_with_a_slash_is_not_always_one_of_the_name
     stub: StubWorker, message: str, said: str
 ) -> None:
     stub.refuses["DELETE /connectors/team/orders/offsets"] = (400, {"message": message})
-    with pytest.raises(Refused, match=said):
+    with pytest.raises(RequestError, match=said):
         await client(stub.url).send("DELETE", "team/orders", "/offsets")

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.dead_letters import causes as module
 from ktui.adapters.dead_letters.causes import CauseCounter, Causes, writer_of
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -46,7 +46,7 @@ async def test_steps_count_each_letter_once_and_read_only_what_is_new(little: Li
     little.fail(5)
     little.admin.link.sent.clear()
     assert (await step(counter, little)).records == 6
-    fetches = [read for api, read in little.admin.link.sent if api is Api.FETCH]
+    fetches = [read for api, read in little.admin.link.sent if api is ApiKey.FETCH]
     assert [read.topics[0].partitions[0].fetch_offset for read in fetches] == [5]
 
 

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.client.requests.fetch_wire import FetchedPartition
 from ktui.adapters.dead_letters.letter import letter_of
 from ktui.adapters.dead_letters.logs import TopicLog
 from ktui.adapters.dead_letters.originals import GONE, Originals
-from ktui.adapters.records.batches.fetch_wire import FetchedPartition
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_letters import DLQ, with_letters
 

@@ -10,14 +10,14 @@ from typing import Any, Final
 from kio.index import load_request_schema
 from kio.serial import entity_reader
 
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.offsets.wire import EARLIEST
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, table_of
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.requests.offsets.wire import EARLIEST
-from tests.adapters.connections.scripted_link import response
-from tests.adapters.connections.stub import Asked, Stub
+from tests.adapters.client.connections.scripted_link import response
+from tests.adapters.client.connections.stub import Asked, Stub
 from tests.adapters.records.reading.made_batches import Made, batch
 
 FETCH, LIST_OFFSETS, OFFSET_FETCH, DESCRIBE, LIST = 1, 2, 9, 15, 16

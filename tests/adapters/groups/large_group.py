@@ -11,23 +11,23 @@ from typing import Any, Final, Protocol
 from kio.index import load_request_schema
 from kio.serial import entity_reader
 
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.requests.offsets.wire import EARLIEST
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, table_of
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.link import VersionRange
-from ktui.adapters.requests.offsets.wire import EARLIEST
-from tests.adapters.connections.scripted_link import response
+from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.groups.coordinators import TOPIC
 from tests.adapters.records.reading.made_batches import Made, batch
 
 VERSIONS: Final = {
-    Api.FETCH: 12,
-    Api.LIST_OFFSETS: 7,
-    Api.OFFSET_FETCH: 9,
-    Api.DESCRIBE_GROUPS: 5,
-    Api.LIST_GROUPS: 5,
-    Api.DESCRIBE_CONFIGS: 4,
+    ApiKey.FETCH: 12,
+    ApiKey.LIST_OFFSETS: 7,
+    ApiKey.OFFSET_FETCH: 9,
+    ApiKey.DESCRIBE_GROUPS: 5,
+    ApiKey.LIST_GROUPS: 5,
+    ApiKey.DESCRIBE_CONFIGS: 4,
 }
 NAME: Final = "large"
 BROKERS: Final = 3
@@ -63,25 +63,25 @@ class LargeGroup:
     def bootstrap_link(self, *_: object, **__: object) -> _Link:
         return _Link(self, 1)
 
-    def answer(self, api: Api, node: object, asked: Any) -> Mapping[str, Any]:
+    def answer(self, api: ApiKey, node: object, asked: Any) -> Mapping[str, Any]:
         match api:
-            case Api.LIST_GROUPS:
+            case ApiKey.LIST_GROUPS:
                 group = {"group_id": NAME, "protocol_type": "consumer", "group_state": "Stable"}
                 return {"groups": [{**group, "group_type": "classic"}] if node == 1 else []}
-            case Api.DESCRIBE_GROUPS:
+            case ApiKey.DESCRIBE_GROUPS:
                 members = [self._member(number) for number in range(self.members)]
                 group = {"group_id": NAME, "protocol_type": "consumer", "group_state": "Stable"}
                 return {"groups": [{**group, "members": members}]}
-            case Api.OFFSET_FETCH:
+            case ApiKey.OFFSET_FETCH:
                 rows = [{"partition_index": i, "committed_offset": COMMITTED} for i in range(self.partitions)]
                 return {"groups": [{"group_id": NAME, "topics": [{"name": TOPIC, "partitions": rows}]}]}
-            case Api.FETCH:
+            case ApiKey.FETCH:
                 rows = [
                     {"partition_index": part.partition, "high_watermark": END, "records": self._record}
                     for part in asked.topics[0].partitions
                 ]
                 return {"responses": [{"topic": TOPIC, "partitions": rows}]}
-            case Api.LIST_OFFSETS:
+            case ApiKey.LIST_OFFSETS:
                 return {
                     "topics": [
                         {"name": TOPIC, "partitions": [_offset(p) for p in asked.topics[0].partitions]}
@@ -104,9 +104,9 @@ def _offset(part: Any) -> Mapping[str, int]:
 
 def _kind_of(api: int, asked: Any) -> object:
     """What the answer depends on: of all moments but the first one it is the same."""
-    if api == Api.FETCH:
+    if api == ApiKey.FETCH:
         return tuple(part.partition for part in asked.topics[0].partitions)
-    if api == Api.LIST_OFFSETS:
+    if api == ApiKey.LIST_OFFSETS:
         parts = asked.topics[0].partitions
         return parts[0].timestamp == EARLIEST, tuple(part.partition_index for part in parts)
     return None
@@ -126,6 +126,6 @@ class _Link:
             asked, _ = entity_reader(load_request_schema(api_key, version))(body, 0)
             key = api_key, self._node, _kind_of(api_key, asked)
             if key not in self._cluster.told:
-                answer = self._cluster.answer(Api(api_key), self._node, asked)
+                answer = self._cluster.answer(ApiKey(api_key), self._node, asked)
                 self._cluster.told[key] = response(api_key, version, answer)
             return self._cluster.told[key]

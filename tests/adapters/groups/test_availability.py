@@ -12,7 +12,7 @@ import pytest
 from ktui.adapters.alerts.causes import is_seen_well
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups import group_lists
 from ktui.adapters.groups import watcher as watch_module
 from ktui.adapters.groups.one_look import GroupReader
@@ -24,8 +24,8 @@ from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.problems.model import Kind
 from ktui.tui.cli.groups import history, reading
-from tests.adapters.connections.scripted_link import response
-from tests.adapters.connections.stub import running
+from tests.adapters.client.connections.scripted_link import response
+from tests.adapters.client.connections.stub import running
 from tests.adapters.groups.coordinators import LIST, NO_TAGS, Coordinator, pool_of, snapshot_of
 from tests.adapters.groups.test_watcher import until, watching
 from tests.tui.builders import NOW, partition, small, topic
@@ -111,7 +111,7 @@ async def test_describe_exits_2_only_for_a_group_that_may_be_offline(
         monkeypatch.setattr(reading, "with_topics", lambda snapshot: snapshot)
         try:
             found = await reading.describe_groups(Mock(timeout_s=30), names, over_s=None, as_json=True)
-        except NoAnswer:
+        except NoResponseError:
             found = 2
         finally:
             await pool.close()

@@ -11,8 +11,8 @@ from ktui.adapters.groups import book as book_module
 from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.model import (
     Committed,
+    GroupDescription,
     GroupListed,
-    GroupSeen,
     GroupType,
     LagStatus,
     Member,
@@ -32,7 +32,11 @@ def listed(name: str, coordinator: int = 1, state: str = "Stable") -> GroupListe
 
 
 def take(
-    book: GroupStore, name: str, seen: GroupSeen | None, offsets: CommittedOffsets, reason: str | None = None
+    book: GroupStore,
+    name: str,
+    seen: GroupDescription | None,
+    offsets: CommittedOffsets,
+    reason: str | None = None,
 ) -> None:
     book.take_groups({name: GroupTold(seen, offsets, reason)}, 1.0)
 
@@ -47,8 +51,8 @@ def member(name: str, **topics: tuple[int, ...]) -> Member:
     return Member(name, None, "client", "host", topics)
 
 
-def seen(name: str, *members: Member) -> GroupSeen:
-    return GroupSeen(name, "Stable" if members else "Empty", members, "range")
+def seen(name: str, *members: Member) -> GroupDescription:
+    return GroupDescription(name, "Stable" if members else "Empty", members, "range")
 
 
 def test_lag_of_what_was_committed_and_who_holds_what() -> None:

@@ -12,7 +12,7 @@ from ktui.adapters.groups import book, lag
 from ktui.adapters.groups.causes.facts import OffsetMove
 from ktui.adapters.groups.causes.finding import LagCause
 from ktui.adapters.groups.causes.rules import judge
-from ktui.adapters.groups.model import Committed, GroupSeen, Member
+from ktui.adapters.groups.model import Committed, GroupDescription, Member
 from ktui.adapters.groups.past.habits import Habit, Habits
 from ktui.adapters.groups.problems import GroupProblems
 from ktui.adapters.groups.reading import GroupTold
@@ -40,7 +40,9 @@ class Group:
     def stay(self, seconds: int, offsets: Sequence[tuple[int, int]], start: int = 0) -> set[tuple[str, str]]:
         """Hold the committed and end offset of each partition, and return the problems afterwards."""
         store, keys = self.store, [("t", index) for index in range(len(offsets))]
-        seen = GroupSeen("g", "Stable", (Member("m", None, "c", "h", {"t": tuple(range(len(keys)))}),), "")
+        seen = GroupDescription(
+            "g", "Stable", (Member("m", None, "c", "h", {"t": tuple(range(len(keys)))}),), ""
+        )
         for index, (_, end) in enumerate(offsets):
             for offset in range(end):
                 self._written.setdefault((index, offset), self.clock.now)

@@ -7,13 +7,13 @@ from collections import Counter
 
 import pytest
 
-from ktui.adapters.common.errors import Refused
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.groups.one_look import GroupReader
 from ktui.adapters.groups.past import habits
 from ktui.adapters.groups.past.habits import Habits
-from ktui.adapters.protocol.error_code_list import Code
-from tests.adapters.connections.scripted_link import response
-from tests.adapters.connections.stub import running
+from tests.adapters.client.connections.scripted_link import response
+from tests.adapters.client.connections.stub import running
 from tests.adapters.groups.coordinators import LIST, NO_TAGS, Coordinator, pool_of, snapshot_of
 from tests.support.patience import PATIENCE_S
 
@@ -30,7 +30,7 @@ class Loading(Coordinator):
             if ever and self.asked_for_list > 2:
                 told: bytes = groups(asked)
                 return told
-            return NO_TAGS + response(LIST, 5, {"error_code": Code.COORDINATOR_LOAD_IN_PROGRESS})
+            return NO_TAGS + response(LIST, 5, {"error_code": ErrorCode.COORDINATOR_LOAD_IN_PROGRESS})
 
         self.answers[LIST] = answer
 
@@ -50,7 +50,7 @@ async def test_a_coordinator_that_does_not_get_ready_is_named() -> None:
     async with running(coordinator):
         pool = pool_of({1: coordinator.address})
         reader = GroupReader(pool, snapshot_of({1: coordinator.address}), timeout_s=0.3)
-        with pytest.raises(Refused, match=r"there is no group billing, .* \(broker 1 did not answer\)"):
+        with pytest.raises(RequestError, match=r"there is no group billing, .* \(broker 1 did not answer\)"):
             await reader.find("billing")
         assert "still loading its groups" in reader.faults[0].reason
         await pool.close()

@@ -10,10 +10,10 @@ import pytest
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.groups.model import (
+    GroupDescription,
     GroupDetail,
     GroupListed,
     GroupPart,
-    GroupSeen,
     GroupType,
     LagStatus,
     Member,
@@ -39,7 +39,7 @@ def part(index: int = 0, status: LagStatus | None = LagStatus.STALLED, **changes
 
 
 def detail(name: str, *parts: GroupPart, members: Sequence[Member] = (MEMBER,)) -> GroupDetail:
-    seen = GroupSeen(name, "Stable" if members else "Empty", tuple(members), "range")
+    seen = GroupDescription(name, "Stable" if members else "Empty", tuple(members), "range")
     at = NOW if members else None
     steady_since = NOW - 2_000 if members else None
     return GroupDetail(name, seen, parts, None, NOW, steady_since=steady_since, manned_at=at)

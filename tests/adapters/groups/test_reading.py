@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.model import GroupDetail, GroupListed, GroupType
 from ktui.adapters.groups.past.partition_of import OFFSETS
@@ -26,11 +26,11 @@ class Coordinator(AnsweringLink):
         self, kind: GroupType, committed: Set[str], held: Set[str] = NONE, visible: Set[str] = NONE
     ) -> None:
         super().__init__({
-            Api.DESCRIBE_GROUPS: self._classic,
-            Api.CONSUMER_GROUP_DESCRIBE: self._newer,
-            Api.SHARE_GROUP_DESCRIBE: self._newer,
-            Api.OFFSET_FETCH: self._offsets,
-            Api.DESCRIBE_SHARE_GROUP_OFFSETS: self._share_offsets,
+            ApiKey.DESCRIBE_GROUPS: self._classic,
+            ApiKey.CONSUMER_GROUP_DESCRIBE: self._newer,
+            ApiKey.SHARE_GROUP_DESCRIBE: self._newer,
+            ApiKey.OFFSET_FETCH: self._offsets,
+            ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS: self._share_offsets,
         })  # fmt: skip
         self.listed = GroupListed("g", 1, kind, "consumer", "Stable" if held else "Empty")
         self.committed, self.held, self.visible = committed, held, visible
@@ -105,4 +105,4 @@ async def test_who_sees_all_topics_is_told_what_there_is() -> None:
 async def test_nothing_more_is_asked_where_all_is_told() -> None:
     coordinator = Coordinator(GroupType.CLASSIC, {"orders"}, {"orders"}, {"orders"})
     assert (await coordinator.detail()).lag == 0
-    assert [api for api, _ in coordinator.sent] == [Api.DESCRIBE_GROUPS, Api.OFFSET_FETCH]
+    assert [api for api, _ in coordinator.sent] == [ApiKey.DESCRIBE_GROUPS, ApiKey.OFFSET_FETCH]

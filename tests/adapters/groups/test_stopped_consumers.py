@@ -12,7 +12,7 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.steps import at_once
 from ktui.adapters.groups.attendance import attendance
 from ktui.adapters.groups.book import GroupStore
-from ktui.adapters.groups.model import Committed, GroupDetail, GroupSeen, LagStatus
+from ktui.adapters.groups.model import Committed, GroupDescription, GroupDetail, LagStatus
 from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.habits import MOST_STOPPED, Habits, HabitTurns, last_active
 from ktui.adapters.groups.past.model import GroupPast
@@ -95,7 +95,7 @@ def test_old_offsets_of_a_group_without_members_are_no_loss(
     """A job that assigns partitions itself still commits on `orders`, but may have dropped `old`."""
     now, old, orders = time.time(), ("old", 0), ("orders", 0)
     store, offsets = GroupStore(), {old: Committed(5), orders: Committed(9)}
-    store.take_groups({"g": GroupTold(GroupSeen("g", "Empty", (), ""), offsets)}, now + 400)
+    store.take_groups({"g": GroupTold(GroupDescription("g", "Empty", (), ""), offsets)}, now + 400)
     for _ in range(2):
         ends = dict.fromkeys(offsets, (9, time.monotonic()))
         store.take_ends(store.committed(["g"]), offsets, ends, {old: 9, orders: 0})
@@ -146,5 +146,5 @@ def test_deleted_groups_make_room_for_other_stopped_groups() -> None:
 def test_a_group_that_an_old_broker_lists_without_a_state_did_not_crash() -> None:
     listed = replace(view(empty(None)).listed[0], state=None)
     assumed = GroupDetail("g", read_at=NOW, manned_at=NOW)
-    described = GroupTold(GroupSeen("g", "Empty", (), ""), {})
+    described = GroupTold(GroupDescription("g", "Empty", (), ""), {})
     assert attendance(described, listed, assumed, NOW + 5).manned_at is None

@@ -4,14 +4,14 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.connections.link import Lane, VersionRange
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.requests.fetch_wire import API_KEY
 from ktui.adapters.cluster.partitions import Partition, table_of
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.connections.link import Lane, VersionRange
 from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.unread import first_records
-from ktui.adapters.protocol.error_code_list import Code
-from ktui.adapters.records.batches.fetch_wire import API_KEY
-from tests.adapters.connections.scripted_link import Sent, response
+from tests.adapters.client.connections.scripted_link import Sent, response
 from tests.adapters.records.reading.made_batches import Made, batch, legacy
 
 TRANSACTIONAL = 0x10
@@ -22,7 +22,7 @@ VERSION = 12
 class Leader:
     """Answers as a broker does: of several partitions only the first one gets a batch above its limit."""
 
-    def __init__(self, logs: dict[int, list[bytes]], errors: dict[int, Code] | None = None) -> None:
+    def __init__(self, logs: dict[int, list[bytes]], errors: dict[int, ErrorCode] | None = None) -> None:
         self.logs = logs
         self.errors = errors or {}
         self.asked: list[list[tuple[int, int]]] = []
@@ -143,9 +143,10 @@ async def test_transactions_that_are_over_are_read_together() -> None:
 
 
 @pytest.mark.parametrize(
-    ("code", "told"), [(Code.TOPIC_AUTHORIZATION_FAILED, {(0, 0): None}), (Code.NOT_LEADER_OR_FOLLOWER, {})]
+    ("code", "told"),
+    [(ErrorCode.TOPIC_AUTHORIZATION_FAILED, {(0, 0): None}), (ErrorCode.NOT_LEADER_OR_FOLLOWER, {})],
 )
 async def test_what_may_not_be_read_has_no_time_and_what_cannot_be_read_now_is_absent(
-    code: Code, told: dict[tuple[int, int], None]
+    code: ErrorCode, told: dict[tuple[int, int], None]
 ) -> None:
     assert await times(Leader({}, {0: code}), (0, 0)) == told

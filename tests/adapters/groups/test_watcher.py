@@ -8,8 +8,9 @@ from contextlib import asynccontextmanager
 
 import pytest
 
-from ktui.adapters.common.errors import NoAnswer
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups import group_lists, lag, one_look, rounds
 from ktui.adapters.groups import watcher as watch_module
 from ktui.adapters.groups.jobs import CoordinatorJob, JobKind
@@ -18,10 +19,9 @@ from ktui.adapters.groups.one_look import GroupReader
 from ktui.adapters.groups.reading import read_groups
 from ktui.adapters.groups.view import NOTHING, GroupsView, Wanted
 from ktui.adapters.groups.watcher import GroupWatch
-from ktui.adapters.protocol.error_code_list import Code
 from tests.adapters.changes.answering_link import AnsweringLink
-from tests.adapters.connections.scripted_link import response
-from tests.adapters.connections.stub import running
+from tests.adapters.client.connections.scripted_link import response
+from tests.adapters.client.connections.stub import running
 from tests.adapters.groups.coordinators import (
     DESCRIBE,
     FETCH,
@@ -137,7 +137,7 @@ async def test_what_is_known_of_a_group_stays_until_its_new_coordinator_is_found
     async with watching(coordinator) as watch:
         watch.look_at(Wanted(True, frozenset({"g"})))
         await until(lambda: "g" in watch.view.details and watch.view.details["g"].lag == LAG)
-        moved = [{"group_id": "g", "error_code": Code.NOT_COORDINATOR}]
+        moved = [{"group_id": "g", "error_code": ErrorCode.NOT_COORDINATOR}]
         coordinator.answers[DESCRIBE] = NO_TAGS + response(DESCRIBE, 5, {"groups": moved})
         coordinator.answers[OFFSET_FETCH] = NO_TAGS + response(OFFSET_FETCH, 8, {"groups": moved})
         asked = coordinator.keys().count(LIST)
@@ -219,7 +219,7 @@ async def test_lag_is_unknown_while_a_leader_does_not_say_where_its_partitions_e
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     async def silent(*_: object) -> None:
-        raise NoAnswer("broker 1 did not answer")
+        raise NoResponseError("broker 1 did not answer")
 
     async with watching(Coordinator(["g"])) as watch:
         watch.look_at(Wanted(True, frozenset({"g"})))
@@ -294,8 +294,8 @@ async def test_members_of_streams_groups_hold_no_partition_that_their_topic_lack
     topology = {"epoch": 1, "subtopologies": [{"subtopology_id": "0", "source_topics": [TOPIC, "unseen"]}]}
     group = {"group_id": "g", "group_state": "Stable", "members": members, "topology": topology}
     link = AnsweringLink({
-        Api.STREAMS_GROUP_DESCRIBE: lambda _: {"groups": [group]},
-        Api.OFFSET_FETCH: lambda _: {"groups": [{"group_id": "g", "topics": []}]},
+        ApiKey.STREAMS_GROUP_DESCRIBE: lambda _: {"groups": [group]},
+        ApiKey.OFFSET_FETCH: lambda _: {"groups": [{"group_id": "g", "topics": []}]},
     })  # fmt: skip
     listed = GroupListed("g", 1, GroupType.STREAMS, "streams", "Stable")
     seen = (await read_groups(link, [listed], snapshot_of({}).topics))["g"].seen

@@ -15,7 +15,14 @@ from ktui.adapters.groups import book as book_module
 from ktui.adapters.groups import lag as lag_module
 from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.judgement import is_late_since_ever, may_be_stuck
-from ktui.adapters.groups.model import Committed, GroupDetail, GroupListed, GroupSeen, GroupType, Member
+from ktui.adapters.groups.model import (
+    Committed,
+    GroupDescription,
+    GroupDetail,
+    GroupListed,
+    GroupType,
+    Member,
+)
 from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.habits import Habits, HabitTurns, habits
 from ktui.adapters.groups.past.model import GroupPast
@@ -101,7 +108,7 @@ class WatchedGroup:
         state = "Stable" if members else "Empty"
         book = self._book
         book.take_list(1, (GroupListed("g", 1, GroupType.CLASSIC, "consumer", state),), [1])
-        seen = GroupSeen("g", state, members, "range") if is_close else None
+        seen = GroupDescription("g", state, members, "range") if is_close else None
         told = GroupTold(seen, {KEY: Committed(self._reads(at))})
         book.take_groups({"g": told}, now, shows=False)
         end = round(PER_S * (at + 10_000))

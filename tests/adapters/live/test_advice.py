@@ -4,16 +4,16 @@ from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
 from ktui.adapters.common.errors import (
-    BadAnswer,
     ConnectFailed,
     ConnectionBroke,
     ConnectStep,
     NobodyReached,
+    ProtocolError,
     ZooKeeperFailed,
 )
 from ktui.adapters.live.advice import advice, with_advice
-from ktui.adapters.protocol.error_codes import Code, refusal
 
 
 @pytest.mark.parametrize("step", list(ConnectStep))
@@ -55,8 +55,8 @@ def test_a_sentence_ends_with_it() -> None:
     assert "; try: SASL_SSL" in with_advice(closed)
     assert "wanted; try: " in with_advice(ConnectionBroke(f"{closed}."))
     assert with_advice(ConnectionBroke("b:9092: no answer within 5 s")) == "b:9092: no answer within 5 s"
-    assert with_advice(BadAnswer("does not speak TLS")) == "does not speak TLS"
-    assert "try: a broker's address with -b" in with_advice(refusal(Code.MISMATCHED_ENDPOINT_TYPE))
+    assert with_advice(ProtocolError("does not speak TLS")) == "does not speak TLS"
+    assert "try: a broker's address with -b" in with_advice(refusal(ErrorCode.MISMATCHED_ENDPOINT_TYPE))
 
 
 @pytest.mark.parametrize(

@@ -7,7 +7,7 @@ import pytest
 from ktui.adapters.authentication.security import TlsSettings
 from ktui.adapters.common.errors import ConnectFailed
 from ktui.adapters.live.detected_security import find_entrance, has_chroot
-from tests.adapters.connections.stub import Stub, running
+from tests.adapters.client.connections.stub import Stub, running
 
 
 async def test_a_broker_that_hangs_is_told_as_that() -> None:

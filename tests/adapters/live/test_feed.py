@@ -7,9 +7,9 @@ from queue import Queue
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import NoAnswer
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.view import Wanted
 from ktui.adapters.live.connect import Cluster
 from ktui.adapters.live.feed import Feed
@@ -18,7 +18,7 @@ from ktui.adapters.live.picture import ClusterPicture
 
 @pytest.fixture
 def feed() -> Iterator[Feed]:
-    feed = Feed(Target((Address("127.0.0.1", 1),)))
+    feed = Feed(ConnectionConfig((Address("127.0.0.1", 1),)))
     yield feed
     feed.stop(20)
 
@@ -54,7 +54,7 @@ def test_what_is_in_sight_before_the_start_is_asked_for(feed: Feed) -> None:
 def test_nothing_is_done_after_the_end(feed: Feed) -> None:
     feed.start(lambda snapshot: None)
     feed.stop(20)
-    with pytest.raises(NoAnswer):
+    with pytest.raises(NoResponseError):
         feed.submit(name_of).result(20)
 
 

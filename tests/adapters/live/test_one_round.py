@@ -9,6 +9,8 @@ from typing import Any, cast
 import pytest
 
 from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import (
     BrokersChanged,
     ClusterIdentified,
@@ -19,9 +21,7 @@ from ktui.adapters.cluster.events import (
 )
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, Controller, Fault, Mode
 from ktui.adapters.cluster.source import Sink
-from ktui.adapters.common.errors import NoAnswer
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.live.broker_source import PollSource
 from ktui.adapters.live.connect import Cluster
 from ktui.adapters.live.one_round import OpenCluster, with_topics
@@ -84,7 +84,7 @@ async def test_the_controller_that_zookeeper_names_is_waited_for() -> None:
         sources=[zookeeper],
         zookeeper=zookeeper,
         poll=poll,
-        target=Target(),
+        target=ConnectionConfig(),
         close=nothing,
         last_error=lambda: None,
     )
@@ -116,14 +116,14 @@ class SlowSettings:
 async def test_when_time_is_up_what_is_missing_is_named(is_held: bool) -> None:
     pool = cast(BrokerPool, NowherePool())
     pool.security = PLAINTEXT  # type: ignore[misc]
-    polling = PollSource(Target(), pool, pool)
+    polling = PollSource(ConnectionConfig(), pool, pool)
     for question in (polling.brokers, polling.kind, polling.topics, polling.log_dirs):
         question.first_round.set()
     polling.controller.is_decided.set()
     polling.settings.on_names(["orders", "payments"], [], [])
     polling.last_error = lambda: None  # type: ignore[method-assign]
     polling.state.is_kind_told = True
-    target = Target(timeout_s=0.01)
+    target = ConnectionConfig(timeout_s=0.01)
     cluster: Any = SimpleNamespace(sources=[SlowSettings()], zookeeper=None, poll=polling, target=target)
     cluster.close, cluster.last_error = _nothing, lambda: None
     opened = opened_by_hand(cluster)
@@ -147,7 +147,7 @@ def test_topics_that_were_not_read_are_not_taken_for_none() -> None:
     whole = ClusterSnapshot(is_loaded=True)
     assert with_topics(whole) is whole
     late = ClusterSnapshot(faults=(Fault("topics", "cluster", "time ran out", 1.0),))
-    with pytest.raises(NoAnswer, match="the topics are not known: time ran out"):
+    with pytest.raises(NoResponseError, match="the topics are not known: time ran out"):
         with_topics(late)
 
 

@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState
 from ktui.adapters.cluster.source import Sink
-from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.live.supervision import supervise, supervise_watch
 from tests.support.patience import PATIENCE_S
 
@@ -40,7 +40,7 @@ class FailingSource:
 
 
 async def test_a_source_that_fails_is_a_fault_and_is_restarted(caplog: pytest.LogCaptureFixture) -> None:
-    source = FailingSource(NoAnswer("nobody there"), ZeroDivisionError("a bug"))
+    source = FailingSource(NoResponseError("nobody there"), ZeroDivisionError("a bug"))
     told: list[ClusterEvent] = []
 
     def sink(events: Sequence[ClusterEvent]) -> None:

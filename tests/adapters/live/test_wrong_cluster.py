@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.changes.spec import CreateTopic
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import GuardRefused, WrongCluster
-from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.live import connect
 from ktui.adapters.live.checkup import Reached, check_up
 from ktui.adapters.live.connect import make_cluster
@@ -26,7 +26,7 @@ from tests.support.network.strangers import black_hole
 from tests.support.network.switchable_forward import SwitchableForward
 from tests.support.patience import PATIENCE_S
 
-ID_REQUESTS = {Api.API_VERSIONS, Api.METADATA}
+ID_REQUESTS = {ApiKey.API_VERSIONS, ApiKey.METADATA}
 
 
 @pytest.fixture(autouse=True)

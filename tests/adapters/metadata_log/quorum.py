@@ -7,10 +7,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
+from ktui.adapters.client.connections.link import Lane, Link, VersionRange
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectFailed, ConnectStep
-from ktui.adapters.connections.link import Lane, Link, VersionRange
-from tests.adapters.connections.scripted_link import Sent, response
+from tests.adapters.client.connections.scripted_link import Sent, response
 
 FETCH, FETCH_SNAPSHOT = 1, 59
 LEADER_EPOCH_OLD, NOT_LEADER, OTHER_CLUSTER = 74, 6, 104

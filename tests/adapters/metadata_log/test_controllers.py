@@ -7,7 +7,7 @@ import asyncio
 import pytest
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.metadata_log import controllers as module
 from ktui.adapters.metadata_log.controllers import Controllers
 from ktui.adapters.polling.configured import Configured
@@ -18,7 +18,7 @@ HUNG, LEADER, BROKER = Address("c", 101), Address("c", 102), Address("b", 1)
 
 
 async def no_answer(*_: object) -> None:
-    raise NoAnswer("no broker tells")
+    raise NoResponseError("no broker tells")
 
 
 async def held(*_: object) -> None:
@@ -47,5 +47,5 @@ async def test_those_that_were_named_are_enough_where_no_broker_tells(
     made, _ = poll_state(bootstrap_servers=(BROKER,), bootstrap_controllers=(HUNG,))
     assert await Controllers(made).find() == [HUNG]
     alone, _ = poll_state(bootstrap_servers=(BROKER,))
-    with pytest.raises(NoAnswer):
+    with pytest.raises(NoResponseError):
         await Controllers(alone).find()

@@ -7,9 +7,9 @@ from typing import Any, cast
 import pytest
 
 from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import ClusterEvent, ControllerChanged, Gap, TopicsReplaced
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, NotPermitted, Refused
-from ktui.adapters.connections.pool import BrokerPool
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConnectFailed, RequestError
 from ktui.adapters.metadata_log.controllers import Controllers, voters_in
 from ktui.adapters.metadata_log.follower import LogFollower
 from ktui.adapters.metadata_log.leading import Leading
@@ -194,7 +194,7 @@ async def test_another_log_than_before_is_read_again_with_a_gap() -> None:
     assert of(events, TopicsReplaced)[0].removed == ["orders"]
 
 
-@pytest.mark.parametrize(("code", "error"), [(31, NotPermitted), (104, Refused)])
+@pytest.mark.parametrize(("code", "error"), [(31, AuthorizationError), (104, RequestError)])
 async def test_refusals(code: int, error: type[AdapterError]) -> None:
     quorum = a_log()
     quorum.top_level_error = code

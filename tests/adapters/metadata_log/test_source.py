@@ -8,10 +8,10 @@ from contextlib import asynccontextmanager
 from typing import Any, cast
 
 from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import SettingsChanged, TopicsReplaced
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.metadata_log import source as source_module
 from ktui.adapters.metadata_log.image import MetadataImage
 from ktui.adapters.metadata_log.source import MetadataLogSource

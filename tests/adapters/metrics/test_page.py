@@ -15,10 +15,10 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import BadSettings
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.groups.ends import LeaderRanges
 from ktui.adapters.groups.model import GroupDetail, GroupType
 from ktui.adapters.live.connect import make_cluster
@@ -209,7 +209,7 @@ def test_packed_pieces_are_one_gzip_stream_with_the_right_checksum(sizes: tuple[
 async def test_an_old_page_is_not_served_while_no_new_one_can_be_written(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    exporter = Exporter(make_cluster(Target(bootstrap_servers=(Address(HOST, 1),))), "c")
+    exporter = Exporter(make_cluster(ConnectionConfig(bootstrap_servers=(Address(HOST, 1),))), "c")
     exporter.page = pack_page(page(), "c")
     monkeypatch.setattr("ktui.adapters.metrics.exporter.page_of", lambda *_, **__: 1 / 0)
     with pytest.raises(ExceptionGroup):
@@ -222,7 +222,7 @@ async def test_no_answer_has_what_is_seen_to_be_deleted(
     monkeypatch: pytest.MonkeyPatch, block_bytes: int
 ) -> None:
     monkeypatch.setattr("ktui.adapters.metrics.text._BLOCK_BYTES", block_bytes)
-    cluster = make_cluster(Target(bootstrap_servers=(Address(HOST, 1),)))
+    cluster = make_cluster(ConnectionConfig(bootstrap_servers=(Address(HOST, 1),)))
     exporter, details = Exporter(cluster, "c"), {name: replace(BILLING, name=name) for name in "abx"}
     picture = ClusterPicture(CLUSTER, groups=view(*map(listed, "abx"), details=details))
     exporter._write_page(picture, [RANGES], NOW - 1, each_partition=True)
@@ -250,7 +250,7 @@ def test_before_the_first_look_nothing_is_known_and_no_alerts_are_counted() -> N
 
 
 def test_a_port_that_is_taken(port: int) -> None:
-    with pytest.raises(BadSettings, match=f"nothing can listen at {HOST}:{port}: address already in use"):
+    with pytest.raises(ConfigError, match=f"nothing can listen at {HOST}:{port}: address already in use"):
         MetricsServer(Address(HOST, port), {})
 
 

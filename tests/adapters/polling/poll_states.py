@@ -6,12 +6,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import cast
 
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import Lane, VersionRange
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import ClusterEvent, SourceState
 from ktui.adapters.cluster.model import Broker, BrokerState, Mode
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.connections.link import Lane, VersionRange
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.target import Target
 from ktui.adapters.polling.poller import PollState
 
 
@@ -67,7 +67,7 @@ def state(
 ) -> tuple[PollState, Told]:
     """A state that knows the kind of cluster and its brokers."""
     told, pool = Told(), cast(BrokerPool, NowherePool())
-    made = PollState(Target(**target), pool, pool, told, mode)  # type: ignore[arg-type]
+    made = PollState(ConnectionConfig(**target), pool, pool, told, mode)  # type: ignore[arg-type]
     made.brokers = {i: Broker(i, f"host{i}", 9092, None, BrokerState.UP) for i in brokers}
     made.is_kind_told = True
     made.orient()

@@ -9,7 +9,7 @@ from unittest.mock import AsyncMock
 
 import pytest
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.polling.advertised import AdvertisedPoller
@@ -33,7 +33,7 @@ def server() -> Iterator[Foreign]:
 
 async def test_the_header_names_the_advertised_address(server: Foreign) -> None:
     async with open_cluster(
-        Target(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
+        ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
     ) as cluster:
         snapshot = await cluster.as_reached(await cluster.snapshot())
     header = verdict(snapshot, ProblemWatch().look(snapshot, now=time.time()))
@@ -52,7 +52,7 @@ async def test_slow_brokers_get_no_extra_connections(monkeypatch: pytest.MonkeyP
     with refusing(MISSING, throttle_ms=300) as distant, refusing(MISSING) as server:
         server.elsewhere.update(dict.fromkeys(BROKERS, distant.address.port))
         async with open_cluster(
-            Target(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
+            ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=PROCESS_PATIENCE_S)
         ) as cluster:
             assert (await cluster.as_reached(await cluster.snapshot())).listener_fault is None
     connect.assert_not_called()

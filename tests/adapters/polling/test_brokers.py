@@ -5,12 +5,12 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.requests.describe_cluster import ClusterDescription, DescribedBroker
 from ktui.adapters.cluster.events import BrokersChanged, SourceState
 from ktui.adapters.cluster.model import NO_BROKER, Mode
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NoAnswer, WrongCluster
+from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NoResponseError, WrongCluster
 from ktui.adapters.polling import brokers as module
 from ktui.adapters.polling.brokers import BrokersPoller
-from ktui.adapters.requests.describe_cluster import ClusterDescription, DescribedBroker
 from tests.adapters.polling.poll_states import NowhereLink, state
 from tests.support.patience import PATIENCE_S
 
@@ -27,7 +27,7 @@ async def test_a_broker_that_is_only_starting_takes_no_broker_away(monkeypatch: 
     room, told = state(Mode.ZOOKEEPER)
     question = BrokersPoller(room, lambda were_known: None)
     await question.ask()
-    with pytest.raises(NoAnswer, match="only starting"):
+    with pytest.raises(NoResponseError, match="only starting"):
         await question.ask()
     assert sum(isinstance(event, BrokersChanged) for event in told) == 1
 
@@ -43,7 +43,7 @@ class Silent:
     async def _describe(self, link: NowhereLink) -> ClusterDescription:
         self.asked.append(link.node)
         if link.node not in self.answering:
-            raise NoAnswer("silent")
+            raise NoResponseError("silent")
         return ClusterDescription("c", THREE, tells_fenced=True)
 
 
@@ -51,7 +51,7 @@ async def test_one_broker_that_hangs_does_not_stand_for_all(monkeypatch: pytest.
     brokers = Silent(monkeypatch, 3)
     room, told = state()
     question = BrokersPoller(room, lambda were_known: None)
-    with pytest.raises(NoAnswer):
+    with pytest.raises(NoResponseError):
         await question.ask()
     assert brokers.asked == [None]
     await question.ask()

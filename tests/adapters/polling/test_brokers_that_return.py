@@ -6,15 +6,15 @@ from typing import cast
 import pytest
 
 from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.describe_cluster import ClusterDescription, DescribedBroker
+from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import ConnectFailed, ConnectStep
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live import broker_source as module
 from ktui.adapters.live.broker_source import PollSource
 from ktui.adapters.polling import brokers, mode_and_log_dirs
-from ktui.adapters.requests.describe_cluster import ClusterDescription, DescribedBroker
-from ktui.adapters.requests.log_dirs import LogDirs
 from tests.adapters.polling.poll_states import NowherePool, Told
 
 
@@ -42,7 +42,7 @@ async def test_a_broker_that_is_up_before_it_takes_connections_is_soon_asked_aga
     monkeypatch.setattr(module, "SETTLED_S", 0.05)
     pool = cast(BrokerPool, NowherePool())
     pool.security = PLAINTEXT  # type: ignore[misc]
-    polling = PollSource(Target(), pool, pool)
+    polling = PollSource(ConnectionConfig(), pool, pool)
     polling.state.sink, polling.state.mode, polling.state.is_kind_told = Told(), Mode.KRAFT, True
     await polling.brokers.ask()
     asking = asyncio.create_task(polling.log_dirs.keep_asking())
@@ -57,7 +57,7 @@ def test_topics_that_begin_to_lack_copies_make_brokers_be_asked_at_once(
     """So that a partition that is down does not stand alone for seconds without its cause."""
     pool = cast(BrokerPool, NowherePool())
     pool.security = PLAINTEXT  # type: ignore[misc]
-    polling, hurried = PollSource(Target(), pool, pool), []
+    polling, hurried = PollSource(ConnectionConfig(), pool, pool), []
     monkeypatch.setattr(polling.brokers, "hurry", lambda: hurried.append(len(hurried)))
     short: set[str] = set()
     for name in ("orders", "orders", "audit", None):

@@ -5,23 +5,23 @@ from collections.abc import Callable
 
 import pytest
 
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse
 from ktui.adapters.cluster.events import ControllerChanged, QuorumObserved
 from ktui.adapters.cluster.model import Quorum
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
+    AuthorizationError,
     ClusterMismatch,
     ConnectFailed,
     ConnectStep,
-    NoAnswer,
-    NotPermitted,
-    Refused,
+    NoResponseError,
+    RequestError,
 )
 from ktui.adapters.polling import configured
 from ktui.adapters.polling import controller as module
 from ktui.adapters.polling.controller import ControllerPoller
-from ktui.adapters.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.requests.describe_quorum import QuorumAnswer
 from tests.adapters.polling.poll_states import NowhereLink, Told, state
 from tests.support.patience import PATIENCE_S
 
@@ -29,16 +29,16 @@ Node = int | Address | None
 HERE = {101: Address("c", 101), 102: Address("c", 102), 103: Address("c", 103)}
 
 
-def answer(leader: int, epoch: int, *, tells_listeners: bool = True) -> QuorumAnswer:
+def answer(leader: int, epoch: int, *, tells_listeners: bool = True) -> QuorumResponse:
     listeners = {node: {"CONTROLLER": address} for node, address in HERE.items()} if tells_listeners else {}
-    return QuorumAnswer(Quorum(leader, epoch, 10, (), ()), listeners)
+    return QuorumResponse(Quorum(leader, epoch, 10, (), ()), listeners)
 
 
 class Voices:
     """What each node says; a node that is not named is never heard."""
 
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
-        self.says: dict[Node, QuorumAnswer | AdapterError] = {}
+        self.says: dict[Node, QuorumResponse | AdapterError] = {}
         self.asked: list[Node] = []
         self.settings: dict[str, ConfigValue] = {}
         """Of every broker."""
@@ -50,7 +50,7 @@ class Voices:
     async def _describe_settings(self, *_: object, **__: object) -> dict[str, ConfigValue]:
         return self.settings
 
-    async def _describe(self, link: NowhereLink) -> QuorumAnswer:
+    async def _describe(self, link: NowhereLink) -> QuorumResponse:
         self.asked.append(link.node)
         said = self.says.get(link.node)
         if said is None:
@@ -103,7 +103,7 @@ async def test_when_the_leader_is_gone_everybody_is_asked_and_the_new_one_counts
     await question.ask()
     await until(lambda: HERE[102] in voices.asked)
     await asyncio.sleep(0)
-    voices.says = {HERE[102]: NoAnswer("gone"), HERE[101]: answer(101, 8)}
+    voices.says = {HERE[102]: NoResponseError("gone"), HERE[101]: answer(101, 8)}
     await question.ask()
     assert controller(told) == (101, 8)
 
@@ -117,7 +117,7 @@ async def test_the_rest_between_two_slow_rounds_is_not_taken_for_silence(
     voices.says = {1: answer(102, 7, tells_listeners=False)}
     await question.ask()
     question._answered_at -= 2 * PATIENCE_S
-    voices.says = dict.fromkeys((1, 2, 3), NoAnswer("a moment late"))
+    voices.says = dict.fromkeys((1, 2, 3), NoResponseError("a moment late"))
     await question.ask()
     assert controller(told) == (102, 7)
 
@@ -166,9 +166,9 @@ async def test_a_cluster_that_took_the_place_of_another_in_a_moment_is_believed(
 @pytest.mark.parametrize(
     ("said", "reason"),
     [
-        (Refused(6, "NOT_LEADER_OR_FOLLOWER"), "no quorum leader"),
-        (NoAnswer("time is up"), "no quorum leader"),
-        (NotPermitted(31, "CLUSTER_AUTHORIZATION_FAILED"), "needs Describe on Cluster"),
+        (RequestError(6, "NOT_LEADER_OR_FOLLOWER"), "no quorum leader"),
+        (NoResponseError("time is up"), "no quorum leader"),
+        (AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED"), "needs Describe on Cluster"),
         (ConnectFailed("h:1", ConnectStep.CONNECT, "refused"), "no broker or controller answers"),
     ],
 )
@@ -199,7 +199,7 @@ async def test_a_broker_that_holds_the_question_is_not_asked_twice_and_answers_l
     question = ControllerPoller(room)
     held = asyncio.Event()
 
-    async def describe(link: NowhereLink) -> QuorumAnswer:
+    async def describe(link: NowhereLink) -> QuorumResponse:
         voices.asked.append(link.node)
         await held.wait()
         return answer(101, 9, tells_listeners=False)
@@ -237,7 +237,7 @@ async def test_while_brokers_wait_for_a_leader_that_hangs_the_other_controllers_
     voices.settings = {
         name: ConfigValue(name, voters, ConfigSource.STATIC, is_sensitive=False, is_read_only=True)
     }
-    voices.says = {HERE[102]: answer(102, 8), HERE[103]: Refused(6, "NOT_LEADER_OR_FOLLOWER")}
+    voices.says = {HERE[102]: answer(102, 8), HERE[103]: RequestError(6, "NOT_LEADER_OR_FOLLOWER")}
     room, told = state(bootstrap_controllers=tuple(HERE[node] for node in named))
     question = ControllerPoller(room)
     await question.ask()

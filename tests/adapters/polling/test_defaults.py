@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import NoAnswer, NotPermitted
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError
 from ktui.adapters.polling import defaults as module
 from ktui.adapters.polling.defaults import DefaultsPoller
 from ktui.adapters.polling.poller import PollState
@@ -21,7 +21,7 @@ def question(monkeypatch: pytest.MonkeyPatch, answers: dict[int, Any]) -> tuple[
     monkeypatch.setattr(PollState, "nearest_first", lambda _self, brokers: sorted(brokers))
 
     async def describe(_link: object, broker: int) -> TopicSettings:
-        answer = answers.get(broker, NoAnswer("silent"))
+        answer = answers.get(broker, NoResponseError("silent"))
         if isinstance(answer, Exception):
             raise answer
         return answer  # type: ignore[no-any-return]
@@ -39,16 +39,16 @@ async def test_a_broker_that_is_silent_is_passed_over(monkeypatch: pytest.Monkey
 
 async def test_a_failure_is_followed_by_another_try_soon(monkeypatch: pytest.MonkeyPatch) -> None:
     asked, _ = question(monkeypatch, {})
-    with pytest.raises(NoAnswer) as caught:
+    with pytest.raises(NoResponseError) as caught:
         await asked.ask()
     asked.on_failure(caught.value)
     assert asked.period_s() == module.SEARCH_PERIOD_S
 
 
 async def test_a_missing_right_is_not_asked_for_every_second(monkeypatch: pytest.MonkeyPatch) -> None:
-    refusal = NotPermitted(31, "CLUSTER_AUTHORIZATION_FAILED", "needs DescribeConfigs on Cluster")
+    refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs DescribeConfigs on Cluster")
     asked, _ = question(monkeypatch, dict.fromkeys((1, 2, 3), refusal))
-    with pytest.raises(NotPermitted) as caught:
+    with pytest.raises(AuthorizationError) as caught:
         await asked.ask()
     asked.on_failure(caught.value)
     assert asked.period_s() == module.PERIOD_S

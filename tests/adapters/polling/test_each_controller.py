@@ -5,24 +5,24 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.client.requests.describe_quorum import QuorumResponse
+from ktui.adapters.client.requests.metadata_log import Leader
 from ktui.adapters.cluster.events import ControllersAsked
 from ktui.adapters.cluster.model import AskedController, Quorum, QuorumReplica
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
+    AuthorizationError,
     ConnectFailed,
     ConnectStep,
     LoginRefused,
-    NoAnswer,
-    NotPermitted,
+    NoResponseError,
     WayFailed,
 )
 from ktui.adapters.polling import each_controller as module
 from ktui.adapters.polling.configured import Configured
 from ktui.adapters.polling.each_controller import EachControllerPoller, is_there, why
 from ktui.adapters.polling.poller import PollState
-from ktui.adapters.requests.describe_quorum import QuorumAnswer
-from ktui.adapters.requests.metadata_log import Leader
 from tests.adapters.polling.poll_states import NowhereLink, Told, state
 
 NOW = 1_000.0
@@ -31,10 +31,10 @@ REFUSED = ConnectFailed("c:1", ConnectStep.CONNECT, "connection refused")
 CANDIDATE = Leader(None, 9, {})
 
 
-def answer(leader: int = 101, *, behind_s: dict[int, float] | None = None) -> QuorumAnswer:
+def answer(leader: int = 101, *, behind_s: dict[int, float] | None = None) -> QuorumResponse:
     ages = dict.fromkeys(HERE, 0.25) | (behind_s or {})
     voters = tuple(QuorumReplica(node, 10 * node, 0, age) for node, age in ages.items())
-    return QuorumAnswer(Quorum(leader, 7, 10, voters, ()), {node: {"C": at} for node, at in HERE.items()})
+    return QuorumResponse(Quorum(leader, 7, 10, voters, ()), {node: {"C": at} for node, at in HERE.items()})
 
 
 class Controllers:
@@ -43,7 +43,7 @@ class Controllers:
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         self.says: dict[Address, Leader | AdapterError] = dict.fromkeys(HERE.values(), Leader(101, 7, {}))
         self.asked: list[object] = []
-        self.configured: Configured | AdapterError = NoAnswer("no broker tells")
+        self.configured: Configured | AdapterError = NoResponseError("no broker tells")
         self.now = NOW
         monkeypatch.setattr(module, "known_leader", self._known_leader)
         monkeypatch.setattr(module, "configured_controllers", self._configured)
@@ -65,7 +65,7 @@ class Controllers:
 
     async def _by_id(self, link: NowhereLink) -> dict[int, Address]:
         if isinstance(self.says[link.node], AdapterError):  # type: ignore[index]
-            raise NoAnswer("gone")
+            raise NoResponseError("gone")
         return HERE
 
 
@@ -114,7 +114,7 @@ async def test_controllers_are_in_the_order_of_their_numbers(controllers: Contro
     places = dict(zip((11, 9, 10), HERE.values(), strict=True))
     voters = tuple(QuorumReplica(node, 10, 0, 0.25) for node in places)
     question.learn(
-        QuorumAnswer(Quorum(9, 7, 10, voters, ()), {node: {"C": at} for node, at in places.items()})
+        QuorumResponse(Quorum(9, 7, 10, voters, ()), {node: {"C": at} for node, at in places.items()})
     )
     question.learn(None)
     await question.ask()
@@ -181,7 +181,7 @@ async def test_addresses_without_ids_are_told_where_nobody_names_them(controller
 
 async def test_who_has_no_id_is_not_taken_for_another(controllers: Controllers) -> None:
     """That one answers now says nothing of when another one did."""
-    controllers.says = {address: NotPermitted(31, "refused") for address in HERE.values()} | {
+    controllers.says = {address: AuthorizationError(31, "refused") for address in HERE.values()} | {
         HERE[103]: REFUSED
     }
     controllers.configured = Configured({}, tuple(HERE.values()))
@@ -203,9 +203,9 @@ async def test_who_has_no_id_is_not_taken_for_another(controllers: Controllers) 
     [
         (REFUSED, False),
         (ConnectFailed("c:1", ConnectStep.PROTOCOL, "no answer within 1 s"), False),
-        (NoAnswer("no answer in time"), False),
+        (NoResponseError("no answer in time"), False),
         (LoginRefused("c:1", ConnectStep.SASL, "the login was refused"), True),
-        (NotPermitted(31, "CLUSTER_AUTHORIZATION_FAILED"), True),
+        (AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED"), True),
         (ConnectFailed("c:1", ConnectStep.NAME, "does not resolve"), None),
         (WayFailed("c:1", "the proxy does not answer"), None),
     ],

@@ -6,12 +6,12 @@ import asyncio
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.metadata.request import encode_metadata
 from ktui.adapters.common.errors import ConnectFailed
-from ktui.adapters.connections.target import Target
 from ktui.adapters.polling.head_start import head_start
-from ktui.adapters.requests.metadata.request import encode_metadata
-from tests.adapters.connections.stub import METADATA, Stub, running
-from tests.adapters.requests.metadata.answers import answer
+from tests.adapters.client.connections.stub import METADATA, Stub, running
+from tests.adapters.client.requests.metadata.answers import answer
 from tests.support.patience import PATIENCE_S
 from tests.test_import_hygiene import REPORT, loaded_by
 
@@ -20,11 +20,11 @@ NO_TOPICS = b"\0" + answer(13, [])
 ASK = f"""
 import asyncio, sys
 from ktui.adapters.common.addresses import parse_addresses
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.polling.head_start import head_start
 
 async def ask():
-    ahead = await head_start(Target(bootstrap_servers=parse_addresses(sys.argv[1], "")))
+    ahead = await head_start(ConnectionConfig(bootstrap_servers=parse_addresses(sys.argv[1], "")))
     exec({REPORT!r}, {{}})
     await ahead.topics
 
@@ -36,7 +36,7 @@ async def test_the_question_is_on_its_way_when_it_returns() -> None:
     is_asked = asyncio.Event()
     stub = Stub({METADATA: lambda asked: NO_TOPICS if asked.tail.endswith(ID_REQUEST) else is_asked.set()})
     async with running(stub):
-        ahead = await head_start(Target(bootstrap_servers=(stub.address,)))
+        ahead = await head_start(ConnectionConfig(bootstrap_servers=(stub.address,)))
         assert ahead is not None
         await asyncio.wait_for(is_asked.wait(), PATIENCE_S)
         assert not ahead.topics.done()
@@ -48,7 +48,7 @@ async def test_who_reads_the_answer_is_loaded_later() -> None:
     async with running(stub):
         _, loaded = await asyncio.to_thread(loaded_by, ASK, str(stub.address))
     assert stub.keys() == [METADATA, METADATA]  # the cluster id, then all topics
-    assert "ktui.adapters.connections.pool" in loaded
+    assert "ktui.adapters.client.connections.pool" in loaded
     assert loaded.isdisjoint({"ktui.adapters.live.reducer", "ktui.adapters.timeline.timeline"})
 
 
@@ -56,15 +56,15 @@ async def test_a_failure_waits_for_who_needs_the_answer() -> None:
     stub = Stub()
     async with running(stub):
         pass
-    ahead = await head_start(Target(bootstrap_servers=(stub.address,)))
+    ahead = await head_start(ConnectionConfig(bootstrap_servers=(stub.address,)))
     assert ahead is not None
     with pytest.raises(ConnectFailed):
         await ahead.topics
 
 
 async def test_nobody_is_asked_where_another_source_tells_of_topics() -> None:
-    assert await head_start(Target(zookeeper="127.0.0.1:1")) is None
+    assert await head_start(ConnectionConfig(zookeeper="127.0.0.1:1")) is None
     stub = Stub()
     async with running(stub):
-        assert await head_start(Target(bootstrap_servers=(stub.address,), live_log=True)) is None
+        assert await head_start(ConnectionConfig(bootstrap_servers=(stub.address,), live_log=True)) is None
     assert not stub.connections

@@ -8,19 +8,19 @@ from dataclasses import dataclass, field
 
 import pytest
 
+from ktui.adapters.client.requests.log_dirs import LogDirs
+from ktui.adapters.client.requests.metadata import missing
+from ktui.adapters.client.requests.metadata.request import RawMetadata
 from ktui.adapters.cluster.events import ClusterEvent
 from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD
-from ktui.adapters.common.errors import AdapterError, NoAnswer, NotPermitted
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
 from ktui.adapters.live.reducer import Reducer
 from ktui.adapters.polling import hidden_topics, mode_and_log_dirs
 from ktui.adapters.polling import topics as module
 from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller
 from ktui.adapters.polling.topics import TopicsPoller
-from ktui.adapters.requests.log_dirs import LogDirs
-from ktui.adapters.requests.metadata import missing
-from ktui.adapters.requests.metadata.request import RawMetadata
+from tests.adapters.client.requests.metadata.answers import T, answer, topic
 from tests.adapters.polling.poll_states import NowhereLink, state
-from tests.adapters.requests.metadata.answers import T, answer, topic
 
 VERSION = 12
 GONE, FORBIDDEN = 3, 29
@@ -114,7 +114,7 @@ async def test_a_topic_is_not_gone_until_somebody_says_so(monkeypatch: pytest.Mo
     brokers = Brokers({"orders", "payments"}, {"orders", "payments"})
     login = Login(brokers, monkeypatch)
     await login.look()
-    brokers.there, brokers.silence = {"payments"}, NoAnswer("silent")
+    brokers.there, brokers.silence = {"payments"}, NoResponseError("silent")
     assert await login.look() == ["orders", "payments"]
     brokers.silence = None
     assert await login.look() == ["payments"]
@@ -158,7 +158,11 @@ async def test_topics_that_are_told_before_the_brokers_do_not_hide_the_others(
     [
         ({"a", "b"}, None, "needs Describe on Topic of the 2 topics that there are"),
         (set[str](), None, None),
-        ({"a"}, NotPermitted(31, "CLUSTER_AUTHORIZATION_FAILED"), "needs Describe on Topic, if there is any"),
+        (
+            {"a"},
+            AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED"),
+            "needs Describe on Topic, if there is any",
+        ),
     ],
 )
 async def test_no_topic_told_is_not_none(
@@ -176,12 +180,12 @@ async def test_whether_there_are_more_topics_may_not_be_known(
     monkeypatch: pytest.MonkeyPatch, who_asks: str
 ) -> None:
     """One of four is told, and no disk is: that is not taken for all there are."""
-    refused = NotPermitted(31, "CLUSTER_AUTHORIZATION_FAILED")
+    refused = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED")
     login = Login(Brokers({"a", "b", "c", "orders"}, {"orders"}, refused), monkeypatch)
     if who_asks == "a console":
         login.question = TopicsPoller(login.state, lambda new, gone, short: None)
         monkeypatch.setattr(mode_and_log_dirs, "describe_log_dirs", login.brokers.log_dirs)
-        with pytest.raises(NotPermitted):
+        with pytest.raises(AuthorizationError):
             await LogDirsPoller(login.state).ask_one(1)
     assert await login.look() == ["orders"]
     assert login.faults == {HIDDEN: "needs Describe on Cluster to tell whether there are more topics"}
@@ -191,7 +195,7 @@ async def test_whether_there_are_more_topics_may_not_be_known(
 async def test_a_timeout_does_not_mean_that_no_topic_is_hidden(
     monkeypatch: pytest.MonkeyPatch, is_large: bool
 ) -> None:
-    brokers = Brokers({"orders", "payroll"}, {"orders"}, NoAnswer("timed out"))
+    brokers = Brokers({"orders", "payroll"}, {"orders"}, NoResponseError("timed out"))
     login = Login(brokers, monkeypatch)
     if is_large:
         monkeypatch.setattr(hidden_topics, "SMALL_BYTES", 0)

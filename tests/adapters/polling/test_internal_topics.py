@@ -7,10 +7,10 @@ from collections.abc import Iterator
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.connections.target import Target
 from ktui.adapters.polling.internal_topics import InternalTopicsPoller
-from ktui.adapters.protocol.error_code_list import Code
 from ktui.tui.cli.cluster.doctor import _doctor
 from ktui.tui.cli.cluster.status import _status
 from ktui.tui.cli.groups.reading import list_groups
@@ -31,21 +31,21 @@ def server() -> Iterator[Foreign]:
             "offsets.topic.replication.factor": "4",
             "transaction.state.log.replication.factor": "4",
         }
-        server.topic_errors |= dict.fromkeys((OFFSETS, TRANSACTIONS), Code.UNKNOWN_TOPIC_OR_PARTITION)
+        server.topic_errors |= dict.fromkeys((OFFSETS, TRANSACTIONS), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
         yield server
 
 
-def target_of(server: Foreign) -> Target:
-    return Target(bootstrap_servers=(server.address,), timeout_s=PATIENCE_S)
+def target_of(server: Foreign) -> ConnectionConfig:
+    return ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=PATIENCE_S)
 
 
 @pytest.mark.parametrize(
     ("factor", "error", "is_problem"),
     [
-        ("4", Code.UNKNOWN_TOPIC_OR_PARTITION, True),
-        pytest.param("4", Code.INVALID_REPLICATION_FACTOR, True, id="old broker"),
-        pytest.param("4", Code.TOPIC_AUTHORIZATION_FAILED, False, id="hidden by ACLs"),
-        pytest.param("3", Code.UNKNOWN_TOPIC_OR_PARTITION, False, id="enough brokers"),
+        ("4", ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, True),
+        pytest.param("4", ErrorCode.INVALID_REPLICATION_FACTOR, True, id="old broker"),
+        pytest.param("4", ErrorCode.TOPIC_AUTHORIZATION_FAILED, False, id="hidden by ACLs"),
+        pytest.param("3", ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, False, id="enough brokers"),
     ],
 )
 async def test_status_reports_only_what_is_proven(

@@ -6,13 +6,13 @@ from collections.abc import Mapping
 
 import pytest
 
+from ktui.adapters.client.connections.link import Lane, Link, VersionRange
 from ktui.adapters.cluster.partitions import Partition, table_of
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import NoAnswer, NotSupported
-from ktui.adapters.connections.link import Lane, Link, VersionRange
+from ktui.adapters.common.errors import NoResponseError, NotSupported
 from ktui.adapters.polling.last_writes import MOST, fetch_last_writes
-from tests.adapters.connections.scripted_link import ScriptedLink, response
+from tests.adapters.client.connections.scripted_link import ScriptedLink, response
 
 LIST_OFFSETS = 2
 RANGE = {LIST_OFFSETS: VersionRange(7, 7)}
@@ -47,7 +47,7 @@ class Pool:
     def link(self, node: int | Address, lane: Lane, *, timeout_s: float) -> Link:
         assert isinstance(node, int)
         if node not in self._links:
-            raise NoAnswer("did not answer")
+            raise NoResponseError("did not answer")
         return self._links[node]
 
 

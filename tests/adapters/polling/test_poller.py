@@ -2,9 +2,9 @@ from __future__ import annotations
 
 import asyncio
 
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NoAnswer
-from ktui.adapters.connections.lane import LaneTraffic
-from ktui.adapters.connections.link import Lane
+from ktui.adapters.client.connections.lane import LaneTraffic
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NoResponseError
 from ktui.adapters.polling.poller import Poller, PollState, next_beat
 from tests.adapters.polling.poll_states import state
 from tests.support.patience import PATIENCE_S
@@ -48,9 +48,9 @@ async def test_a_fault_is_told_once_and_ends_with_the_first_success() -> None:
 
 async def test_one_missing_answer_is_no_fault_because_somebody_else_is_asked_at_once() -> None:
     room, told = state()
-    await run(Scripted(room, NoAnswer("broker 1 is silent"), None))
+    await run(Scripted(room, NoResponseError("broker 1 is silent"), None))
     assert told.reasons("the weather") == []
-    await run(Scripted(room, NoAnswer("silent"), NoAnswer("silent"), None))
+    await run(Scripted(room, NoResponseError("silent"), NoResponseError("silent"), None))
     assert told.reasons("the weather") == ["silent", None]
 
 

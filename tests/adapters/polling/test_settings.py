@@ -7,16 +7,16 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES, topic_settings
+from ktui.adapters.client.requests.topic_settings import TopicSettingsResponse
 from ktui.adapters.cluster.events import SettingsChanged
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import NoAnswer, NotPermitted, Refused, RequestWithheld
-from ktui.adapters.connections.link import Lane
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, RequestError, RequestWithheld
 from ktui.adapters.polling import settings as module
 from ktui.adapters.polling.settings import AT_ONCE, BATCH, ZOOKEEPER_BATCH, SettingsPoller
-from ktui.adapters.protocol.error_codes import Code
-from ktui.adapters.protocol.topic_settings import TOPIC_NAMES, topic_settings
-from ktui.adapters.requests.topic_settings import ToldSettings
 from tests.adapters.polling.poll_states import NowhereLink, state
 
 
@@ -25,22 +25,24 @@ class Broker:
         self.asked: list[list[str]] = []
         self.keys: set[Sequence[str]] = set()
         self.lanes: list[Lane] = []
-        self.refuses: dict[str, Refused] = {}
+        self.refuses: dict[str, RequestError] = {}
         self.error: Exception | None = None
         self.fails_at: str | None = None
         monkeypatch.setattr(module, "fetch_topic_settings", self._describe)
 
-    async def _describe(self, link: NowhereLink, names: Sequence[str], keys: Sequence[str]) -> ToldSettings:
+    async def _describe(
+        self, link: NowhereLink, names: Sequence[str], keys: Sequence[str]
+    ) -> TopicSettingsResponse:
         if self.error is not None:
             raise self.error
         if self.fails_at in names:
-            raise NoAnswer("silent")
+            raise NoResponseError("silent")
         self.asked.append(list(names))
         self.lanes.append(link.lane)
         self.keys.add(keys)
         usual = topic_settings({"min.insync.replicas": "2", "cleanup.policy": "delete"})
         refused = {name: self.refuses[name] for name in names if name in self.refuses}
-        return ToldSettings({name: usual for name in names if name not in refused}, refused)
+        return TopicSettingsResponse({name: usual for name in names if name not in refused}, refused)
 
 
 @pytest.fixture
@@ -96,7 +98,7 @@ async def test_a_withheld_request_ends_the_round_and_leaves_its_topics_due(
 ) -> None:
     attempts = []
 
-    async def withhold(link: NowhereLink, names: Sequence[str], keys: Sequence[str]) -> ToldSettings:
+    async def withhold(link: NowhereLink, names: Sequence[str], keys: Sequence[str]) -> TopicSettingsResponse:
         attempts.append(names)
         raise RequestWithheld("DescribeConfigs not sent")
 
@@ -164,7 +166,7 @@ async def test_one_answer_of_several_that_fails_costs_only_its_own_topics(broker
     question = SettingsPoller(room)
     question.on_names([f"t{i:05}" for i in range(2 * BATCH)], [], [])
     broker.fails_at = "t00000"
-    with pytest.raises(NoAnswer):
+    with pytest.raises(NoResponseError):
         await question.ask()
     assert question.left == BATCH
     assert len([event for event in told if isinstance(event, SettingsChanged)]) == 1
@@ -173,7 +175,7 @@ async def test_one_answer_of_several_that_fails_costs_only_its_own_topics(broker
 async def test_a_topic_that_may_not_be_described_is_a_fault_and_stays_unknown(broker: Broker) -> None:
     room, told = state()
     question = SettingsPoller(room)
-    broker.refuses["secret"] = NotPermitted(
+    broker.refuses["secret"] = AuthorizationError(
         29, "TOPIC_AUTHORIZATION_FAILED", "needs DescribeConfigs on Topic"
     )
     question.on_names(["open", "secret"], [], [])
@@ -188,7 +190,7 @@ async def test_a_broker_that_has_not_heard_of_a_topic_yet_is_asked_again(broker:
     room, told = state()
     question = SettingsPoller(room)
     for name in ("new", "gone"):
-        broker.refuses[name] = Refused(3, "UNKNOWN_TOPIC_OR_PARTITION", "no such topic")
+        broker.refuses[name] = RequestError(3, "UNKNOWN_TOPIC_OR_PARTITION", "no such topic")
     question.on_names(["new", "gone"], [], [])
     await question.ask()
     assert not any(isinstance(event, SettingsChanged) for event in told)
@@ -207,10 +209,10 @@ async def test_a_failed_question_is_asked_again(broker: Broker) -> None:
     room, _ = state()
     question = SettingsPoller(room)
     question.on_names(["a"], [], [])
-    broker.error = NoAnswer("silent")
-    with pytest.raises(NoAnswer):
+    broker.error = NoResponseError("silent")
+    with pytest.raises(NoResponseError):
         await question.ask()
-    question.on_failure(NoAnswer("silent"))
+    question.on_failure(NoResponseError("silent"))
     assert question.all_asked.is_set()
     broker.error = None
     await question.ask()
@@ -233,7 +235,7 @@ async def test_a_topic_that_ends_while_it_is_asked_for(
         question.on_names(fresh, removed, [])
         return answer
 
-    broker.refuses = {"a": Refused(Code.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION")}
+    broker.refuses = {"a": RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION")}
     monkeypatch.setattr(module, "fetch_topic_settings", describe_meanwhile)
     await question.ask()
     assert not any(isinstance(event, SettingsChanged) for event in told)

@@ -5,14 +5,14 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.cluster.model import THROTTLE
-from ktui.adapters.common.errors import NoAnswer, NotPermitted, Refused
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, RequestError
 from ktui.adapters.polling import throttles
 from ktui.adapters.polling.log_coverage import LogState
 from ktui.adapters.polling.mode_and_log_dirs import MovesPoller
 from ktui.adapters.polling.poller import PollState
 from ktui.adapters.polling.throttles import LEFT, RATES, ThrottlesPoller
-from ktui.adapters.requests.config_values import ConfigSource, ConfigValue
 from tests.adapters.polling.poll_states import Told, state
 from tests.tui.builders import kraft, topic
 
@@ -28,17 +28,17 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
 
     async def of_brokers(_: object, broker: int, **__: object) -> dict[str, ConfigValue]:
         if broker not in rates:
-            raise NotPermitted(31, "CLUSTER_AUTHORIZATION_FAILED")
+            raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED")
         value = rates[broker]
         if value == "":
-            raise NoAnswer("busy")
+            raise NoResponseError("busy")
         if value is None:
             return {LEADER_RATE: ConfigValue(LEADER_RATE, str(2**63 - 1), ConfigSource.DEFAULT, False, False)}
         return {FOLLOWER_RATE: ConfigValue(FOLLOWER_RATE, value, ConfigSource.BROKER, False, False)}
 
     async def of_topics(
         _: object, names: Sequence[str], keys: Sequence[str]
-    ) -> dict[str, dict[str, ConfigValue] | Refused]:
+    ) -> dict[str, dict[str, ConfigValue] | RequestError]:
         assert list(keys) == [RATES[FOLLOWER_RATE]]
         return {
             name: {key: ConfigValue(key, lists[name], ConfigSource.TOPIC, False, False) for key in keys}
@@ -79,12 +79,12 @@ def test_what_is_moved_is_known_where_the_metadata_log_is_followed() -> None:
 
 async def test_reassignments_that_cannot_be_listed_may_be_running(monkeypatch: pytest.MonkeyPatch) -> None:
     async def no_answer(_: object) -> None:
-        raise NoAnswer("busy")
+        raise NoResponseError("busy")
 
     monkeypatch.setattr(MovesPoller, "_link_to_controller", no_answer)
     room, _ = state()
     room.is_moving = False
-    with pytest.raises(NoAnswer):
+    with pytest.raises(NoResponseError):
         await MovesPoller(room).ask()
     assert room.is_moving
 

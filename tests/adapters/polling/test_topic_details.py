@@ -5,16 +5,16 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.client.requests.topic_partitions import ElrPartition, TopicPartitions
 from ktui.adapters.cluster.partitions import Partition, table_of
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import NoAnswer, NotPermitted, NotSupported, Refused
-from ktui.adapters.connections.link import Lane
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupported, RequestError
 from ktui.adapters.polling import topic_details
 from ktui.adapters.polling.topic_details import TopicDetails, fetch_topic_details
-from ktui.adapters.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.requests.list_offsets import At
-from ktui.adapters.requests.topic_partitions import ElrPartition, TopicPartitions
 
 LEADERS = (1, 2, 1, -1)
 TOPIC = Topic(
@@ -36,15 +36,15 @@ class FakePool:
 
 
 @pytest.fixture
-def asked(monkeypatch: pytest.MonkeyPatch) -> list[tuple[Any, At, tuple[int, ...]]]:
-    seen: list[tuple[Any, At, tuple[int, ...]]] = []
+def asked(monkeypatch: pytest.MonkeyPatch) -> list[tuple[Any, OffsetSpec, tuple[int, ...]]]:
+    seen: list[tuple[Any, OffsetSpec, tuple[int, ...]]] = []
 
     async def offsets(
-        link: Any, partitions: Mapping[str, Sequence[int]], at: At
-    ) -> dict[str, dict[int, int | Refused]]:
+        link: Any, partitions: Mapping[str, Sequence[int]], at: OffsetSpec
+    ) -> dict[str, dict[int, int | RequestError]]:
         indexes = partitions["orders"]
         seen.append((link, at, tuple(indexes)))
-        return {"orders": {index: 0 if at is At.EARLIEST else 100 + index for index in indexes}}
+        return {"orders": {index: 0 if at is OffsetSpec.EARLIEST else 100 + index for index in indexes}}
 
     async def eligible(link: Any, name: str) -> TopicPartitions:
         rows = (
@@ -69,11 +69,11 @@ async def details() -> TopicDetails:
     return await fetch_topic_details(FakePool(), TOPIC, timeout_s=1)
 
 
-async def test_offsets_are_asked_of_the_leaders(asked: list[tuple[Any, At, tuple[int, ...]]]) -> None:
+async def test_offsets_are_asked_of_the_leaders(asked: list[tuple[Any, OffsetSpec, tuple[int, ...]]]) -> None:
     told = await details()
     assert sorted(asked) == sorted(
         (leader, at, indexes)
-        for at in (At.EARLIEST, At.LATEST)
+        for at in (OffsetSpec.EARLIEST, OffsetSpec.LATEST)
         for leader, indexes in ((1, (0, 2)), (2, (1,)))
     )
     assert told.earliest == {0: 0, 1: 0, 2: 0}
@@ -88,10 +88,10 @@ async def test_offsets_are_asked_of_the_leaders(asked: list[tuple[Any, At, tuple
 async def test_a_broker_that_does_not_answer_costs_only_its_own_partitions(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    async def offsets(link: Any, partitions: Any, at: At) -> dict[str, dict[int, int | Refused]]:
+    async def offsets(link: Any, partitions: Any, at: OffsetSpec) -> dict[str, dict[int, int | RequestError]]:
         if link == 2:
-            raise NoAnswer("no answer in 1 s")
-        return {"orders": {0: 5, 2: Refused(6, "NOT_LEADER_OR_FOLLOWER")}}
+            raise NoResponseError("no answer in 1 s")
+        return {"orders": {0: 5, 2: RequestError(6, "NOT_LEADER_OR_FOLLOWER")}}
 
     monkeypatch.setattr(topic_details, "list_offsets", offsets)
     told = await details()
@@ -110,7 +110,7 @@ async def test_what_a_cluster_does_not_know_is_no_fault_and_what_it_denies_is_on
         raise NotSupported("older than 3.8")
 
     async def denied(link: Any, name: str) -> Mapping[str, ConfigValue]:
-        raise NotPermitted(29, "TOPIC_AUTHORIZATION_FAILED", "needs DescribeConfigs on topic orders")
+        raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs DescribeConfigs on topic orders")
 
     monkeypatch.setattr(topic_details, "describe_topic_partitions", unknown)
     monkeypatch.setattr(topic_details, "describe_topic_configs_all", denied)

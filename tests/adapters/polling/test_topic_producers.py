@@ -8,14 +8,14 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.connections.link import Lane, Link, VersionRange
 from ktui.adapters.cluster.partitions import Partition, table_of
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import NoAnswer, NotPermitted, NotSupported
-from ktui.adapters.connections.link import Lane, Link, VersionRange
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NotSupported
 from ktui.adapters.polling.topic_producers import fetch_topic_producers
 from ktui.adapters.transactions.verdict import TransactionStatus
-from tests.adapters.connections.scripted_link import ScriptedLink, response
+from tests.adapters.client.connections.scripted_link import ScriptedLink, response
 
 DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS = 61, 65, 66
 TOPIC = Topic(
@@ -55,10 +55,10 @@ class Pool:
 
 class Silent:
     async def versions(self) -> Mapping[int, VersionRange]:
-        raise NoAnswer("did not answer in 5 s")
+        raise NoResponseError("did not answer in 5 s")
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
-        raise NoAnswer("did not answer in 5 s")
+        raise NoResponseError("did not answer in 5 s")
 
 
 async def test_producers_with_their_partitions_and_open_transactions() -> None:
@@ -103,5 +103,5 @@ async def test_where_nothing_is_told_it_says_why() -> None:
     ):
         await fetch_topic_producers(Pool({1: old, 2: old}), TOPIC, [1, 2], timeout_s=1)
     refused = Pool({1: leader({0: 29, 2: 29}), 2: leader({1: 29})})
-    with pytest.raises(NotPermitted, match="Read on topic orders"):
+    with pytest.raises(AuthorizationError, match="Read on topic orders"):
         await fetch_topic_producers(refused, TOPIC, [1, 2], timeout_s=1)

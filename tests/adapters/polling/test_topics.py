@@ -7,11 +7,11 @@ from collections.abc import Collection
 
 import pytest
 
+from ktui.adapters.client.requests.metadata.request import RawMetadata
 from ktui.adapters.cluster.events import TopicsReplaced
 from ktui.adapters.polling.topics import TopicsPoller
-from ktui.adapters.requests.metadata.request import RawMetadata
+from tests.adapters.client.requests.metadata.answers import answer, topic
 from tests.adapters.polling.poll_states import state
-from tests.adapters.requests.metadata.answers import answer, topic
 
 VERSION = 12
 TOPICS = 200

@@ -7,18 +7,18 @@ from typing import cast
 import pytest
 
 from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.metadata.request import RawMetadata
 from ktui.adapters.cluster.events import SourceName, SourceState, TopicsReplaced
-from ktui.adapters.common.errors import NoAnswer
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.live.broker_source import PollSource
 from ktui.adapters.live.reducer import Reducer
 from ktui.adapters.polling import topics as module
 from ktui.adapters.polling.log_coverage import LogState
-from ktui.adapters.requests.metadata.request import RawMetadata
+from tests.adapters.client.requests.metadata.answers import answer, topic
 from tests.adapters.cluster.clusters import stamp, state
 from tests.adapters.polling.poll_states import NowherePool
-from tests.adapters.requests.metadata.answers import answer, topic
 
 VERSION = 12
 LOG = stamp(source=SourceName.METADATA_LOG)
@@ -30,7 +30,7 @@ class Console:
     def __init__(self, monkeypatch: pytest.MonkeyPatch) -> None:
         pool = cast(BrokerPool, NowherePool())
         pool.security = PLAINTEXT  # type: ignore[misc]
-        self.polling = PollSource(Target(live_log=True), pool, pool)
+        self.polling = PollSource(ConnectionConfig(live_log=True), pool, pool)
         self.reducer = Reducer()
         self.polling.state.sink = self.reducer.apply
         self.polling.state.is_oriented.set()
@@ -84,7 +84,7 @@ async def test_what_brokers_did_not_tell_is_no_fault_once_the_log_tells_it(
     console = Console(monkeypatch)
     polling = console.polling
     for question in (polling.topics, polling.settings, polling.moving):
-        question.on_failure(NoAnswer("silent"))
+        question.on_failure(NoResponseError("silent"))
     polling.state.failed("some topics", "cluster", "orders: broken")
     assert len(console.reducer.snapshot.faults) == 5
     console.log_is_live()

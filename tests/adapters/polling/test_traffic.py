@@ -15,13 +15,13 @@ from kio.schema.types import BrokerId
 from kio.serial import entity_writer
 from kio.static.primitive import i32, i32Timedelta
 
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.live.broker_source import PollSource
 from ktui.adapters.polling.poller import SAVED_S
-from tests.adapters.connections.stub import Asked, Stub, running
+from tests.adapters.client.connections.stub import Asked, Stub, running
+from tests.adapters.client.requests.metadata.answers import answer, topic
 from tests.adapters.polling.poll_states import Told
-from tests.adapters.requests.metadata.answers import answer, topic
 
 METADATA, DESCRIBE_CLUSTER = 3, 60
 VERSION = 9
@@ -70,7 +70,7 @@ class Busy(Stub):
 @asynccontextmanager
 async def polled(stub: Stub) -> AsyncIterator[Told]:
     told, pool = Told(), BrokerPool([stub.address])
-    target = Target(bootstrap_servers=(stub.address,), traffic_bytes_per_s=LIMIT)
+    target = ConnectionConfig(bootstrap_servers=(stub.address,), traffic_bytes_per_s=LIMIT)
     source = PollSource(target, pool, pool, with_log_dirs=False, with_rates=False)
     running_source = asyncio.create_task(source.run(told))
     source.set_pace(HURRY)

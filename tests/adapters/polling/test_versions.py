@@ -4,11 +4,11 @@ import asyncio
 
 import pytest
 
+from ktui.adapters.client.requests.api_versions import ApiVersions
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import ConnectFailed, ConnectStep
 from ktui.adapters.polling import mode_and_log_dirs
 from ktui.adapters.polling.mode_and_log_dirs import ModePoller
-from ktui.adapters.requests.api_versions import ApiVersions
 from tests.adapters.polling.poll_states import NowhereLink, state
 
 

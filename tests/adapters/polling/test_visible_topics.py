@@ -4,16 +4,16 @@ from collections.abc import Sequence
 
 import pytest
 
+from ktui.adapters.client.requests.metadata import missing
+from ktui.adapters.client.requests.metadata.request import RawMetadata
 from ktui.adapters.cluster.events import ClusterEvent, TopicsReplaced
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.live.reducer import Reducer
 from ktui.adapters.polling import topics as module
 from ktui.adapters.polling.topics import TopicsPoller, VisibleTopicsPoller
-from ktui.adapters.requests.metadata import missing
-from ktui.adapters.requests.metadata.request import RawMetadata
+from tests.adapters.client.requests.metadata.answers import T, answer, topic
 from tests.adapters.polling.poll_states import Told, state
-from tests.adapters.requests.metadata.answers import T, answer, topic
 
 VERSION = 12
 LARGE = 1_000_000
@@ -120,7 +120,7 @@ async def test_what_only_the_screen_was_told_ends_when_it_shows_something_else(
 async def test_a_broker_that_is_only_starting_deletes_no_topic(monkeypatch: pytest.MonkeyPatch) -> None:
     asked = Asked(monkeypatch)
     await asked.ask_whole(*ALL)
-    with pytest.raises(NoAnswer, match="only starting"):
+    with pytest.raises(NoResponseError, match="only starting"):
         await asked.ask_whole(brokers=())
     assert len(asked.topics) == 2
 

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.connect import make_cluster
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.problems.limits import OwnLimits
@@ -59,7 +59,7 @@ def test_what_is_ignored_is_not_counted_among_many_either(kind: str, in_sync: tu
 
 
 async def test_a_cluster_obeys_those_of_its_profile() -> None:
-    made = make_cluster(Target(bootstrap_servers=(Address("127.0.0.1", 1),), limits=LIMITS))
+    made = make_cluster(ConnectionConfig(bootstrap_servers=(Address("127.0.0.1", 1),), limits=LIMITS))
     seen = kraft([topic("test-a", [partition(0, (1,))]), topic("audit", [partition(0, (1,))])])
     told = made.pictures.problems.look(seen, now=NOW).problems
     assert [problem.key for problem in told] == ["one-copy:audit"]

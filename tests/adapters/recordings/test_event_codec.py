@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.cluster.events import SENSITIVE, ClusterEvent, ConfigsChanged, TopicsReplaced, TopicState
 from ktui.adapters.cluster.partitions import partitions
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.recordings.event_codec import KINDS, read_event, write_event
 from ktui.adapters.recordings.payload import Blobs, join, split
 from ktui.adapters.recordings.plain import codec, to_plain
@@ -105,7 +105,7 @@ def test_damaged_events_are_one_kind_of_error() -> None:
                 bytes(payload[: rng.randint(0, len(payload))] if rng.random() < 0.2 else payload)
             )
             read_event(document[0] if isinstance(document, list) and document else document, found)
-        except BadAnswer:
+        except ProtocolError:
             refused += 1
     assert 0 < refused < 2_000
 

@@ -8,7 +8,7 @@ import pytest
 
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.cluster.partitions import partitions
-from ktui.adapters.common.errors import AdapterError, BadSettings
+from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.metadata_log.decoding.batches import batches
 from ktui.adapters.metadata_log.image import MetadataImage
 from ktui.adapters.recordings.documents import Broken, Opening
@@ -224,9 +224,9 @@ def test_a_checkpoint_that_is_not_whole_is_passed_over(folder: Folder) -> None:
 def test_a_folder_without_a_log_is_named_as_such(tmp_path: Path, names: list[str]) -> None:
     for name in names:
         (tmp_path / name).write_bytes(b"anything")
-    with pytest.raises(BadSettings, match="holds no metadata log"):
+    with pytest.raises(ConfigError, match="holds no metadata log"):
         MetadataFolder(tmp_path)
-    with pytest.raises(BadSettings, match="No such file"):
+    with pytest.raises(ConfigError, match="No such file"):
         MetadataFolder(tmp_path / "none")
 
 
@@ -234,7 +234,7 @@ def test_a_log_that_begins_nowhere_is_named_as_such(folder: Folder) -> None:
     (folder.path / f"{0:020}.log").unlink()
     for path in folder.path.glob("*.checkpoint"):
         path.unlink()
-    with pytest.raises(BadSettings, match="no checkpoint to begin with"):
+    with pytest.raises(ConfigError, match="no checkpoint to begin with"):
         MetadataFolder(folder.path)
 
 

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.rates.exact import Counters
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.meter import OwnTraffic
@@ -172,5 +172,5 @@ def test_damaged_rates_are_one_kind_of_error() -> None:
                 state = RatesState()
                 read_moment(state, *split(bytes(payload)))
                 state.view()
-        except BadAnswer:
+        except ProtocolError:
             continue

@@ -12,7 +12,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.cluster.events import ClusterIdentified
-from ktui.adapters.common.errors import BadSettings, WrongCluster
+from ktui.adapters.common.errors import ConfigError, WrongCluster
 from ktui.adapters.live.reducer import Reducer
 from ktui.adapters.recordings.documents import (
     Batch,
@@ -175,7 +175,7 @@ def test_any_damage_is_told_and_nothing_wrong_is_shown(path: Path, studio_of: Ca
         try:
             recording = Recording(path)
             _, shown = play(list(recording.steps(0)))
-        except BadSettings:
+        except ConfigError:
             continue
         assert shown.items() <= lived.items()
         assert shown == lived or recording.damage
@@ -193,11 +193,11 @@ def test_foreign_files_are_named_as_such(path: Path) -> None:
     }
     for content, sentence in cases.items():
         path.write_bytes(content)
-        with pytest.raises(BadSettings, match=sentence):
+        with pytest.raises(ConfigError, match=sentence):
             Recording(path)
-    with pytest.raises(BadSettings, match="No such file"):
+    with pytest.raises(ConfigError, match="No such file"):
         Recording(path.with_name("none"))
-    with pytest.raises(BadSettings, match="is a folder"):
+    with pytest.raises(ConfigError, match="is a folder"):
         Recording(path.parent)
 
 
@@ -212,19 +212,19 @@ def test_a_later_format_is_named_as_such(path: Path, monkeypatch: pytest.MonkeyP
     monkeypatch.setattr("ktui.adapters.recordings.frames.VERSION", VERSION + 1)
     make(path)
     monkeypatch.undo()
-    with pytest.raises(BadSettings, match="has format 2; this ktui reads format 1"):
+    with pytest.raises(ConfigError, match="has format 2; this ktui reads format 1"):
         Recording(path)
 
 
 def test_a_file_that_is_no_recording_is_left_as_it_is(path: Path) -> None:
     path.write_text("my thesis")
-    with pytest.raises(BadSettings, match="left as it is"):
+    with pytest.raises(ConfigError, match="left as it is"):
         RecordingFile(path, limit_bytes=PLENTY)
     assert path.read_text() == "my thesis"
 
 
 def test_two_recorders_do_not_write_the_same_file(path: Path, studio_of: Callable[..., Studio]) -> None:
-    with pytest.raises(BadSettings, match="another recorder"):
+    with pytest.raises(ConfigError, match="another recorder"):
         _ = studio_of(path), studio_of(path)
 
 

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.errors import BadAnswer, NoAnswer
+from ktui.adapters.common.errors import NoResponseError, ProtocolError
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.rates.view import EMPTY_VIEW
 from ktui.adapters.recordings.player import Player
@@ -133,7 +133,7 @@ def test_where_nothing_can_be_read_no_problem_is_looked_for(
     watch: Callable[..., Watched], studio: Studio, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def seek(_: Player, at: float, *, with_past: bool) -> None:
-        raise BadAnswer("the recording is damaged")
+        raise ProtocolError("the recording is damaged")
 
     monkeypatch.setattr(Player, "seek", seek)
     watched = watch(is_running=False)
@@ -169,7 +169,7 @@ def test_nobody_can_be_asked(watch: Callable[..., Watched]) -> None:
     async def work(cluster: object) -> None:
         raise AssertionError("asked")
 
-    with pytest.raises(NoAnswer, match="this is a replay"):
+    with pytest.raises(NoResponseError, match="this is a replay"):
         watch(is_running=False).feed.submit(work).result(1)
 
 

@@ -20,16 +20,16 @@ import pytest
 
 from ktui.adapters.authentication.client_properties import security_of
 from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import BadSettings, ConnectFailed, ConnectionBroke, ConnectStep
-from ktui.adapters.connections.connection import ConnectionOpener
-from ktui.adapters.connections.request_frames import RawRequest
+from ktui.adapters.common.errors import ConfigError, ConnectFailed, ConnectionBroke, ConnectStep
 from ktui.adapters.rates.sampling.http_counters import CountersAt
 from ktui.adapters.routes.parse import parse_via
 from ktui.adapters.routes.route import HopFailed
 from ktui.adapters.routes.web import opener
-from tests.adapters.connections.stub import METADATA, Stub, running
-from tests.adapters.connections.test_connection_tls import TRUST, server
+from tests.adapters.client.connections.stub import METADATA, Stub, running
+from tests.adapters.client.connections.test_connection_tls import TRUST, server
 from tests.adapters.rates.test_metrics_text import STRIMZI
 from tests.support.network.proxies import RELAY, HttpConnect, Socks
 from tests.support.network.strangers import black_hole, closed_port, web_server
@@ -169,7 +169,7 @@ async def test_what_is_no_proxy(scheme: str) -> None:
     ],
 )
 def test_what_cannot_be_a_way(text: str, reason: str) -> None:
-    with pytest.raises(BadSettings) as caught:
+    with pytest.raises(ConfigError) as caught:
         parse_via(text)
     assert reason in str(caught.value)
     assert "hunter2" not in str(caught.value)

@@ -12,21 +12,21 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
-    BadSettings,
+    ConfigError,
     ConnectFailed,
     ConnectionBroke,
     ConnectStep,
     NobodyReached,
 )
-from ktui.adapters.connections.connection import Connection, ConnectionOpener
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
 from ktui.adapters.routes.parse import parse_via
 from ktui.adapters.routes.route import HopFailed
 from ktui.adapters.routes.web import opener
-from tests.adapters.connections.stub import METADATA, Stub, running
+from tests.adapters.client.connections.stub import METADATA, Stub, running
 from tests.adapters.routes.test_routes import REQUEST, children
 from tests.support.network import sshd
 from tests.support.network.sshd import NAMES, Sshd
@@ -233,7 +233,7 @@ async def test_without_ssh(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> N
     "text", ["ssh:", "ssh:-oProxyCommand=id", "ssh:-l@h", "ssh:a b", "ssh:h:port", "ssh:h/x"]
 )
 def test_what_is_no_host_for_ssh(text: str) -> None:
-    with pytest.raises(BadSettings, match="write ssh:HOST, ssh:USER@HOST"):
+    with pytest.raises(ConfigError, match="write ssh:HOST, ssh:USER@HOST"):
         parse_via(text)
 
 

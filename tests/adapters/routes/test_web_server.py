@@ -15,9 +15,9 @@ from urllib.error import HTTPError
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.web_address import WebAddress, parse_web_address
-from ktui.adapters.connections.target import Target
 from ktui.adapters.records.decoding.registry_client import Failed
 from ktui.adapters.routes.parse import parse_via
 from ktui.adapters.routes.web_server import WebServer
@@ -122,7 +122,7 @@ def test_a_registry_with_a_certificate_of_the_brokers_authority(tmp_path: Path) 
     tls.load_cert_chain(CERTIFICATES / "server.pem")
     config = tmp_path / "client.properties"
     config.write_text(f"ssl.truststore.type=PEM\nssl.truststore.location={CERTIFICATES / 'authority.pem'}\n")
-    target = Target((Address("b", 1),), command_config=str(config))
+    target = ConnectionConfig((Address("b", 1),), command_config=str(config))
     with serving(tls) as server:
         server.answers["/subjects"] = b'["b", "a"]'
         url = f"https://localhost:{server.server_port}"

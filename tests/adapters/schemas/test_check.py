@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.decoding.registry_client import Declined
 from ktui.adapters.schemas.avro_reading import obstacles
 from ktui.adapters.schemas.check import Candidate, SchemaCheck, check
@@ -107,7 +107,7 @@ def test_the_general_rule_counts_where_a_registry_tells_of_none() -> None:
 def test_a_new_subject_has_nothing_to_break() -> None:
     with StubRegistry() as stub:
         assert asked(stub, record()) == SchemaCheck(None)
-        with pytest.raises(BadSettings, match="cannot be read as AVRO"):
+        with pytest.raises(ConfigError, match="cannot be read as AVRO"):
             asked(stub, "{")
         stub.answers["/compatibility/subjects/orders-value/versions/latest"] = 422
         with pytest.raises(Declined, match="HTTP 422"):
@@ -120,7 +120,7 @@ def test_a_registry_that_takes_anything_is_not_believed() -> None:
         registry = SubjectRegistry(server.url, 5)
         for subject in ("orders-value", "new-value"):
             assert check(registry, subject, Candidate(json.dumps(record()), "AVRO")).reason is None
-            with pytest.raises(BadSettings, match="cannot be read as AVRO"):
+            with pytest.raises(ConfigError, match="cannot be read as AVRO"):
                 check(registry, subject, Candidate('{"type": "recrod", "name": "Order"}', "AVRO"))
 
 
@@ -152,7 +152,7 @@ def test_references_as_they_are_typed() -> None:
         )
         assert read_uses(registry, []) is None
         for wrong in ("item", "=item", "shop.Item="):
-            with pytest.raises(BadSettings, match="is not a reference: write NAME=SUBJECT"):
+            with pytest.raises(ConfigError, match="is not a reference: write NAME=SUBJECT"):
                 read_uses(registry, [wrong])
 
 

@@ -8,7 +8,7 @@ from base64 import b64encode
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.decoding.proto_text import descriptor_of
 from ktui.adapters.schemas.difference import differences, fields_of, version_fields
 from ktui.adapters.schemas.subjects import SchemaReference, Version
@@ -117,7 +117,7 @@ def test_what_it_refers_to_is_compared_too() -> None:
     ],
 )
 def test_what_is_no_schema(kind: str, text: str, told: str) -> None:
-    with pytest.raises(BadSettings, match=re.escape(told)):
+    with pytest.raises(ConfigError, match=re.escape(told)):
         fields_of(kind, text)
 
 

@@ -6,15 +6,15 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, cast
 
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Lane, VersionRange
+from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, NoAnswer
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.link import Lane, VersionRange
-from ktui.adapters.connections.pool import BrokerPool
-from tests.adapters.connections.scripted_link import response
-from tests.adapters.requests.metadata.answers import T, answer
+from ktui.adapters.common.errors import AdapterError, NoResponseError
+from tests.adapters.client.connections.scripted_link import response
+from tests.adapters.client.requests.metadata.answers import T, answer
 
-_RANGES = {Api.METADATA: 12, Api.DESCRIBE_LOG_DIRS: 4, Api.DESCRIBE_QUORUM: 1}
+_RANGES = {ApiKey.METADATA: 12, ApiKey.DESCRIBE_LOG_DIRS: 4, ApiKey.DESCRIBE_QUORUM: 1}
 
 
 @dataclass
@@ -46,14 +46,14 @@ class LivingBrokers:
 
     def answer(self, node: int | None, key: int) -> bytes:
         self.asked.append((node, key))
-        if key == Api.DESCRIBE_QUORUM:
+        if key == ApiKey.DESCRIBE_QUORUM:
             return self._quorum()
         if node not in self.topics:
-            raise NoAnswer(f"broker {node} is silent")
+            raise NoResponseError(f"broker {node} is silent")
         assert node is not None
         if (node, key) in self.errors:
             raise self.errors[node, key]
-        return answer(12, self.topics[node]) if key == Api.METADATA else self._log_dirs(node)
+        return answer(12, self.topics[node]) if key == ApiKey.METADATA else self._log_dirs(node)
 
     def _quorum(self) -> bytes:
         if self.quorum_error is not None:
@@ -65,7 +65,7 @@ class LivingBrokers:
         ]
         part = {"leader_id": next(iter(self.voters)), "leader_epoch": 1, "current_voters": voters}
         topics = [{"topic_name": "__cluster_metadata", "partitions": [part]}]
-        return response(Api.DESCRIBE_QUORUM, 1, {"topics": topics})
+        return response(ApiKey.DESCRIBE_QUORUM, 1, {"topics": topics})
 
     def _log_dirs(self, node: int) -> bytes:
         topics = [
@@ -78,7 +78,7 @@ class LivingBrokers:
             for name, sizes in self.bytes.get(node, {}).items()
         ]
         values: dict[str, Any] = {"results": [{"log_dir": "/data", "topics": topics}]}
-        return response(Api.DESCRIBE_LOG_DIRS, 4, values)
+        return response(ApiKey.DESCRIBE_LOG_DIRS, 4, values)
 
 
 @dataclass

@@ -6,13 +6,13 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui.adapters.common.errors import NoAnswer, NotPermitted
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError
 from ktui.adapters.stopping import ask
 from ktui.adapters.stopping.ask import StopCheck
 from ktui.adapters.stopping.model import Judgement, ReasonKind, Unseen
-from tests.adapters.requests.metadata.answers import P, T, topic
+from tests.adapters.client.requests.metadata.answers import P, T, topic
 from tests.adapters.stopping.living_brokers import LivingBrokers
 from tests.tui.builders import broker, kraft
 from tests.tui.builders import topic as known_topic
@@ -44,7 +44,7 @@ def blocks(judgement: Judgement, node: int = 1) -> list[tuple[ReasonKind, tuple[
 async def test_all_are_asked_twice() -> None:
     brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL))
     assert (await check(brokers).look()).may_stop
-    asked = [node for node, key in brokers.asked if key == Api.METADATA]
+    asked = [node for node, key in brokers.asked if key == ApiKey.METADATA]
     assert sorted(filter(None, asked)) == [1, 1, 2, 2, 3, 3]
 
 
@@ -80,7 +80,7 @@ async def test_a_yes_has_to_last_for_two_looks() -> None:
 
 
 async def test_nobody_answers() -> None:
-    with pytest.raises(NoAnswer):
+    with pytest.raises(NoResponseError):
         await check(LivingBrokers({})).look()
 
 
@@ -97,14 +97,14 @@ async def test_a_leader_that_answers_counts_more_than_that_there_was_none() -> N
 
 
 async def test_a_quorum_that_does_not_answer_is_not_known() -> None:
-    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoAnswer("it has no leader"))
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
     verdict = (await check(brokers).look()).of(1)
     assert verdict is not None
     assert [reason.unseen for reason in verdict.blocks] == [Unseen.CONTROLLERS]
 
 
 async def test_who_may_not_ask_for_the_quorum_takes_what_is_known() -> None:
-    refusal = NotPermitted(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
+    refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
     brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
     assert (await check(brokers).look()).may_stop
 
@@ -124,12 +124,12 @@ async def test_a_no_says_how_long_it_takes_at_this_pace(monkeypatch: pytest.Monk
 
 
 async def test_a_controller_is_not_stopped_while_the_quorum_does_not_answer() -> None:
-    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoAnswer("it has no leader"))
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
     assert not (await check(brokers, 102).look()).may_stop
 
 
 async def test_controllers_that_were_not_known_take_two_looks_as_well() -> None:
-    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoAnswer("it has no leader"))
+    brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=NoResponseError("it has no leader"))
     asking = check(brokers)
     await asking.look()
     brokers.quorum_error = None
@@ -138,7 +138,7 @@ async def test_controllers_that_were_not_known_take_two_looks_as_well() -> None:
 
 
 async def test_who_will_never_be_told_of_the_controllers_could_not_look() -> None:
-    refusal = NotPermitted(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
+    refusal = AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
     brokers = LivingBrokers(dict.fromkeys((1, 2, 3), WELL), quorum_error=refusal)
     found = await check(brokers, 1, known=replace(snapshot(), quorum=None)).look()
     (block,) = found.blocks
@@ -148,7 +148,7 @@ async def test_who_will_never_be_told_of_the_controllers_could_not_look() -> Non
 async def looks_taken(asking: StopCheck, brokers: LivingBrokers) -> int:
     brokers.asked.clear()
     await asking.look()
-    return brokers.asked.count((1, Api.METADATA))
+    return brokers.asked.count((1, ApiKey.METADATA))
 
 
 async def test_a_yes_from_before_a_failure_or_of_long_ago_confirms_nothing(
@@ -158,7 +158,7 @@ async def test_a_yes_from_before_a_failure_or_of_long_ago_confirms_nothing(
     asking = check(brokers)
     assert [await looks_taken(asking, brokers) for _ in range(2)] == [2, 1]
     well, brokers.topics = brokers.topics, {}
-    with pytest.raises(NoAnswer):
+    with pytest.raises(NoResponseError):
         await asking.look()
     brokers.topics = well
     assert await looks_taken(asking, brokers) == 2

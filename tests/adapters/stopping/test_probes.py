@@ -9,14 +9,14 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.requests.api_versions import ApiVersions
+from ktui.adapters.client.requests.metadata.missing import MissingNames
+from ktui.adapters.client.requests.topic_settings import TopicSettingsResponse
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import AdapterError, NoAnswer, NotPermitted, NotSupported
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.link import VersionRange
-from ktui.adapters.requests.api_versions import ApiVersions
-from ktui.adapters.requests.metadata.missing import MissingNames
-from ktui.adapters.requests.topic_settings import ToldSettings
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, NotSupported
 from ktui.adapters.stopping import ask, probes
 from ktui.adapters.stopping.ask import StopCheck
 from ktui.adapters.stopping.model import Verdict
@@ -24,7 +24,7 @@ from tests.adapters.stopping.living_brokers import LivingBrokers
 from tests.adapters.stopping.test_ask import WELL, check, snapshot
 from tests.tui.builders import zookeeper
 
-DENIED = NotPermitted(29, "TOPIC_AUTHORIZATION_FAILED", "needs DescribeConfigs on topic orders")
+DENIED = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs DescribeConfigs on topic orders")
 
 
 @dataclass
@@ -39,16 +39,16 @@ class Configs:
     asked: list[int] = field(default_factory=list)
     """The brokers that received a request for topics."""
 
-    async def of_topics(self, link: Any, names: Sequence[str], _: object) -> ToldSettings:
+    async def of_topics(self, link: Any, names: Sequence[str], _: object) -> TopicSettingsResponse:
         self.asked.append(link.node)
         if self.error is not None:
             raise self.error
         if self.is_denied:
-            return ToldSettings({}, dict.fromkeys(names, DENIED))
-        return ToldSettings(dict.fromkeys(names, TopicSettings(min_isr=2)), {})
+            return TopicSettingsResponse({}, dict.fromkeys(names, DENIED))
+        return TopicSettingsResponse(dict.fromkeys(names, TopicSettings(min_isr=2)), {})
 
     async def versions(self, link: Any) -> ApiVersions:
-        api = Api.DESCRIBE_QUORUM if link.node in self.migrated else Api.LEADER_AND_ISR
+        api = ApiKey.DESCRIBE_QUORUM if link.node in self.migrated else ApiKey.LEADER_AND_ISR
         return ApiVersions({api: VersionRange(0, 1)}, is_migrating=self.is_migrating)
 
 
@@ -74,11 +74,11 @@ async def verdict_of(checking: StopCheck) -> Verdict:
     return (await checking.look()).verdicts[0]
 
 
-@pytest.mark.parametrize(("error", "is_permanent"), [(NoAnswer("timed out"), False), (DENIED, True)])
+@pytest.mark.parametrize(("error", "is_permanent"), [(NoResponseError("timed out"), False), (DENIED, True)])
 async def test_every_live_broker_must_list_its_replicas(
     brokers: LivingBrokers, error: AdapterError, is_permanent: bool
 ) -> None:
-    brokers.errors[3, Api.DESCRIBE_LOG_DIRS] = error
+    brokers.errors[3, ApiKey.DESCRIBE_LOG_DIRS] = error
     found = await verdict_of(check(brokers, 1))
     assert (found.answer, found.unverified) == ("unknown", ("topics", "partitions"))
     (block,) = found.blocks
@@ -105,10 +105,10 @@ async def test_listings_are_reused_until_they_expire(
 ) -> None:
     checking = check(brokers, 1)
     await checking.look()
-    assert brokers.asked.count((1, Api.DESCRIBE_LOG_DIRS)) == 1
+    assert brokers.asked.count((1, ApiKey.DESCRIBE_LOG_DIRS)) == 1
     monkeypatch.setattr(probes, "LISTING_MAX_AGE_S", -1)
     await checking.look()
-    assert brokers.asked.count((1, Api.DESCRIBE_LOG_DIRS)) == 2
+    assert brokers.asked.count((1, ApiKey.DESCRIBE_LOG_DIRS)) == 2
 
 
 async def test_without_z_every_check_needs_fresh_topic_configs(
@@ -117,7 +117,7 @@ async def test_without_z_every_check_needs_fresh_topic_configs(
     checking = check(brokers, 1, known=on_zookeeper())
     assert (await verdict_of(checking)).may_stop
     assert configs.asked == [2, 2]
-    configs.error = NoAnswer("timed out")
+    configs.error = NoResponseError("timed out")
     found = await verdict_of(checking)
     assert (found.answer, found.unverified) == ("unknown", ("zookeeper",))
 
@@ -143,7 +143,7 @@ async def test_with_z_zookeeper_itself_is_read(
 ) -> None:
     async def read() -> None:
         if not responds:
-            raise NoAnswer("connection refused")
+            raise NoResponseError("connection refused")
 
     source: Any = SimpleNamespace(registrations=read, last_error=lambda: error)
     direct = probes.Probes(brokers.pool, source, timeout_s=5)

@@ -10,19 +10,19 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.common.errors import NoAnswer
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.link import VersionRange
-from ktui.adapters.requests.describe_producers import ActiveProducer
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.requests.describe_producers import ActiveProducer
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.transactions.diagnosis import PartitionProducer, diagnose
 from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
-from tests.adapters.connections.scripted_link import Sent, response
+from tests.adapters.client.connections.scripted_link import Sent, response
 
 METADATA = 3
 EPOCH = datetime.fromtimestamp(0, UTC)
 VERSIONS = {
-    METADATA: 9, Api.DESCRIBE_ACLS: 2, Api.DESCRIBE_PRODUCERS: 0, Api.DESCRIBE_TRANSACTIONS: 0,
-    Api.LIST_TRANSACTIONS: 0,
+    METADATA: 9, ApiKey.DESCRIBE_ACLS: 2, ApiKey.DESCRIBE_PRODUCERS: 0, ApiKey.DESCRIBE_TRANSACTIONS: 0,
+    ApiKey.LIST_TRANSACTIONS: 0,
 }  # fmt: skip
 SECURITY_DISABLED, NOT_FOUND, LOADING, NOT_LEADER, TOPIC_DENIED = 54, 105, 14, 6, 29
 NOT_COORDINATOR, ID_DENIED = 16, 53
@@ -49,7 +49,7 @@ class Broker:
 
     async def versions(self) -> Mapping[int, VersionRange]:
         if self.is_silent:
-            raise NoAnswer("no answer within 5 s")
+            raise NoResponseError("no answer within 5 s")
         return {api: VersionRange(version, version) for api, version in VERSIONS.items() if api != self.lacks}
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
@@ -71,13 +71,13 @@ class Broker:
                 for one in request.topics
             ]
             return {"brokers": [{"node_id": 1, "host": "127.0.0.1", "port": 1}], "topics": topics}
-        if api == Api.DESCRIBE_TRANSACTIONS:
+        if api == ApiKey.DESCRIBE_TRANSACTIONS:
             return {"transaction_states": [self._describe(name) for name in request.transactional_ids]}
-        if api == Api.DESCRIBE_PRODUCERS:
+        if api == ApiKey.DESCRIBE_PRODUCERS:
             producer = {"producer_id": 7, "producer_epoch": 2, "current_txn_start_offset": self.open_offset}
             part = {"error_code": self.producers_error, "active_producers": [producer]}
             return {"topics": [{"name": "orders", "partitions": [part]}]}
-        if api == Api.DESCRIBE_ACLS:
+        if api == ApiKey.DESCRIBE_ACLS:
             acl = {"principal": "User:ann", "host": "*", "operation": 4, "permission_type": 3}
             resources = [
                 {
@@ -146,8 +146,8 @@ async def test_a_transaction_that_becomes_visible_during_the_checks_is_live() ->
         ((Broker([(1, 1), (1, 2)]),), "the brokers disagree about the leaders"),
         ((Broker(hidden_topic="__transaction_state"),), "needs Describe on Topic __transaction_state"),
         ((Broker(hidden_topic="orders"),), "needs Describe on Topic orders"),
-        ((Broker(lacks=Api.LIST_TRANSACTIONS),), "Kafka 3.0"),
-        ((Broker(lacks=Api.DESCRIBE_ACLS), Broker()), "cannot check whether ACLs hide"),
+        ((Broker(lacks=ApiKey.LIST_TRANSACTIONS),), "Kafka 3.0"),
+        ((Broker(lacks=ApiKey.DESCRIBE_ACLS), Broker()), "cannot check whether ACLs hide"),
         ((Broker(allowed_prefixes=("ktui-",)), Broker(allowed_prefixes=("ktui-",))), "may be hidden"),
         ((Broker(), Broker(allowed_prefixes=("payments-",))), "may be hidden"),
         ((Broker(), Broker(describe_error=NOT_COORDINATOR)), "broker 2"),

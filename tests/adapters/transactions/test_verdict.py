@@ -6,8 +6,8 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.requests.describe_producers import ActiveProducer
-from ktui.adapters.requests.transactions import Transaction
+from ktui.adapters.client.requests.describe_producers import ActiveProducer
+from ktui.adapters.client.requests.transactions import Transaction
 from ktui.adapters.transactions.verdict import CoordinatorView, TransactionStatus, judge_transaction
 
 HERE, ELSEWHERE = ("orders", 0), ("orders", 1)

@@ -10,7 +10,7 @@ import pytest
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.judgement import ABANDONED_S
-from ktui.adapters.groups.model import GroupSeen
+from ktui.adapters.groups.model import GroupDescription
 from ktui.adapters.groups.reading import GroupTold
 from ktui.adapters.groups.view import GroupsView
 from ktui.adapters.watching.active_groups import DELETED_S, ActiveGroups
@@ -32,7 +32,9 @@ def test_a_restarted_watcher_knows_when_an_empty_group_last_had_members(memory: 
     store = GroupStore()
     store.last_active = dict(ActiveGroups(memory).groups)
     for at in (NOW + 900, NOW + 905):
-        empty = {name: GroupTold(GroupSeen(name, "Empty", (), ""), {}) for name in ("live", "abandoned")}
+        empty = {
+            name: GroupTold(GroupDescription(name, "Empty", (), ""), {}) for name in ("live", "abandoned")
+        }
         store.take_groups(empty, at)
     assert {name: (one.manned_at, one.assigned_topics) for name, one in store.view.details.items()} == {
         "live": (NOW, ("orders",)),

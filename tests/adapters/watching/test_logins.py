@@ -14,10 +14,10 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.alerts.model import Alert
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NobodyReached
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.connections.target import Target
 from ktui.adapters.routes import login_turns
 from ktui.adapters.routes.web_server import WebServer
 from ktui.adapters.watching import sight
@@ -25,9 +25,9 @@ from ktui.adapters.watching.day import State, read_day
 from ktui.adapters.watching.logins import RefusedLogin, WorkerLogin, ended_before_login
 from ktui.adapters.watching.memory import Memory
 from ktui.adapters.watching.watcher import Orders, Watcher
-from tests.adapters.connections.stub import running
-from tests.adapters.connections.test_connection_sasl import PLAIN
-from tests.adapters.connections.test_refused_logins import Cluster
+from tests.adapters.client.connections.stub import running
+from tests.adapters.client.connections.test_connection_sasl import PLAIN
+from tests.adapters.client.connections.test_refused_logins import Cluster
 from tests.support.patience import PROCESS_PATIENCE_S
 from tests.support.programs.watch_process import Webhook
 
@@ -104,7 +104,7 @@ async def until(fact: Callable[[], object]) -> None:
 
 
 @asynccontextmanager
-async def watching(target: Target, told: list[Alert]) -> AsyncIterator[Watcher]:
+async def watching(target: ConnectionConfig, told: list[Alert]) -> AsyncIterator[Watcher]:
     """Without its own beat."""
     watcher = Watcher(Orders("prod", lambda: target, (), lambda _: {}, lambda _: None, told.append))
     looking = asyncio.create_task(watcher.sight.run())
@@ -124,7 +124,7 @@ async def test_a_watcher_that_is_started_again_waits_on_and_says_that_it_is_blin
     cluster, file, told = Cluster("right", brokers=3), tmp_path / "client.properties", list[Alert]()
     await asyncio.to_thread(file.write_text, PLAIN)
     async with running(*cluster.nodes):
-        target = Target(tuple(node.address for node in cluster.nodes), command_config=str(file))
+        target = ConnectionConfig(tuple(node.address for node in cluster.nodes), command_config=str(file))
         for start in range(4):
             async with watching(target, told) as watcher:
                 await until(lambda: watcher.sight.is_waiting and watcher.sight.shut_out)

@@ -14,7 +14,7 @@ import pytest
 from ktui.adapters.alerts.model import Alert
 from ktui.adapters.alerts.receivers import Receiver
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.connectors.model import FAILED, RUNNING, SINK, Connector, ConnectorsView, Task
 from ktui.adapters.groups.model import LagStatus
 from ktui.adapters.live.picture import ClusterPicture
@@ -172,7 +172,7 @@ async def test_alerts_wait_for_a_receiver_whose_address_cannot_be_read_yet() -> 
 
     def load() -> Receiver:
         if not is_readable:
-            raise BadSettings("no such file")
+            raise ConfigError("no such file")
         return pager
 
     with ScriptedWatcher(receiver_loaders={"alerts[0]": load, "alerts[1]": load}) as watcher:

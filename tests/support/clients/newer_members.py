@@ -10,7 +10,7 @@ from typing import Any, Final
 from kio.index import load_request_schema, load_response_schema
 from kio.static.primitive import i32Timedelta
 
-from tests.adapters.connections.scripted_link import made
+from tests.adapters.client.connections.scripted_link import made
 from tests.support.clusters.made_up_brokers import ControllerSocket
 
 SHARE_HEARTBEAT, SHARE_FETCH, SHARE_ACKNOWLEDGE, STREAMS_HEARTBEAT = 76, 78, 79, 88

@@ -16,9 +16,9 @@ from typing import Any, Final, Self
 from kio.index import load_request_schema, load_response_schema
 from kio.serial import entity_reader, entity_writer
 
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.connections.kio_requests import Api
-from tests.adapters.connections.scripted_link import made
+from tests.adapters.client.connections.scripted_link import made
 from tests.support.network.strangers import Stranger
 
 MISSING: Final = None
@@ -28,29 +28,29 @@ BROKERS: Final = (1, 2, 3)
 TOPIC: Final = "orders"
 PARTITIONS: Final = 2
 VERSIONS: Final[Mapping[int, tuple[int, int]]] = {
-    Api.FETCH: (4, 12),
-    Api.LIST_OFFSETS: (1, 7),
-    Api.METADATA: (1, 12),
-    Api.LIST_GROUPS: (0, 4),
-    Api.API_VERSIONS: (0, 3),
-    Api.DESCRIBE_CONFIGS: (0, 4),
-    Api.DESCRIBE_CLUSTER: (0, 1),
-    Api.DESCRIBE_ACLS: (1, 3),
-    Api.DESCRIBE_LOG_DIRS: (1, 4),
-    Api.LIST_PARTITION_REASSIGNMENTS: (0, 0),
-    Api.DESCRIBE_CLIENT_QUOTAS: (0, 1),
-    Api.DESCRIBE_USER_SCRAM_CREDENTIALS: (0, 0),
-    Api.DESCRIBE_QUORUM: (0, 1),
-    Api.DESCRIBE_TOPIC_PARTITIONS: (0, 0),
+    ApiKey.FETCH: (4, 12),
+    ApiKey.LIST_OFFSETS: (1, 7),
+    ApiKey.METADATA: (1, 12),
+    ApiKey.LIST_GROUPS: (0, 4),
+    ApiKey.API_VERSIONS: (0, 3),
+    ApiKey.DESCRIBE_CONFIGS: (0, 4),
+    ApiKey.DESCRIBE_CLUSTER: (0, 1),
+    ApiKey.DESCRIBE_ACLS: (1, 3),
+    ApiKey.DESCRIBE_LOG_DIRS: (1, 4),
+    ApiKey.LIST_PARTITION_REASSIGNMENTS: (0, 0),
+    ApiKey.DESCRIBE_CLIENT_QUOTAS: (0, 1),
+    ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS: (0, 0),
+    ApiKey.DESCRIBE_QUORUM: (0, 1),
+    ApiKey.DESCRIBE_TOPIC_PARTITIONS: (0, 0),
 }
 OPTIONAL: Final = (
-    Api.DESCRIBE_ACLS,
-    Api.DESCRIBE_LOG_DIRS,
-    Api.LIST_PARTITION_REASSIGNMENTS,
-    Api.DESCRIBE_CLIENT_QUOTAS,
-    Api.DESCRIBE_USER_SCRAM_CREDENTIALS,
-    Api.DESCRIBE_QUORUM,
-    Api.DESCRIBE_TOPIC_PARTITIONS,
+    ApiKey.DESCRIBE_ACLS,
+    ApiKey.DESCRIBE_LOG_DIRS,
+    ApiKey.LIST_PARTITION_REASSIGNMENTS,
+    ApiKey.DESCRIBE_CLIENT_QUOTAS,
+    ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS,
+    ApiKey.DESCRIBE_QUORUM,
+    ApiKey.DESCRIBE_TOPIC_PARTITIONS,
 )
 """What managed and foreign servers leave out."""
 _ID: Final = uuid.UUID(int=7)
@@ -116,7 +116,7 @@ class Foreign:
             values |= _ANSWERS[key](self, request)
         stream = io.BytesIO()
         entity_writer(response_type)(stream, made(response_type, values))
-        has_tags = response_type.__flexible__ and key != Api.API_VERSIONS
+        has_tags = response_type.__flexible__ and key != ApiKey.API_VERSIONS
         return struct.pack(">i", correlation) + (b"\0" if has_tags else b"") + stream.getvalue()
 
     def _all_brokers(self) -> list[dict[str, Any]]:
@@ -134,7 +134,7 @@ class Foreign:
 
 
 def _refused(key: int, code: int, request: Any) -> dict[str, Any]:
-    if key == Api.DESCRIBE_TOPIC_PARTITIONS:
+    if key == ApiKey.DESCRIBE_TOPIC_PARTITIONS:
         return {"topics": [{"name": topic.name, "error_code": code} for topic in request.topics]}
     return {"error_code": code, "error_message": None}
 
@@ -225,14 +225,14 @@ def _nothing(server: Foreign, request: Any) -> dict[str, Any]:
 
 
 _ANSWERS: Final[Mapping[int, Callable[[Foreign, Any], dict[str, Any]]]] = {
-    Api.API_VERSIONS: _api_versions,
-    Api.METADATA: _metadata,
-    Api.DESCRIBE_CLUSTER: _describe_cluster,
-    Api.LIST_OFFSETS: _list_offsets,
-    Api.DESCRIBE_CONFIGS: _describe_configs,
-    Api.LIST_GROUPS: _nothing,
+    ApiKey.API_VERSIONS: _api_versions,
+    ApiKey.METADATA: _metadata,
+    ApiKey.DESCRIBE_CLUSTER: _describe_cluster,
+    ApiKey.LIST_OFFSETS: _list_offsets,
+    ApiKey.DESCRIBE_CONFIGS: _describe_configs,
+    ApiKey.LIST_GROUPS: _nothing,
     **dict.fromkeys(OPTIONAL, _nothing),
-    Api.DESCRIBE_LOG_DIRS: _describe_log_dirs,
+    ApiKey.DESCRIBE_LOG_DIRS: _describe_log_dirs,
 }
 
 

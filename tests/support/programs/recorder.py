@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from pathlib import Path
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.recordings.folders.tape import tape_of
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
@@ -47,7 +47,7 @@ class Recorder:
     def shows(self, fact: Callable[[Player], object]) -> bool:
         try:
             return bool(fact(end_of(self.path, with_past=False)))
-        except BadSettings:  # nothing is written yet
+        except ConfigError:  # nothing is written yet
             return False
 
 

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.tui.application import first_picture
@@ -83,5 +83,7 @@ def test_no_colours_where_none_are_wanted(drawn: list[str]) -> None:
 
 
 def test_none_where_not_all_signs_can_be_shown() -> None:
-    made = first_picture.first_picture(Target(), "local", Charset.ASCII, is_locked=False, has_topics=True)
+    made = first_picture.first_picture(
+        ConnectionConfig(), "local", Charset.ASCII, is_locked=False, has_topics=True
+    )
     assert made is None

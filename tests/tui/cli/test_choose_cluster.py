@@ -10,14 +10,14 @@ import click
 import pytest
 from platformdirs import user_config_path
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.connections.target import Target
 from ktui.tui.cli import console
 from ktui.tui.cli.choose_cluster import Ask
 from ktui.tui.cli.options import add_connection_options
 from ktui.tui.connect.choices import UseProfile, UseTarget
 
-TYPED = Target(bootstrap_servers=(Address("other", 9092),))
+TYPED = ConnectionConfig(bootstrap_servers=(Address("other", 9092),))
 
 
 @pytest.fixture
@@ -27,7 +27,7 @@ def ask_of(monkeypatch: pytest.MonkeyPatch) -> Callable[..., Ask | None]:
     monkeypatch.setattr("ktui.tui.connect.app.ConnectApp", lambda *_, **__: form)
     given: list[Ask | None] = []
 
-    def run_console(_: Target, *, ask: Ask | None, **__: Any) -> int:
+    def run_console(_: ConnectionConfig, *, ask: Ask | None, **__: Any) -> int:
         given.append(ask)
         return 0
 
@@ -80,7 +80,7 @@ def test_what_was_typed_for_one_cluster_does_not_count_for_the_next(
     file.write_text(CONFIG)
     ask = ask_of(typed)
     assert ask is not None
-    left = Target(bootstrap_servers=(Address("one", 9092),))
+    left = ConnectionConfig(bootstrap_servers=(Address("one", 9092),))
     typed_cluster = ask(left)
     assert (typed_cluster.expect_cluster_id, typed_cluster.live_log) == (None, False)
 

@@ -12,17 +12,17 @@ from typing import Any, Final
 import pytest
 
 from ktui.adapters.acls.questions import fetch_acls, fetch_quotas, fetch_users
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, NotPermitted, NotSupported
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupported
 from ktui.adapters.live.checkup import Reached, check_up
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.polling.hidden_topics import HiddenTopics
 from ktui.adapters.polling.mode_and_log_dirs import LogDirsPoller
-from ktui.adapters.requests.topic_partitions import describe_topic_partitions
 from ktui.tui.cli.cluster.status import verdict
 from ktui.tui.cli.cluster.status_json import status_document
 from ktui.tui.cli.cluster.status_text import status_lines
@@ -43,8 +43,8 @@ WAYS: Final = {
 each_way = pytest.mark.parametrize("how", list(WAYS.values()), ids=list(WAYS))
 
 
-def target(server: Foreign) -> Target:
-    return Target(bootstrap_servers=(server.address,), timeout_s=600)
+def target(server: Foreign) -> ConnectionConfig:
+    return ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=600)
 
 
 def says(how: int | None, request: str, right: str = "Describe on Cluster") -> str:
@@ -97,7 +97,7 @@ async def test_what_is_asked_for_by_name_is_refused_by_name(how: int | None) -> 
                     await answer
                 right = "DescribeConfigs on Cluster" if "Quotas" in request else "Describe on Cluster"
                 assert str(caught.value).startswith(says(how, request, right))
-                kind = NotPermitted if how == CLUSTER_AUTHORIZATION_FAILED else NotSupported
+                kind = AuthorizationError if how == CLUSTER_AUTHORIZATION_FAILED else NotSupported
                 assert isinstance(caught.value, kind)
                 assert exit_code_of(caught.value) == Exit.REFUSED
 
@@ -124,7 +124,7 @@ async def test_the_doctor_reaches_every_broker_at_the_one_address(how: int | Non
 
 async def test_what_is_not_refused_is_shown_beside_what_is() -> None:
     """Only the disks can tell whether there are hidden topics; nothing else is lost with them."""
-    with refusing(CLUSTER_AUTHORIZATION_FAILED, [Api.DESCRIBE_LOG_DIRS]) as server:
+    with refusing(CLUSTER_AUTHORIZATION_FAILED, [ApiKey.DESCRIBE_LOG_DIRS]) as server:
         snapshot = await picture(server)
     assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}
 
@@ -145,7 +145,7 @@ async def test_disks_that_refuse_after_the_topics_were_told_count_as_well(
 
     monkeypatch.setattr(HiddenTopics, "look", look_first)
     monkeypatch.setattr(LogDirsPoller, "ask", ask_later)
-    with refusing(CLUSTER_AUTHORIZATION_FAILED, [Api.DESCRIBE_LOG_DIRS]) as server:
+    with refusing(CLUSTER_AUTHORIZATION_FAILED, [ApiKey.DESCRIBE_LOG_DIRS]) as server:
         snapshot = await picture(server)
     assert {fault.what for fault in snapshot.faults} == {"log dirs", "hidden topics"}
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.tui.cli.log import start_log
 from tests.support.network.strangers import closed_port
@@ -63,7 +63,7 @@ def test_no_secret_is_written_however_it_comes(tmp_path: Path) -> None:
 
 def test_a_library_that_was_silenced_stays_silent(tmp_path: Path) -> None:
     """What it raises is told in ktui's own words, and may hold what a server was sent."""
-    from ktui.adapters.connections import connection  # noqa: F401
+    from ktui.adapters.client.connections import connection  # noqa: F401
 
     start_log(str(tmp_path / "log"), "debug")
     logging.getLogger("aiokafka.conn").error("Unexpected exception")
@@ -71,7 +71,7 @@ def test_a_library_that_was_silenced_stays_silent(tmp_path: Path) -> None:
 
 
 def test_a_file_that_was_named_must_be_writable(tmp_path: Path) -> None:
-    with pytest.raises(BadSettings, match="--log-file"):
+    with pytest.raises(ConfigError, match="--log-file"):
         start_log(str(tmp_path / "no" / "log"))
 
 

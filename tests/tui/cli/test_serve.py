@@ -19,7 +19,7 @@ import psutil
 import pytest
 
 from ktui.adapters.common.addresses import is_loopback
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from tests.support.network import sshd, strangers
 from tests.support.network.proxies import Socks
 from tests.support.patience import PROCESS_PATIENCE_S
@@ -119,7 +119,7 @@ def test_a_textual_serve_that_would_not_ask_who_visits_is_refused(
 
     monkeypatch.delattr(server.Server, part)
     monkeypatch.setattr(server.web, "run_app", lambda *_, **__: pytest.fail("it listens"))
-    with pytest.raises(BadSettings, match=f"has no {part}, .* textual-serve=="):
+    with pytest.raises(ConfigError, match=f"has no {part}, .* textual-serve=="):
         Page("true", host="127.0.0.1").serve()
 
 

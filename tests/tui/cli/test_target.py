@@ -11,9 +11,9 @@ from platformdirs import user_config_path
 
 from ktui.adapters.authentication.security import SecurityProtocol
 from ktui.adapters.changes.shell import ktui_line
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import BadSettings
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.options import connection_options
 
 CONFIG = """
@@ -43,12 +43,12 @@ def config() -> Path:
     return file
 
 
-def target(*arguments: str, **environment: str) -> Target:
-    taken: list[Target] = []
+def target(*arguments: str, **environment: str) -> ConnectionConfig:
+    taken: list[ConnectionConfig] = []
 
     @click.command
     @connection_options
-    def command(target: Target) -> None:
+    def command(target: ConnectionConfig) -> None:
         taken.append(target)
 
     done = CliRunner().invoke(command, arguments, env=environment, catch_exceptions=False)
@@ -141,7 +141,7 @@ def test_ways_of_a_profile_that_cannot_be_used(config: Path, setting: str, reaso
     config.write_text(f'[profiles.x]\nbootstrap_servers = "a:1"\n{setting}\n')
     command = click.command(connection_options(lambda target: None))
     error = CliRunner().invoke(command, ["-p", "x"]).exception
-    assert isinstance(error, BadSettings)
+    assert isinstance(error, ConfigError)
     assert reason in str(error)
 
 

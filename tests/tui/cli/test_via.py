@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.common.addresses import Address
-from tests.adapters.connections.stub import METADATA, Stub, running
+from tests.adapters.client.connections.stub import METADATA, Stub, running
+from tests.adapters.client.requests.metadata.answers import answer, topic
 from tests.adapters.connectors.stub_worker import StubWorker
 from tests.adapters.records.decoding.stub_registry import StubRegistry
-from tests.adapters.requests.metadata.answers import answer, topic
 from tests.support.network.proxies import RELAY, Socks
 from tests.support.network.strangers import closed_port
 from tests.tui.cli.test_root import ktui

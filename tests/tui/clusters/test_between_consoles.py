@@ -9,8 +9,8 @@ from typing import Any
 import click
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import parse_addresses
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.feed import Feed
 from ktui.tui.cli.all_clusters import AllClusters
 from ktui.tui.cli.root import command_line
@@ -21,7 +21,7 @@ from ktui.tui.tty import terminal
 from tests.support.network.strangers import closed_port
 from tests.tui.clusters.test_known import profile
 
-BY_NAME = Target(name="chosen by name")
+BY_NAME = ConnectionConfig(name="chosen by name")
 Starting = Callable[..., tuple[AllClusters, dict[str, Any]]]
 
 
@@ -47,7 +47,7 @@ def starting(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Starti
 
     yield start
     for others in made:
-        others.running(Feed(Target(parse_addresses(closed_port(), "brokers")))).stop(1.0)
+        others.running(Feed(ConnectionConfig(parse_addresses(closed_port(), "brokers")))).stop(1.0)
 
 
 @pytest.mark.parametrize("words", [("--allow-writes",), ("--via", "socks5://127.0.0.1:1")])

@@ -22,8 +22,8 @@ from ktui.tui.clusters.glance import Glance, Health
 from ktui.tui.clusters.known import KnownClusters
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.opening import profile_target
-from tests.adapters.connections.stub import running
-from tests.adapters.connections.test_refused_logins import Cluster
+from tests.adapters.client.connections.stub import running
+from tests.adapters.client.connections.test_refused_logins import Cluster
 from tests.support.clients.independent import wait_until
 from tests.support.clusters.foreign import Foreign
 from tests.support.network.strangers import black_hole, closed_port

@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.authentication.security import PasswordLogin, SecurityProtocol
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.live.detected_security import DetectedSecurity
 from ktui.tui.connect.typed_cluster import PASSWORD_MECHANISMS, check, login_fields, tls_of, typed
 from ktui.tui.profiles.config import read_config
@@ -100,5 +100,5 @@ def test_a_file_is_not_read_while_its_name_is_typed(tmp_path: Path, monkeypatch:
 
 
 def test_a_certificate_file_that_is_not_there_is_told() -> None:
-    with pytest.raises(BadSettings, match=r"typed: ssl\.truststore\.location: /nowhere\.pem cannot be read"):
+    with pytest.raises(ConfigError, match=r"typed: ssl\.truststore\.location: /nowhere\.pem cannot be read"):
         tls_of({"ca": "/nowhere.pem"})

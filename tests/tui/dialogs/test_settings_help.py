@@ -1,6 +1,6 @@
 from __future__ import annotations
 
-from ktui.adapters.requests.config_values import ConfigSource, ConfigType, ConfigValue
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigType, ConfigValue
 from ktui.tui.dialogs.settings_help import about, whole_sentences
 
 KNOWN = {

@@ -15,7 +15,7 @@ from uuid import UUID
 import fastavro
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.masking import MaskRule, Masks
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.records.decoding.decoder import Decoder
@@ -140,7 +140,7 @@ async def test_random_records_by_a_schema_that_is_laid_out_otherwise(stub: StubR
         for payload in (made.payload(chance) for _ in range(5)):
             try:
                 copy = await copied(stub, made, made._replace(schema=json.dumps(other)), payload)
-            except BadSettings as refusal:
+            except ConfigError as refusal:
                 outcomes["refused" if " it may be " in str(refusal) else str(refusal)] += 1
                 continue
             assert copy is not None
@@ -167,7 +167,7 @@ Edit = Callable[[Any], object]
 async def copied(
     stub: StubRegistry, old: Made, new: Made, payload: bytes, edit: Edit = lambda _: None, **given: Any
 ) -> bytes | None:
-    """What is written for one value, after the line went through `edit`; without its id. BadSettings."""
+    """What is written for one value, after the line went through `edit`; without its id. ConfigError."""
     add(stub, "old", READ, old)
     add(stub, "new", WRITTEN, new)
     decoder = Decoder(SchemaRegistry(stub.url))
@@ -218,9 +218,9 @@ async def test_a_record_stays_what_it_was(stub: StubRegistry) -> None:
 
 async def test_a_record_of_another_type_is_refused(stub: StubRegistry) -> None:
     told = "line 2: the value is a shop.Refund, and the newest schema of new-value writes shop.Charge; `jq -c"
-    with pytest.raises(BadSettings, match=told):
+    with pytest.raises(ConfigError, match=told):
         await copied(stub, avro(REFUND), avro(CHARGE), b"\x0e")
-    with pytest.raises(BadSettings, match=told):
+    with pytest.raises(ConfigError, match=told):
         await copied(
             stub, proto("Charge", "Refund"), proto("Charge", "Refund"), b"\x02\x02\x08\x07", message="Charge"
         )
@@ -256,9 +256,9 @@ async def test_what_may_be_of_several_types_is_refused_where_it_is_written_anew(
     payment = avro(event("Payment", [CHARGE, REFUND]))
     assert await copied(stub, payment, payment, b"\x02\x0e") == b"\x02\x0e"
     told = "line 2: the value: cents: it may be shop.* or shop.*: write "
-    with pytest.raises(BadSettings, match=told):
+    with pytest.raises(ConfigError, match=told):
         await copied(stub, payment, payment, b"\x02\x0e", doubled)
-    with pytest.raises(BadSettings, match=told):
+    with pytest.raises(ConfigError, match=told):
         await copied(stub, payment, avro(event("Payment", [REFUND, CHARGE])), b"\x02\x0e")
     day = avro(event("Day", ["string", {"type": "int", "logicalType": "date"}]))
     assert await copied(stub, day, day, b"\x02\x0e") == b"\x02\x0e"
@@ -272,17 +272,17 @@ async def test_lines_that_do_not_say_what_they_were(stub: StubRegistry) -> None:
         line["value"] = None
 
     with pytest.raises(
-        BadSettings, match="line 2: the value: it was written by a schema, and not decoded: name the"
+        ConfigError, match="line 2: the value: it was written by a schema, and not decoded: name the"
     ):
         await copied(stub, avro(CHARGE), avro(CHARGE), b"\x0e", by_no_registry)
 
     def other(line: Any) -> None:
         line["value"] = {"cents": 8}
 
-    with pytest.raises(BadSettings, match='line 2: "value" is null, and "decoded" has one: take out'):
+    with pytest.raises(ConfigError, match='line 2: "value" is null, and "decoded" has one: take out'):
         await copied(stub, avro(CHARGE), avro(CHARGE), b"\x0e", deleted)
     with pytest.raises(
-        BadSettings, match='line 2: "value" is not as it was read, and "decoded" has one: take'
+        ConfigError, match='line 2: "value" is not as it was read, and "decoded" has one: take'
     ):
         await copied(stub, avro(CHARGE), avro(CHARGE), b"\x0e", other)
 
@@ -310,7 +310,7 @@ async def test_what_is_nested_deeply_ends_neither_reading_nor_writing(stub: Stub
     by_json = Made("JSON", "{}", random.Random.randbytes)  # type: ignore[arg-type]
     deep = '{"a":' * 700 + "1" + "}" * 700
     with pytest.raises(
-        BadSettings, match="the value was not decoded when it was read: it is nested too deeply"
+        ConfigError, match="the value was not decoded when it was read: it is nested too deeply"
     ):
         await copied(stub, by_json, by_json, deep.encode())
     lines = JsonLines(encoders=newest_encoders(RegistryClient(stub.url, 5), "new", in_headers=False))
@@ -318,7 +318,7 @@ async def test_what_is_nested_deeply_ends_neither_reading_nor_writing(stub: Stub
     copy = lines.record(f"{start}{deep}}}}}".encode(), 1)
     assert copy is not None
     assert copy.value == b"\0\0\0\0\x09" + deep.encode()
-    with pytest.raises(BadSettings, match="line 1: the value: it is nested too deeply"):
+    with pytest.raises(ConfigError, match="line 1: the value: it is nested too deeply"):
         lines.record(f"{start}{deep.replace('1', '2')}}}}}".encode(), 1)
 
 
@@ -338,7 +338,7 @@ def test_masked_records_are_not_copied() -> None:
     line = record_line(record(value=b'{"card": {"number": "4711"}, "sum": 1}'), decoder)
     assert json.loads(line)["value"] == '{"card":{"number":"***"},"sum":1}'
     with pytest.raises(
-        BadSettings, match="line 1: the value was masked when it was read, and what is hidden would"
+        ConfigError, match="line 1: the value was masked when it was read, and what is hidden would"
     ):
         JsonLines().record(line.encode(), 1)
     open_ = record(value=b'{"id": 1.10}')

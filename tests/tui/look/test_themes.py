@@ -11,7 +11,7 @@ from rich.color import Color as RichColor
 from rich.color import ColorSystem
 from textual.color import Color
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.console.settings import ConsoleLook
 from ktui.tui.look.known_themes import KNOWN_THEMES, known_theme
 from ktui.tui.look.themes import OWN_THEMES, look_of
@@ -87,7 +87,7 @@ async def test_what_is_wrong_looks_alike_everywhere(theme: str) -> None:
 def test_an_unknown_theme_is_refused_with_its_line_and_the_names_of_ours(tmp_path: Path) -> None:
     file = tmp_path / "config.toml"
     file.write_text("utc = true\ntheme = 'pink'")
-    with pytest.raises(BadSettings, match=r"toml: line 2: theme: 'pink' is not one of ktui-dark, ktui-light"):
+    with pytest.raises(ConfigError, match=r"toml: line 2: theme: 'pink' is not one of ktui-dark, ktui-light"):
         look_of(read_config(file))
     assert look_of(Config(theme="Nord", file="config.toml")).theme == "nord"
 

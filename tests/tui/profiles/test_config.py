@@ -12,7 +12,7 @@ from ktui.adapters.authentication.security import Mechanism, PasswordLogin, Secu
 from ktui.adapters.changes.guard import Guard
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.secret import Secret
@@ -110,7 +110,7 @@ metrics = { 1 = "http://b1:7071/metrics" }
     ],
 )  # fmt: skip
 def test_what_cannot_be_used_is_told_with_its_line(file: Path, text: str, sentence: str) -> None:
-    with pytest.raises(BadSettings) as told:
+    with pytest.raises(ConfigError) as told:
         read(file, text)
     assert sentence in str(told.value)
     assert str(told.value).startswith(str(file))
@@ -118,9 +118,9 @@ def test_what_cannot_be_used_is_told_with_its_line(file: Path, text: str, senten
 
 def test_a_profile_that_is_not_there_is_told_with_those_that_are(file: Path) -> None:
     config = read(file, "[profiles.prod]\nzookeeper = 'h:1'")
-    with pytest.raises(BadSettings, match=r"no such profile; did you mean prod\?"):
+    with pytest.raises(ConfigError, match=r"no such profile; did you mean prod\?"):
         config.profile("prd")
-    with pytest.raises(BadSettings, match="no such profile; there are: prod"):
+    with pytest.raises(ConfigError, match="no such profile; there are: prod"):
         config.profile("elsewhere")
 
 
@@ -164,7 +164,7 @@ def test_a_secret_is_the_same_however_its_file_was_saved(file: Path, tmp_path: P
     (tmp_path / "password").chmod(0o600)
     assert password(file, "{ file = 'password' }") == "Schlüssel 42 "
     (tmp_path / "password").write_bytes("Schlüssel".encode("latin-1"))
-    with pytest.raises(BadSettings, match=r"sasl.password: \S+password: line 1: not UTF-8; save it as UTF-8"):
+    with pytest.raises(ConfigError, match=r"sasl.password: \S+password: line 1: not UTF-8; save it as UTF-8"):
         password(file, "{ file = 'password' }")
 
 
@@ -180,11 +180,11 @@ def test_a_limit_of_traffic_takes_a_unit(file: Path) -> None:
 
 
 def test_secrets_in_the_file_itself_must_be_asked_for(file: Path) -> None:
-    with pytest.raises(BadSettings, match=r"line 9: .*sasl.password: a secret does not belong in this file"):
+    with pytest.raises(ConfigError, match=r"line 9: .*sasl.password: a secret does not belong in this file"):
         password(file, "'hunter2'")
     assert password(file, "'hunter2'", extra="inline_secrets = true") == "hunter2"
     file.chmod(0o644)
-    with pytest.raises(BadSettings, match="may be read by others; chmod 600 it"):
+    with pytest.raises(ConfigError, match="may be read by others; chmod 600 it"):
         read_config(file)
 
 
@@ -204,7 +204,7 @@ def test_secrets_in_the_file_itself_must_be_asked_for(file: Path) -> None:
     ],
 )
 def test_a_secret_that_cannot_be_had_is_told_without_it(file: Path, source: str, sentence: str) -> None:
-    with pytest.raises(BadSettings) as told:
+    with pytest.raises(ConfigError) as told:
         password(file, source)
     assert sentence in str(told.value)
 
@@ -212,14 +212,14 @@ def test_a_secret_that_cannot_be_had_is_told_without_it(file: Path, source: str,
 def test_a_file_of_secrets_that_others_may_read_is_refused(file: Path, tmp_path: Path) -> None:
     (tmp_path / "password").write_text("x")
     (tmp_path / "password").chmod(0o640)
-    with pytest.raises(BadSettings, match="may be read by others; chmod 600 it"):
+    with pytest.raises(ConfigError, match="may be read by others; chmod 600 it"):
         password(file, "{ file = 'password' }")
 
 
 @pytest.mark.skipif(os.name != "posix", reason="what a file is called differs")
 def test_stores_of_java_are_found_beside_the_file(file: Path, tmp_path: Path) -> None:
     told = profile(file, '[profiles.p.client]\n"security.protocol" = "SSL"\n"ssl.ca.location" = "ca.pem"')
-    with pytest.raises(BadSettings, match=r"ca\.pem cannot be read"):
+    with pytest.raises(ConfigError, match=r"ca\.pem cannot be read"):
         told.security()
     (tmp_path / "ca.pem").write_text("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")
     security = told.security()
@@ -229,7 +229,7 @@ def test_stores_of_java_are_found_beside_the_file(file: Path, tmp_path: Path) ->
 
 def test_what_java_would_refuse_is_told_with_its_line(file: Path) -> None:
     told = profile(file, '[profiles.p.client]\n"security.protocol" = "SASL"')
-    with pytest.raises(BadSettings, match=r"config\.toml: line 4: security\.protocol: 'SASL' is not one of"):
+    with pytest.raises(ConfigError, match=r"config\.toml: line 4: security\.protocol: 'SASL' is not one of"):
         told.security()
 
 
@@ -296,7 +296,7 @@ def test_blanks_and_commas_do_not_switch_a_mask_off(file: Path, written: str) ->
     ],
 )  # fmt: skip
 def test_a_setting_that_would_do_nothing_is_told(file: Path, setting: str, sentence: str) -> None:
-    with pytest.raises(BadSettings) as told:
+    with pytest.raises(ConfigError) as told:
         profile(file, f"[profiles.p.client]\nsecurity.protocol = 'SASL_SSL'\n{setting}").security()
     assert sentence in str(told.value)
 
@@ -315,7 +315,7 @@ client.rack = "eu-1a"
     assert security is not None
     assert security.login == PasswordLogin(Mechanism.PLAIN, "ann", Secret("hunter2"))
     assert told.rack == "eu-1a"
-    with pytest.raises(BadSettings, match=r"line 8: .*sasl\.password: a secret does not belong in this file"):
+    with pytest.raises(ConfigError, match=r"line 8: .*sasl\.password: a secret does not belong in this file"):
         profile(file, text.replace('{ command = "echo hunter2" }', '"hunter2"')).security()
 
 

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.tui.profiles.config import read_config
@@ -65,6 +65,6 @@ def test_lists_in_one_text_and_paths_of_other_tools(tmp_path: Path, path: str) -
 )
 def test_what_names_no_field_is_refused_with_its_line(tmp_path: Path, path: str) -> None:
     with pytest.raises(
-        BadSettings, match=r"line 3: profiles\.p\.masks\.x: .* names no field: write \.card\.number"
+        ConfigError, match=r"line 3: profiles\.p\.masks\.x: .* names no field: write \.card\.number"
     ):
         shown(tmp_path / "config.toml", f'x = ["{path}"]')

@@ -9,9 +9,9 @@ from pathlib import Path
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import BadSettings, NeedsLogin
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import ConfigError, NeedsLogin
 from ktui.adapters.routes.route import HopFailed
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.opening import unattended_target
@@ -22,7 +22,7 @@ from tests.support.patience import PATIENCE_S
 from tests.tui.profiles.test_changed_secrets import PROFILE, password_of
 
 
-def opened(folder: Path, password: str) -> Target:
+def opened(folder: Path, password: str) -> ConnectionConfig:
     file = folder / "config.toml"
     file.write_text(PROFILE + password)
     file.chmod(0o600)
@@ -50,7 +50,7 @@ def test_a_command_has_no_terminal_to_ask_on(tmp_path: Path, monkeypatch: pytest
 def test_a_command_that_fails_wants_a_person_and_one_that_is_missing_does_not(tmp_path: Path) -> None:
     with pytest.raises(NeedsLogin, match="false ended with 1"):
         opened(tmp_path, '{ command = ["false"] }')
-    with pytest.raises(BadSettings, match="no-such-program") as caught:
+    with pytest.raises(ConfigError, match="no-such-program") as caught:
         opened(tmp_path, '{ command = ["no-such-program"] }')
     assert not isinstance(caught.value, NeedsLogin)
 

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.problems.limits import OwnLimits
 from ktui.tui.profiles.config import read_config
 
@@ -40,6 +40,6 @@ def test_times_of_groups_and_keys_to_ignore(tmp_path: Path) -> None:
     ],
 )
 def test_what_is_wrong_is_said_with_its_place(tmp_path: Path, text: str, complaint: str) -> None:
-    with pytest.raises(BadSettings) as error:
+    with pytest.raises(ConfigError) as error:
         limits_of(tmp_path, text)
     assert complaint in str(error.value)

@@ -4,8 +4,8 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.client.connections.config import COLORS
 from ktui.adapters.cluster.model import NO_BROKER, ClusterSnapshot, Fault
-from ktui.adapters.connections.target import COLORS
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.tui.problems.verdict import verdict
 from ktui.tui.text.header import BADGES, Surroundings, age_line, segments, silence

@@ -10,8 +10,8 @@ from typing import Any
 
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster
 from tests.tui.builders import small
@@ -31,10 +31,10 @@ class Stage:
             self.admin.configs[one.name] = {}
         self.little = LittleCluster(self.admin, topics={"payments": {"retention.ms": "1000"}})
         paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-        operator = Operator(self.admin, Target(), paths=paths, patience=Patience(0.1, 0.01))
+        operator = Operator(self.admin, ConnectionConfig(), paths=paths, patience=Patience(0.1, 0.01))
         self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())
 
-    def sent(self, api: Api) -> list[Any]:
+    def sent(self, api: ApiKey) -> list[Any]:
         return [read for which, read in self.admin.link.changes if which is api]
 
 

@@ -6,7 +6,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.acls.model import AclEntry, Quota, ScramUser
-from ktui.adapters.common.errors import NotPermitted, Refused
+from ktui.adapters.common.errors import AuthorizationError, RequestError
 from ktui.adapters.polling import topic_details
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.tui.actions.page_stack import Place, ScreenName
@@ -72,8 +72,11 @@ async def test_rules_by_principal_and_by_resource(rules: Answering) -> None:
 @pytest.mark.parametrize(
     ("told", "sentence"),
     [
-        (Refused(54, "SECURITY_DISABLED"), "No authorizer is configured: everybody may do everything."),
-        (NotPermitted(31, "X", "needs Describe on Cluster"), "could not be read: needs Describe on Cluster."),
+        (RequestError(54, "SECURITY_DISABLED"), "No authorizer is configured: everybody may do everything."),
+        (
+            AuthorizationError(31, "X", "needs Describe on Cluster"),
+            "could not be read: needs Describe on Cluster.",
+        ),
         ((), "There is no rule; allow.everyone.if.no.acl.found decides"),
     ],
 )
@@ -92,7 +95,7 @@ async def test_old_rules_say_since_when_they_are_not_read(rules: Answering, wher
         if where.startswith("topic"):
             await ui.app.show_place(Place(ScreenName.TOPIC, "orders", "access"))
         await ui.until(lambda: "User:alice" in ui.text)
-        rules(NotPermitted(31, "X", "needs Describe on Cluster"))
+        rules(AuthorizationError(31, "X", "needs Describe on Cluster"))
         await ui.pass_time(10)
         await ui.until(lambda: "▲ Access rules, cluster: needs Describe on Cluster" in ui.text)
         await ui.pass_time(60)

@@ -12,7 +12,7 @@ import pytest
 from textual import events
 
 from ktui.adapters.changes.operator import Paths
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.tui.dialogs import asking
 from ktui.tui.dialogs.host import show_change
 from ktui.tui.text.times import Times
@@ -39,11 +39,11 @@ async def test_more_partitions_by_keyboard(stage: Stage) -> None:
         await ui.until(lambda: "partitions   12 → 14" in ui.text)
         assert "Keys will move" in ui.text
         assert "Type yes to do it:" in ui.text
-        assert stage.sent(Api.CREATE_PARTITIONS) == []
+        assert stage.sent(ApiKey.CREATE_PARTITIONS) == []
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "payments has 14 partitions now." in ui.text)
-        assert len(stage.sent(Api.CREATE_PARTITIONS)) == 1
+        assert len(stage.sent(ApiKey.CREATE_PARTITIONS)) == 1
 
 
 async def test_a_topic_that_is_not_there_is_told_before_anything_is_filled_in(stage: Stage) -> None:
@@ -87,7 +87,7 @@ async def test_a_setting_is_shown_with_its_documentation_and_its_difference(stag
         await ui.type("5000")
         await ui.press("ctrl+s")
         await ui.until(lambda: "retention.ms   1s (topic) → 5s" in ui.text)
-        assert stage.sent(Api.INCREMENTAL_ALTER_CONFIGS) == []
+        assert stage.sent(ApiKey.INCREMENTAL_ALTER_CONFIGS) == []
         await ui.type("no")
         await ui.press("enter")
         assert "Nothing was done: that is not yes." in ui.text
@@ -124,7 +124,7 @@ async def test_keys_behind_a_confirmation_are_for_the_screen_below(
 
 
 async def test_a_refusal_of_the_dry_run_is_told_before_anything_is_typed(stage: Stage) -> None:
-    stage.little.errors[Api.INCREMENTAL_ALTER_CONFIGS] = (44, "Not on a Friday.")
+    stage.little.errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (44, "Not on a Friday.")
     async with on_topics(stage) as ui:
         await opened(ui, "G", "e")
         await ui.type("retention.ms")
@@ -192,7 +192,7 @@ async def test_records_deleted_up_to_an_offset_by_the_typed_name(stage: Stage) -
         await ui.type("payments")
         await ui.press("enter")
         await ui.until(lambda: "Deleted the oldest records of payments" in ui.text)
-        assert stage.sent(Api.DELETE_RECORDS) != []
+        assert stage.sent(ApiKey.DELETE_RECORDS) != []
 
 
 @pytest.mark.thorough
@@ -277,7 +277,7 @@ async def test_partitions_move_by_a_plan_that_is_shown_first(stage: Stage) -> No
         await ui.type("2")
         await ui.press("ctrl+s")
         await ui.until(lambda: "payments-0   1,2,3 → 1,2" in ui.text or "payments-0   1,2,3 → 1,3" in ui.text)
-        assert stage.sent(Api.ALTER_PARTITION_REASSIGNMENTS) == []
+        assert stage.sent(ApiKey.ALTER_PARTITION_REASSIGNMENTS) == []
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Moved 12 partitions." in ui.text)
@@ -315,7 +315,7 @@ async def test_a_setting_of_marked_topics_is_one_change(stage: Stage) -> None:
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Changed 2 topics: retention.ms=5s." in ui.text)
-        assert len(stage.sent(Api.INCREMENTAL_ALTER_CONFIGS)) == 1
+        assert len(stage.sent(ApiKey.INCREMENTAL_ALTER_CONFIGS)) == 1
         assert {name: values["retention.ms"] for name, values in stage.little.topics.items()} == {
             "payments": "5000",
             "orders": "5000",

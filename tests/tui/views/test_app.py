@@ -7,9 +7,9 @@ from unittest.mock import AsyncMock, Mock
 
 import pytest
 
+from ktui.adapters.client.connections.blocking.guard import unanswered_brokers
+from ktui.adapters.client.connections.blocking.slots import ClusterSlots, Unanswered
 from ktui.adapters.cluster.model import NO_BROKER, OTHER_CLUSTER, Fault
-from ktui.adapters.connections.blocking.guard import unanswered_brokers
-from ktui.adapters.connections.blocking.slots import ClusterSlots, Unanswered
 from tests.tui.builders import NOW, kraft, small, topic, without_broker_2, zookeeper
 from tests.tui.harness import console
 

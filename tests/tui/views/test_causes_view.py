@@ -8,7 +8,7 @@ from types import SimpleNamespace
 import pytest
 
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import AdapterError, NoAnswer
+from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.groups.causes.facts import BrokerTrouble, BusyKey, GroupFacts
 from ktui.adapters.groups.model import LagStatus
@@ -94,7 +94,7 @@ async def test_the_cause_of_an_earlier_visit_is_not_shown(told: list[GroupFacts 
         await open_causes(ui)
         await ui.until(lambda: "stuck at one record" in ui.text)
         await ui.press("escape")
-        told[:] = [NoAnswer("it is busy")]
+        told[:] = [NoResponseError("it is busy")]
         await ui.pass_time(causes_view.OLD_S + 1)
         await ui.press("W")
         await ui.until(lambda: "it is busy" in ui.text)
@@ -156,7 +156,7 @@ async def test_no_cause_after_a_while(told: list[GroupFacts | AdapterError]) -> 
 
 
 async def test_nobody_tells(told: list[GroupFacts | AdapterError]) -> None:
-    told[:] = [NoAnswer("no answer within 5 s")]
+    told[:] = [NoResponseError("no answer within 5 s")]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(lambda: "It could not be read: no answer within 5 s." in ui.text)

@@ -16,13 +16,13 @@ from ktui.adapters.changes.admin_client import Defaults, Identity
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.watch import Patience
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.cluster.model import BrokerState
-from ktui.adapters.common.errors import NoAnswer
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.polling import topic_details
 from ktui.adapters.polling.topic_details import TopicDetails
-from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.requests.config_values import ConfigSource
 from ktui.tui.views.topics import changes as topic_changes
 from tests.adapters.changes.fake_admin import FIRST_ID, FakeAdmin
 from tests.tui.builders import small, topic
@@ -55,7 +55,8 @@ def cluster(admin: FakeAdmin, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -
     monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)
     paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     return SimpleNamespace(
-        operator=Operator(admin, Target(), paths=paths, patience=Patience(0.1, 0.01)), pool=SilentPool()
+        operator=Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.1, 0.01)),
+        pool=SilentPool(),
     )
 
 
@@ -175,7 +176,7 @@ async def test_silence_before_anything_was_sent_is_told_as_such(cluster: Any, ad
     async with topics(cluster) as ui:
         await opened(ui, "n")
         await ui.type("fresh")
-        admin.look_error = NoAnswer("one:9092: no answer within 10 s")
+        admin.look_error = NoResponseError("one:9092: no answer within 10 s")
         await ui.press("ctrl+s")
         await ui.until(lambda: "Nothing was created: one:9092: no answer within 10 s" in ui.text)
         assert admin.sent == []

@@ -11,8 +11,8 @@ import pytest
 
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.watch import Patience
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors import problems, watch
 from ktui.adapters.connectors.clusters import workers_of
 from ktui.tui.actions.page_stack import Place, ScreenName
@@ -38,7 +38,7 @@ def stub() -> Iterator[StubWorker]:
 
 @pytest.fixture
 async def ui(stub: StubWorker, monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> AsyncIterator[Console]:
-    target = Target(connect=(parse_web_address(stub.url, ""),), timeout_s=30)
+    target = ConnectionConfig(connect=(parse_web_address(stub.url, ""),), timeout_s=30)
     paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     operator = Operator(FakeAdmin(), target, paths=paths, patience=Patience(0.5, 0.01))
     cluster = SimpleNamespace(target=target, operator=operator)

@@ -11,10 +11,10 @@ from typing import Any
 import pytest
 
 from ktui.adapters.changes.operator import Operator, Paths
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import MaskRule
-from ktui.adapters.connections.target import Target
 from ktui.tui.views.tail.reading import decoder_of
 from tests.adapters.changes import little_letters
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -41,7 +41,7 @@ def little() -> LittleLetters:
 
 
 def on(little: LittleLetters, folder: Path, **settings: Any) -> AbstractAsyncContextManager[Console]:
-    operator = Operator(little.admin, Target(), paths=Paths(folder / "audit", folder))
+    operator = Operator(little.admin, ConnectionConfig(), paths=Paths(folder / "audit", folder))
     snapshot = replace(small(), topics=TopicMap.of([topic("orders"), topic(DLQ)]))
     return console(snapshot, cluster=SimpleNamespace(operator=operator, pool=SilentPool()), **settings)
 

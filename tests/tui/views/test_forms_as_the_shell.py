@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from textual import events
 
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.client.connections.codec import ApiKey
 from tests.tui.views.administration import Stage, on_topics, opened
 
 
@@ -40,5 +40,5 @@ async def test_several_settings_are_one_change(tmp_path: Path) -> None:
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Changed " in ui.text)
-        assert len(stage.sent(Api.INCREMENTAL_ALTER_CONFIGS)) == 1
+        assert len(stage.sent(ApiKey.INCREMENTAL_ALTER_CONFIGS)) == 1
         assert stage.little.topics["payments"] == {"retention.ms": "5000", "cleanup.policy": "compact"}

@@ -16,8 +16,8 @@ from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.connections.target import Target
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.tui.dialogs import change_dialog
 from ktui.tui.text.times import Times
 from ktui.tui.views.acls import view as access
@@ -35,7 +35,7 @@ class Stage:
         admin = FakeAdmin()
         self.groups: LittleGroups = with_groups(admin)
         paths = Paths(folder / "audit.jsonl", folder / "deleted")
-        operator = Operator(admin, Target(), paths=paths, patience=Patience(0.1, 0.01))
+        operator = Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.1, 0.01))
         self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())
 
 

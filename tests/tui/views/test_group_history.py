@@ -8,7 +8,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.model import PAST_STEP_S, LagStatus
 from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.history import Behind, GroupHistory, LagPoint
@@ -117,7 +117,7 @@ async def test_it_goes_on_by_itself(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.thorough
 async def test_a_coordinator_that_was_silent_once_is_asked_again(monkeypatch: pytest.MonkeyPatch) -> None:
-    errors = [NoAnswer("no answer from \x1b]0;broker\x07")]
+    errors = [NoResponseError("no answer from \x1b]0;broker\x07")]
 
     async def read(_pool: Any, _topics: Any, group: str, since_ms: int) -> GroupHistory:
         if errors:
@@ -130,7 +130,7 @@ async def test_a_coordinator_that_was_silent_once_is_asked_again(monkeypatch: py
         await ui.until(lambda: r"no answer from \x1b]0;broker\x07" in ui.text)
         await ui.pass_time(10)
         await ui.until(lambda: "Behind since" in ui.text)
-        errors.append(NoAnswer("it hangs"))
+        errors.append(NoResponseError("it hangs"))
         await ui.press("r")
         await ui.pass_time(1)
         await ui.until(lambda: "history, group billing: it hangs" in ui.text)

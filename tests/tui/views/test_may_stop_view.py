@@ -10,10 +10,10 @@ from types import SimpleNamespace
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import HIDDEN, NO_ZOOKEEPER, ClusterSnapshot, Fault, Quorum
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.errors import NoAnswer
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.problems.book import ProblemsView
 from ktui.adapters.problems.model import About, Kind, Problem, Severity
 from ktui.adapters.stopping.ask import TOO_OLD_S
@@ -35,7 +35,7 @@ class Brokers:
 
     def __init__(self) -> None:
         self.is_held = False
-        self.error: NoAnswer | None = None
+        self.error: NoResponseError | None = None
 
     def check(
         self,
@@ -72,7 +72,9 @@ async def opened(
 ) -> AsyncIterator[Console]:
     """From the list of brokers."""
     pictures = SimpleNamespace(snapshot=lambda: ui.feed.picture.snapshot)
-    cluster = SimpleNamespace(pool=None, zookeeper=None, target=Target(timeout_s=1.0), pictures=pictures)
+    cluster = SimpleNamespace(
+        pool=None, zookeeper=None, target=ConnectionConfig(timeout_s=1.0), pictures=pictures
+    )
     async with console(snapshot, cluster=cluster, size=size) as ui:
         await ui.press("2", *keys, "B")
         yield ui
@@ -136,7 +138,7 @@ async def test_what_happens_at_every_restart_is_no_refusal(brokers: Brokers) -> 
 
 
 async def test_a_yes_waits_until_every_broker_was_asked(brokers: Brokers) -> None:
-    brokers.error = NoAnswer("no broker answers")
+    brokers.error = NoResponseError("no broker answers")
     async with opened(small()) as ui:
         await ui.until(lambda: "asking" in ui.text)
         await ui.until(lambda: "no broker answers" in ui.text)

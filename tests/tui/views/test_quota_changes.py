@@ -13,7 +13,7 @@ import pytest
 from ktui.adapters.acls.model import Quota
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.views.quotas import view as quotas_view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_quotas import ALICE, LittleQuotas
@@ -36,7 +36,7 @@ def quotas(monkeypatch: pytest.MonkeyPatch) -> LittleQuotas:
 @asynccontextmanager
 async def on_quotas(quotas: LittleQuotas, folder: Path, **settings: Any) -> AsyncIterator[Console]:
     paths = Paths(folder / "audit.jsonl", folder / "deleted")
-    operator = Operator(quotas.admin, Target(), paths=paths, patience=Patience(0.1, 0.01))
+    operator = Operator(quotas.admin, ConnectionConfig(), paths=paths, patience=Patience(0.1, 0.01))
     cluster = SimpleNamespace(operator=operator, pool=SilentPool())
     async with console(small(), cluster=cluster, **settings) as ui:
         await ui.press("colon")

@@ -7,7 +7,7 @@ import pytest
 
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.schemas.book import RETRY_S
 from ktui.tui.views.schemas import view
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -158,8 +158,8 @@ async def test_a_registry_that_was_asked_by_a_tail_names_the_topic() -> None:
 @pytest.fixture
 def cluster(tmp_path: Path) -> SimpleNamespace:
     paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = Operator(FakeAdmin(), Target(), paths=paths, patience=Patience(0.5, 0.01))
-    return SimpleNamespace(target=Target(), operator=operator)
+    operator = Operator(FakeAdmin(), ConnectionConfig(), paths=paths, patience=Patience(0.5, 0.01))
+    return SimpleNamespace(target=ConnectionConfig(), operator=operator)
 
 
 async def test_the_rule_is_set_by_a_key(cluster: SimpleNamespace) -> None:

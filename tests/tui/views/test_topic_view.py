@@ -5,13 +5,13 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.requests.config_values import ConfigSource
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.polling import topic_details, topic_producers
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducers
-from ktui.adapters.requests.config_values import ConfigSource
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.views.topic.tabs import TABS
 from tests.tui.builders import NOW, small, topic, without_broker_2
@@ -164,7 +164,7 @@ async def test_a_place_names_its_tab(cluster: Cluster) -> None:
 
 async def test_a_tab_without_an_answer_says_why(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
     async def fail(*_: Any, **__: Any) -> TopicDetails:
-        raise NoAnswer("No broker answers.")
+        raise NoResponseError("No broker answers.")
 
     monkeypatch.setattr(topic_details, "fetch_topic_details", fail)
     async with console(small(), cluster=cluster) as ui:

@@ -11,7 +11,7 @@ import pytest
 from ktui.adapters.acls.model import ScramUser
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.views.users import view as users_view
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_users import NEW, LittleUsers, with_users
@@ -25,7 +25,7 @@ class Stage:
         admin = FakeAdmin()
         self.users: LittleUsers = with_users(admin)
         paths = Paths(folder / "audit.jsonl", folder / "deleted")
-        operator = Operator(admin, Target(), paths=paths, patience=Patience(0.1, 0.01))
+        operator = Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.1, 0.01))
         self.cluster = SimpleNamespace(operator=operator, pool=SilentPool())
 
     def listed(self) -> tuple[ScramUser, ...]:

@@ -8,7 +8,7 @@ from typing import Any, Final, TypeVar
 import click
 
 from ktui.adapters.acls.model import CLUSTER_NAME, ResourceKind
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.options import connection_options, require_address
@@ -66,7 +66,7 @@ def taken_resource(given: dict[str, Any]) -> tuple[ResourceKind, str] | None:
 @resource_options
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def list_acls(target: Target, *, principal: str | None, as_json: bool, **given: Any) -> None:
+def list_acls(target: ConnectionConfig, *, principal: str | None, as_json: bool, **given: Any) -> None:
     """All rules, or those that concern a principal or a resource, patterns included."""
     from ktui.tui.cli.acls.reading import list_acls
 
@@ -81,7 +81,7 @@ def list_acls(target: Target, *, principal: str | None, as_json: bool, **given: 
 @click.option("--host", metavar="H", help="From this host; without it: from anywhere.")
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def check(target: Target, principal: str, *, host: str | None, as_json: bool, **given: Any) -> None:
+def check(target: ConnectionConfig, principal: str, *, host: str | None, as_json: bool, **given: Any) -> None:
     """What the principal (User:alice) may do with the resource by the rules, and which rule decides."""
     from ktui.tui.cli.acls.reading import check_access
 

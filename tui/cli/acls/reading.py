@@ -9,7 +9,7 @@ from ktui.adapters.acls.evaluate import AccessVerdict, verdicts
 from ktui.adapters.acls.hosts import cluster_supports_cidr
 from ktui.adapters.acls.model import AclEntry, ResourceKind
 from ktui.adapters.acls.questions import fetch_acls
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.one_round import open_cluster
 from ktui.tui.cli.exits import Exit
 from ktui.tui.cli.printing import print_json, print_lines
@@ -21,7 +21,7 @@ Resource = tuple[ResourceKind, str]
 
 
 async def list_acls(
-    target: Target, principal: str | None, resource: Resource | None, *, as_json: bool
+    target: ConnectionConfig, principal: str | None, resource: Resource | None, *, as_json: bool
 ) -> int:
     """Print the rules; without an authorizer that is said instead."""
     async with open_cluster(target) as cluster:
@@ -40,7 +40,7 @@ async def list_acls(
 
 
 async def check_access(
-    target: Target, principal: str, resource: Resource, host: str | None, *, as_json: bool
+    target: ConnectionConfig, principal: str, resource: Resource, host: str | None, *, as_json: bool
 ) -> int:
     """Print what may be done and why."""
     kind, name = resource

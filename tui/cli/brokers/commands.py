@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import click
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.amounts import Seconds
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
@@ -45,7 +45,7 @@ broker.add_command(unregister)
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
 def may_stop(
-    target: Target,
+    target: ConnectionConfig,
     *,
     ids: tuple[int, ...],
     rack: str | None,

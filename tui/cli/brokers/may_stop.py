@@ -7,17 +7,17 @@ import time
 from collections.abc import Collection, Sequence
 from typing import Final
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
 from ktui.adapters.common.errors import (
     AdapterError,
-    BadSettings,
+    ConfigError,
     ConnectFailed,
-    NoAnswer,
+    NoResponseError,
     NotSupported,
-    Refused,
+    RequestError,
     WayFailed,
 )
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.one_round import OpenCluster, open_cluster, with_topics
 from ktui.adapters.stopping.ask import StopCheck
@@ -53,7 +53,13 @@ class _Wait:
 
 
 async def may_stop(
-    target: Target, ids: Sequence[int], *, rack: str | None, margin: int, wait_s: float | None, as_json: bool
+    target: ConnectionConfig,
+    ids: Sequence[int],
+    *,
+    rack: str | None,
+    margin: int,
+    wait_s: float | None,
+    as_json: bool,
 ) -> int:
     """Print the verdicts. A refused request does not mean `no`: it ends with the exit code for a failed look."""
     wait = _Wait(wait_s)
@@ -62,7 +68,7 @@ async def may_stop(
             async with open_cluster(target, with_settings=True) as cluster:
                 found = await _judged(cluster, ids, rack, margin, wait)
             break
-        except (Refused, NotSupported) as error:
+        except (RequestError, NotSupported) as error:
             complain(with_advice(error))
             return Exit.NO_CONNECTION
         except AdapterError as error:
@@ -82,7 +88,7 @@ def _may_pass(error: AdapterError) -> bool:
     """The broker that was just restarted may be the only address that we have. A refused login is not tried again."""
     if isinstance(error, ConnectFailed):
         return (error.is_refused or error.is_silent) and not isinstance(error, WayFailed)
-    return isinstance(error, NoAnswer)
+    return isinstance(error, NoResponseError)
 
 
 async def _judged(
@@ -119,16 +125,16 @@ async def _judged(
 
 
 def _check_exist(snapshot: ClusterSnapshot, ids: Sequence[int]) -> None:
-    """BadSettings for a node that does not. While the controllers elect a leader, any id may be one of theirs."""
+    """ConfigError for a node that does not. While the controllers elect a leader, any id may be one of theirs."""
     if snapshot.quorum is None and snapshot.mode in (Mode.KRAFT, Mode.MIGRATING):
         return
     known = node_ids(snapshot)
     if unknown := [node for node in ids if node not in known]:
-        raise BadSettings(f"there is no broker or controller {unknown[0]}: there are {_listed(known)}")
+        raise ConfigError(f"there is no broker or controller {unknown[0]}: there are {_listed(known)}")
 
 
 def _wanted(snapshot: ClusterSnapshot, ids: Sequence[int], rack: str | None) -> Collection[int] | None:
-    """None: all, each by itself. BadSettings for nodes that do not exist."""
+    """None: all, each by itself. ConfigError for nodes that do not exist."""
     if not ids and rack is None:
         return None
     _check_exist(snapshot, ids)
@@ -136,7 +142,7 @@ def _wanted(snapshot: ClusterSnapshot, ids: Sequence[int], rack: str | None) -> 
     if rack is not None and not of_rack:
         racks = {broker.rack for broker in snapshot.brokers if broker.rack is not None}
         there = f"there are {', '.join(map(safe, sorted(racks)))}" if racks else "no broker tells its rack"
-        raise BadSettings(f"no broker is in rack {safe(rack)}: {there}")
+        raise ConfigError(f"no broker is in rack {safe(rack)}: {there}")
     return of_rack.union(ids)
 
 

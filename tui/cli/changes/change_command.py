@@ -10,15 +10,15 @@ from typing import TYPE_CHECKING, Any, Final
 
 import click
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.operation import Operation
+    from ktui.adapters.client.connections.config import ConnectionConfig
     from ktui.adapters.common.secret import Secret
-    from ktui.adapters.connections.target import Target
     from ktui.adapters.typed.fields import AnyField, Field
 
 CONFIRMED: Final = "confirmed"
@@ -61,7 +61,7 @@ class ChangeCommand(StrictCommand):
             self.params = [*own, *([] if self._runs else _besides(operation)), *self.params, *common]
         return super().get_params(ctx)
 
-    def run(self, operation: Operation[Any], target: Target, given: dict[str, Any]) -> None:
+    def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
         """`given`: what was typed, by the names of the parameters."""
         require_address(target)
         if self._runs:
@@ -181,7 +181,7 @@ def secret_options(field: Field) -> Iterator[click.Option]:
 
 
 def secret_given(field: Field, given: Mapping[str, Any]) -> Secret:
-    """UsageError where there is none; BadSettings for one that cannot be read."""
+    """UsageError where there is none; ConfigError for one that cannot be read."""
     named = {source: given.get(f"{field.name}_{source}") for source in _SOURCES}
     sources = {source: value for source, value in named.items() if value is not None}
     options = [f"{field.option}-{source}" for source in _SOURCES]
@@ -195,7 +195,7 @@ def secret_given(field: Field, given: Mapping[str, Any]) -> Secret:
         raise click.UsageError(f"Give {' or '.join(options)}: there is no terminal to type it on.")
     secret = _read(field, "prompt", f"{field.label}: ")
     if _read(field, "prompt", f"{field.label} again: ") != secret:
-        raise BadSettings("Nothing was changed: the two were not the same.")
+        raise ConfigError("Nothing was changed: the two were not the same.")
     return secret
 
 
@@ -206,10 +206,10 @@ def _read(field: Field, source: str, value: str) -> Secret:
     class Given(Table):
         """Says of a complaint by which option the secret came."""
 
-        def bad(self, name: str, reason: str) -> BadSettings:
+        def bad(self, name: str, reason: str) -> ConfigError:
             del name
             if source not in _SOURCES:
-                return BadSettings(f"{field.label}: nothing was typed")
-            return BadSettings(f"{field.option}-{source}: {reason}")
+                return ConfigError(f"{field.label}: nothing was typed")
+            return ConfigError(f"{field.option}-{source}: {reason}")
 
     return secret_of(Given({field.name: {source: value}}, (), "", ""), field.name)

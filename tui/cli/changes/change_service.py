@@ -12,12 +12,12 @@ from ktui.tui.cli.printing import tell_change
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.change import Change
-    from ktui.adapters.connections.target import Target
+    from ktui.adapters.client.connections.config import ConnectionConfig
     from ktui.adapters.connectors.worker import Worker
 
 
 async def change_service(
-    target: Target,
+    target: ConnectionConfig,
     change: Change,
     *,
     worker: Worker | None = None,

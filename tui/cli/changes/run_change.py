@@ -11,9 +11,9 @@ from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operator import Operator
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Outcome, OutcomeState, Plan
 from ktui.adapters.changes.registry import operation_of
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.errors import GuardRefused
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.one_round import open_cluster
 from ktui.tui.cli.exits import Exit, complain
 from ktui.tui.cli.printing import print_lines, tell_change
@@ -24,7 +24,7 @@ _ALWAYS_TOLD = frozenset({ChangeStage.LOST, ChangeStage.INTERRUPTED})
 
 
 async def change_cluster(
-    target: Target,
+    target: ConnectionConfig,
     change: Change,
     *,
     confirmed: str | None = None,

@@ -11,9 +11,9 @@ from typing import Final
 
 import click
 
-from ktui.adapters.common.errors import AdapterError, BadSettings, WrongCluster, ZooKeeperFailed
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError, ConfigError, WrongCluster, ZooKeeperFailed
 from ktui.adapters.common.text_files import read_text
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.advice import zookeeper_advice
 from ktui.tui.cli.colour import takes_colour
 from ktui.tui.cli.exits import Exit, complain, run_command
@@ -43,7 +43,7 @@ Tell = Callable[[str], None]
     "otherwise each use can block one more thread on every broker.",
 )
 @connection_options
-def doctor(target: Target, *, bundle: Path | None, retry_zookeeper: bool = False) -> None:
+def doctor(target: ConnectionConfig, *, bundle: Path | None, retry_zookeeper: bool = False) -> None:
     """What is installed, whether the cluster can be reached and which step fails, what the principal may do.
 
     Without an address it looks at the installation only. Exits 0 when all is well, 2 when an address fails,
@@ -52,7 +52,7 @@ def doctor(target: Target, *, bundle: Path | None, retry_zookeeper: bool = False
     run_command(lambda: _doctor(target, bundle, retry_zookeeper=retry_zookeeper))
 
 
-async def _doctor(target: Target, bundle: Path | None, *, retry_zookeeper: bool) -> int:
+async def _doctor(target: ConnectionConfig, bundle: Path | None, *, retry_zookeeper: bool) -> int:
     from ktui.tui.cli.cluster.doctor_text import guard_lines, installation_lines
 
     printed: list[str] = []
@@ -72,7 +72,7 @@ async def _doctor(target: Target, bundle: Path | None, *, retry_zookeeper: bool)
     return code
 
 
-async def _clusters(target: Target, tell: Tell, *, retry_zookeeper: bool) -> Exit:
+async def _clusters(target: ConnectionConfig, tell: Tell, *, retry_zookeeper: bool) -> Exit:
     cluster_id = None
     if target.zookeeper is not None:
         try:
@@ -94,7 +94,9 @@ async def _clusters(target: Target, tell: Tell, *, retry_zookeeper: bool) -> Exi
     )
 
 
-async def _by_zookeeper(target: Target, where: str, tell: Tell) -> tuple[Target, str | None]:
+async def _by_zookeeper(
+    target: ConnectionConfig, where: str, tell: Tell
+) -> tuple[ConnectionConfig, str | None]:
     """Return the target with ZooKeeper's brokers, unless others were given, and ZooKeeper's cluster id."""
     from ktui.adapters.zookeeper.cluster_lookup import look_up
     from ktui.adapters.zookeeper.connection.ensemble import parse_ensemble
@@ -115,7 +117,7 @@ async def _by_zookeeper(target: Target, where: str, tell: Tell) -> tuple[Target,
 
 
 async def _brokers(
-    target: Target, tell: Tell, cluster_id: str | None = None, *, retry_zookeeper: bool
+    target: ConnectionConfig, tell: Tell, cluster_id: str | None = None, *, retry_zookeeper: bool
 ) -> Exit:
     from ktui.adapters.live.checkup import Rights, check_up
     from ktui.tui.cli.cluster.doctor_text import finding_lines
@@ -133,7 +135,7 @@ async def _brokers(
 
 def _report_withheld(cluster_id: str, tell: Tell, *, retry: bool) -> None:
     """Name the brokers from which requests are withheld, or allow those requests again."""
-    from ktui.adapters.connections.blocking.guard import allow_retry, name_brokers, unanswered_brokers
+    from ktui.adapters.client.connections.blocking.guard import allow_retry, name_brokers, unanswered_brokers
 
     if retry:
         tell(f"  {'retry':<10} {allow_retry(cluster_id)}")
@@ -146,7 +148,7 @@ def _settings() -> str:
     """The configuration file without secrets; why it cannot be read, where that is so."""
     try:
         return redacted(read_text(config_path(), otherwise="latin-1"))
-    except BadSettings as error:
+    except ConfigError as error:
         return f"# {error}\n"
 
 
@@ -168,4 +170,4 @@ def _write(bundle: Path, printed: list[str]) -> None:
             if (path := _log_path()).exists():
                 archive.writestr("ktui.log", path.read_bytes()[-LOG_BYTES:])
     except OSError as error:
-        raise BadSettings(f"--bundle {bundle}: {error.strerror or error}") from None
+        raise ConfigError(f"--bundle {bundle}: {error.strerror or error}") from None

@@ -16,9 +16,9 @@ from typing import Final
 from ktui import __version__
 from ktui.adapters.acls.model import ResourceKind
 from ktui.adapters.authentication.certificate_times import Lifetime
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.advice import advice
 from ktui.adapters.live.checkup import Finding, OwnCertificate, Reached
 from ktui.tui.actions.permissions import ENOUGH_TO_SEE, SEEING
@@ -55,7 +55,7 @@ def installation_lines() -> Iterator[str]:
     yield f"  log        {_writable(default_log_path())}"
 
 
-def guard_lines(target: Target) -> Iterator[str]:
+def guard_lines(target: ConnectionConfig) -> Iterator[str]:
     """What guards the cluster of a profile, and which of its words guard less than they seem to."""
     if target.name is None:
         return

@@ -5,18 +5,18 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
 
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.cluster_id import verified_pool
+from ktui.adapters.client.requests.describe_cluster import describe_cluster
+from ktui.adapters.client.requests.internal_topics import uncreatable_message, uncreatable_topics
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, in_steps
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.topic_patterns import matches, matches_as_regex
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.target import Target
-from ktui.adapters.requests.cluster_id import verified_pool
-from ktui.adapters.requests.describe_cluster import describe_cluster
-from ktui.adapters.requests.internal_topics import uncreatable_message, uncreatable_topics
-from ktui.adapters.requests.metadata.decoder import MetadataDecoder, in_steps
-from ktui.adapters.requests.metadata.request import fetch_metadata
 from ktui.tui.cli.colour import takes_colour, toned
 from ktui.tui.cli.exits import Exit
 from ktui.tui.text.formats import counted
@@ -24,7 +24,7 @@ from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Tone
 
 
-async def check_topics(target: Target, tell: Callable[[str], None]) -> Exit:
+async def check_topics(target: ConnectionConfig, tell: Callable[[str], None]) -> Exit:
     """Print the results for a cluster that is reachable. Return UNHEALTHY if consumer groups cannot work."""
     pool = verified_pool(target)
     try:
@@ -49,7 +49,7 @@ async def check_topics(target: Target, tell: Callable[[str], None]) -> Exit:
     return Exit.UNHEALTHY if OFFSETS_TOPIC in reasons else Exit.DONE
 
 
-def pattern_lines(target: Target, topics: Sequence[str]) -> Iterator[str]:
+def pattern_lines(target: ConnectionConfig, topics: Sequence[str]) -> Iterator[str]:
     """Yield a line for each pattern with the number of visible topics that it matches."""
     masked = dict.fromkeys(rule.topic for rule in target.mask_rules)
     for label, patterns in (("protected", target.protected_topics), ("masked", masked)):

@@ -6,7 +6,7 @@ import asyncio
 
 import click
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.connect_option import connect_option, with_connect
 from ktui.tui.cli.exits import complain, run_command
 from ktui.tui.cli.options import connection_options, require_address
@@ -18,7 +18,7 @@ from ktui.tui.text.formats import counted
 @click.option("--json", "as_json", is_flag=True, help="One JSON object a line for every single change.")
 @connect_option
 @connection_options
-def events(target: Target, *, connect: str | None, as_json: bool) -> None:
+def events(target: ConnectionConfig, *, connect: str | None, as_json: bool) -> None:
     """The stream of changes, one a line, until interrupted.
 
     Without --json what has one cause is one line, told again when it grew or ended. With it every change is a line,
@@ -30,7 +30,7 @@ def events(target: Target, *, connect: str | None, as_json: bool) -> None:
     run_command(lambda: _events(target, as_json=as_json))
 
 
-async def _events(target: Target, *, as_json: bool) -> int:
+async def _events(target: ConnectionConfig, *, as_json: bool) -> int:
     from ktui.adapters.live.one_round import open_cluster
     from ktui.tui.cli.cluster.event_lines import FoldedLines, RawLines
 

@@ -23,8 +23,8 @@ from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.output import is_read
 
 if TYPE_CHECKING:
+    from ktui.adapters.client.connections.config import ConnectionConfig
     from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.adapters.connections.target import Target
     from ktui.tui.cli.cluster.status_connectors import Dated
 
 PROBLEMS_SHOWN: Final = 1_000
@@ -69,7 +69,7 @@ def _or_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
 @_or_all_profiles
 @connection_options
 def status(
-    target: Target,
+    target: ConnectionConfig,
     *,
     connect: str | None,
     as_json: bool,
@@ -108,7 +108,7 @@ def print_status(
 
 
 async def _status(
-    target: Target,
+    target: ConnectionConfig,
     *,
     as_json: bool,
     limit: int | None,

@@ -12,10 +12,10 @@ from typing import Any, Final, NoReturn
 
 import click
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.errors import AdapterError, BadSettings, NeedsLogin
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import AdapterError, ConfigError, NeedsLogin
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.one_round import OpenCluster, open_cluster
 from ktui.adapters.live.problems import ProblemWatch
@@ -119,7 +119,7 @@ def status_of_all(given: dict[str, Any]) -> NoReturn:
             if config.profiles
             else "it has no profile; ktui makes one"
         )
-        raise BadSettings(f"--all-profiles: {config.file}: {why}")
+        raise ConfigError(f"--all-profiles: {config.file}: {why}")
     run_command(partial(_status, clusters, given))
 
 
@@ -183,7 +183,7 @@ async def _look_on(asked: Asked, cluster: OpenCluster, groups_s: float | None, w
         await asyncio.sleep(watch_s)
 
 
-def _why(error: AdapterError, target: Target | None = None) -> str:
+def _why(error: AdapterError, target: ConnectionConfig | None = None) -> str:
     needs_person = target is not None and target.via is not None and target.via.needs_person
     return NEEDS_LOGIN if needs_person or isinstance(error, NeedsLogin) else with_advice(error)
 

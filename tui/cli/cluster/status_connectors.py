@@ -6,8 +6,8 @@ from collections.abc import Iterator
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.causes import cause_of
 from ktui.adapters.connectors.clusters import ask_all, workers_of
 from ktui.adapters.connectors.members import ConnectMembers
@@ -98,7 +98,7 @@ async def with_members(
     return replace(seen, connectors=await members.marked(connectors))
 
 
-async def look_at_connectors(target: Target) -> ConnectorsSeen:
+async def look_at_connectors(target: ConnectionConfig) -> ConnectorsSeen:
     try:
         told = await ask_all(workers_of(target))
         return ConnectorsSeen(told.connectors, told.reason)

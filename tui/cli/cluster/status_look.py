@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, NamedTuple
 from ktui.tui.cli.exits import Exit
 
 if TYPE_CHECKING:
+    from ktui.adapters.client.connections.config import ConnectionConfig
     from ktui.adapters.cluster.model import ClusterSnapshot
-    from ktui.adapters.connections.target import Target
     from ktui.adapters.groups.view import GroupsView
     from ktui.adapters.live.one_round import OpenCluster
     from ktui.adapters.live.problems import ProblemWatch
@@ -38,7 +38,7 @@ class Look(NamedTuple):
 
 
 async def look_at(
-    target: Target, cluster: OpenCluster, watch: ProblemWatch, dated: Dated, groups_s: float | None
+    target: ConnectionConfig, cluster: OpenCluster, watch: ProblemWatch, dated: Dated, groups_s: float | None
 ) -> Look:
     """`watch` and `dated` remember from one look to the next. Errors as for `OpenCluster.snapshot`."""
     from ktui.adapters.connectors.model import NOT_ASKED
@@ -54,7 +54,7 @@ async def look_at(
     return Look(snapshot, seen, groups, watch.look(snapshot, groups, connectors, now=time.time()))
 
 
-async def _connectors(target: Target) -> ConnectorsSeen:
+async def _connectors(target: ConnectionConfig) -> ConnectorsSeen:
     from ktui.tui.cli.cluster.status_connectors import look_at_connectors
 
     return await look_at_connectors(target)

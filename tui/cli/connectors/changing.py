@@ -9,9 +9,9 @@ from typing import Any
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operation import Operation
 from ktui.adapters.changes.operations.create_connector import CreateConnector
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Fault
-from ktui.adapters.common.errors import AdapterError, NothingToDo, Refused
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import AdapterError, NothingToDo, RequestError
 from ktui.adapters.connectors.clusters import worker_for_new, worker_with, workers_of
 from ktui.adapters.connectors.worker import NOT_FOUND, Worker
 from ktui.tui.cli.changes.change_command import CONFIRMED, values_given
@@ -23,7 +23,7 @@ from ktui.tui.cli.printing import print_json
 from ktui.tui.cli.topics.json import fault_documents
 
 
-def change_as_given(operation: Operation[Any], target: Target, given: dict[str, Any]) -> None:
+def change_as_given(operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
     """What was typed is read before any worker is asked whether it has the connector."""
     workers = workers_of(with_connect(target, given["connect"]))
     is_new = operation.change is CreateConnector
@@ -41,7 +41,13 @@ def change_as_given(operation: Operation[Any], target: Target, given: dict[str, 
 
 
 async def change_connector(
-    target: Target, worker: Worker, name: str, change: Change, *, confirmed: str | None, as_json: bool
+    target: ConnectionConfig,
+    worker: Worker,
+    name: str,
+    change: Change,
+    *,
+    confirmed: str | None,
+    as_json: bool,
 ) -> int:
     """The exit code is that of the change, whatever can be told afterwards."""
     if not as_json:
@@ -55,7 +61,7 @@ async def change_connector(
     try:
         found.append(summary(await worker.connector(name), {}))
     except AdapterError as error:
-        if not isinstance(error, Refused) or error.code != NOT_FOUND:
+        if not isinstance(error, RequestError) or error.code != NOT_FOUND:
             faults.append(Fault("connectors", worker.url, str(error), time.time()))
     print_json({"connectors": found, "faults": fault_documents(faults)})
     return code

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.connect_option import connect_option, with_connect
 from ktui.tui.cli.exits import run_command
@@ -25,7 +25,7 @@ def connector() -> None:
 @connect_option
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def list_connectors(target: Target, *, connect: str | None, as_json: bool) -> None:
+def list_connectors(target: ConnectionConfig, *, connect: str | None, as_json: bool) -> None:
     """All connectors, worst first. With brokers (-b, -p) the lag of sinks too."""
     from ktui.tui.cli.connectors.reading import list_connectors
 
@@ -38,7 +38,7 @@ def list_connectors(target: Target, *, connect: str | None, as_json: bool) -> No
 @connect_option
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def describe_connector(target: Target, name: str, *, connect: str | None, as_json: bool) -> None:
+def describe_connector(target: ConnectionConfig, name: str, *, connect: str | None, as_json: bool) -> None:
     """Why it failed, its tasks and configuration; secrets are ***."""
     from ktui.tui.cli.connectors.reading import describe_connector
 
@@ -52,7 +52,9 @@ def describe_connector(target: Target, name: str, *, connect: str | None, as_jso
 @connect_option
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def validate_connector(target: Target, name: str, file: str, *, connect: str | None, as_json: bool) -> None:
+def validate_connector(
+    target: ConnectionConfig, name: str, file: str, *, connect: str | None, as_json: bool
+) -> None:
     """Have the worker check the configuration in FILE; exits 1 when it is refused, and says what of it.
 
     FILE is JSON, as Kafka Connect takes it, or properties. Nothing is changed.
@@ -68,7 +70,7 @@ def validate_connector(target: Target, name: str, file: str, *, connect: str | N
 @connect_option
 @click.option("--json", "as_json", is_flag=True, help="One JSON document, which set-offsets takes.")
 @connection_options
-def connector_offsets(target: Target, name: str, *, connect: str | None, as_json: bool) -> None:
+def connector_offsets(target: ConnectionConfig, name: str, *, connect: str | None, as_json: bool) -> None:
     """How far a connector has come."""
     from ktui.tui.cli.connectors.configuring import show_offsets
 
@@ -79,7 +81,7 @@ def connector_offsets(target: Target, name: str, *, connect: str | None, as_json
 class _ConnectorChange(ChangeCommand):
     """The worker is asked, so the cluster need not be named."""
 
-    def run(self, operation: Operation[Any], target: Target, given: dict[str, Any]) -> None:
+    def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
         from ktui.tui.cli.connectors.changing import change_as_given
 
         change_as_given(operation, target, given)

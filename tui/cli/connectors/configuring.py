@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import RequestError
 from ktui.adapters.connectors.clusters import worker_for_new, worker_with, workers_of
 from ktui.adapters.connectors.config_file import read_config
 from ktui.adapters.connectors.configuration import Configuration, Values
@@ -15,7 +15,7 @@ from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.sanitise import safe
 
 
-async def validate(target: Target, name: str, file: str, *, as_json: bool) -> int:
+async def validate(target: ConnectionConfig, name: str, file: str, *, as_json: bool) -> int:
     values = read_config(file)
     worker = await worker_for_new(workers_of(target))
     known = await _known(worker, name, values)
@@ -34,13 +34,13 @@ async def _known(worker: Worker, name: str, values: Values) -> Configuration:
     """Of the connector with this name: in a file that was made from it *** is what it has."""
     try:
         return await worker.configuration(name)
-    except Refused as refused:
+    except RequestError as refused:
         if refused.code != NOT_FOUND:
             raise
         return await worker.declared(values)
 
 
-async def show_offsets(target: Target, name: str, *, as_json: bool) -> int:
+async def show_offsets(target: ConnectionConfig, name: str, *, as_json: bool) -> int:
     worker = await worker_with(workers_of(target), name, note)
     offsets = await worker.offsets(name)
     if as_json:

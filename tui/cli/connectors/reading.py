@@ -7,9 +7,9 @@ import time
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.causes import cause_of
 from ktui.adapters.connectors.clusters import ask_all, worker_with, workers_of
 from ktui.adapters.connectors.members import ConnectMembers
@@ -35,7 +35,7 @@ from ktui.widgets.text.cells import Line, plain
 Lags = Mapping[str, GroupDetail]
 
 
-async def list_connectors(target: Target, *, as_json: bool) -> int:
+async def list_connectors(target: ConnectionConfig, *, as_json: bool) -> int:
     """Print all connectors."""
     workers = workers_of(target)
     told = await ask_all(workers)
@@ -54,7 +54,7 @@ async def list_connectors(target: Target, *, as_json: bool) -> int:
     return Exit.NO_CONNECTION if told.silent else Exit.DONE
 
 
-async def describe_connector(target: Target, name: str, *, as_json: bool) -> int:
+async def describe_connector(target: ConnectionConfig, name: str, *, as_json: bool) -> int:
     """Print one."""
     worker = await worker_with(workers_of(target), name, note)
     lags, (found,) = await _with_cluster(target, [await worker.connector(name)])
@@ -70,7 +70,9 @@ async def describe_connector(target: Target, name: str, *, as_json: bool) -> int
     return Exit.DONE
 
 
-async def _with_cluster(target: Target, connectors: Sequence[Connector]) -> tuple[Lags, Sequence[Connector]]:
+async def _with_cluster(
+    target: ConnectionConfig, connectors: Sequence[Connector]
+) -> tuple[Lags, Sequence[Connector]]:
     """With the lag of sinks and the moments from which states hold, where the cluster was named too.
 
     What cannot be read is told and holds nothing up.

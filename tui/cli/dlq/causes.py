@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any, Final
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.dead_letters.causes import CauseCount, CauseCounter, Causes
 from ktui.adapters.live.one_round import open_cluster
 from ktui.tui.cli.cluster.status_json import iso
@@ -19,7 +19,7 @@ from ktui.tui.text.sanitise import safe
 _TITLES: Final = ("ID", "COUNT", "SENT BACK", "FROM", "FIRST", "LAST", "CAUSE")
 
 
-async def list_causes(target: Target, topic: str, *, as_json: bool) -> int:
+async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool) -> int:
     """Print them, the most frequent first."""
     async with open_cluster(target) as cluster:
         await cluster.snapshot()

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import click
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.options import connection_options, require_address
@@ -19,7 +19,7 @@ def dlq() -> None:
 @click.argument("topic")
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def causes(target: Target, topic: str, *, as_json: bool) -> None:
+def causes(target: ConnectionConfig, topic: str, *, as_json: bool) -> None:
     """The dead letters of a topic by cause, with count, first and last; exits 1 when not all could be read.
 
     It knows the headers of Kafka Connect, Spring, Quarkus, Kafka Streams, share groups, Karafka, Watermill and

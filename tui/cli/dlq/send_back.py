@@ -9,8 +9,8 @@ from typing import Any, Final
 from ktui.adapters.changes.dead_letters.choice import SendBack
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Outcome, Plan
 from ktui.adapters.changes.registry import BY_NAME
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NothingToDo
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.one_round import open_cluster
 from ktui.tui.cli.changes.change_command import values_given
 from ktui.tui.cli.changes.run_change import report_lost, show_plan, tell
@@ -20,7 +20,7 @@ from ktui.tui.cli.printing import print_json, tell_change
 _PROGRESS_S: Final = 5.0
 
 
-def send_back(target: Target, given: dict[str, Any]) -> None:
+def send_back(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Show the plan, or carry it out."""
     executes, as_json = given.pop("executes"), given.pop("as_json")
     operation = BY_NAME["send-back"]
@@ -29,7 +29,7 @@ def send_back(target: Target, given: dict[str, Any]) -> None:
     run_command(lambda: _send_back(target, change, executes=executes, as_json=as_json))
 
 
-async def _send_back(target: Target, change: SendBack, *, executes: bool, as_json: bool) -> int:
+async def _send_back(target: ConnectionConfig, change: SendBack, *, executes: bool, as_json: bool) -> int:
     async with open_cluster(target, for_change=True) as cluster:
         await cluster.snapshot()
         operator = cluster.operator

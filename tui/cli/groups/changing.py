@@ -14,7 +14,7 @@ from ktui.adapters.changes.groups.reset_change import ResetOffsets, ResetTarget,
 from ktui.adapters.changes.operator import Operator
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.registry import BY_NAME
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.one_round import open_cluster
 from ktui.tui.cli.changes.change_command import is_given, values_given
 from ktui.tui.cli.changes.run_change import carry_out, show_plan
@@ -23,7 +23,7 @@ from ktui.tui.cli.printing import print_lines, tell_change
 from ktui.tui.text.sanitise import safe
 
 
-def reset(target: Target, given: dict[str, Any]) -> None:
+def reset(target: ConnectionConfig, given: dict[str, Any]) -> None:
     """Show or set the offsets that the options name, or write those of now."""
     groups = tuple(dict.fromkeys(given.pop("groups")))
     exports, executes = given.pop("exports"), given.pop("executes")
@@ -39,7 +39,7 @@ def has_aim(given: Mapping[str, Any]) -> bool:
 
 
 def resets_of(groups: Sequence[str], **given: Any) -> list[ResetOffsets]:
-    """One for each group; a file is read once for all of them. UsageError, BadSettings."""
+    """One for each group; a file is read once for all of them. UsageError, ConfigError."""
     operation = BY_NAME["reset-offsets"]
     values = values_given(operation, {"group": groups[0], **given})
     changes: list[ResetOffsets] = [operation.asked({**values, "group": group}) for group in groups]
@@ -54,7 +54,7 @@ def resets_of(groups: Sequence[str], **given: Any) -> list[ResetOffsets]:
 
 
 async def reset_groups(
-    target: Target, changes: Sequence[ResetOffsets], *, exports: bool, executes: bool
+    target: ConnectionConfig, changes: Sequence[ResetOffsets], *, exports: bool, executes: bool
 ) -> int:
     """One after the other; none when one of them would be refused."""
     async with open_cluster(target, for_change=True) as cluster:
@@ -98,7 +98,7 @@ def _print_planned(plans: Sequence[Plan], *, with_notes: bool) -> None:
     print_lines(map(safe, offsets_text(found).split("\n")[:-1]))
 
 
-async def export_offsets(target: Target, groups: Sequence[str], topics: Sequence[str]) -> int:
+async def export_offsets(target: ConnectionConfig, groups: Sequence[str], topics: Sequence[str]) -> int:
     """Those that are committed now, also of groups with members."""
     only = [parse_only(text) for text in topics]
     named = {topic for topic, _ in only}

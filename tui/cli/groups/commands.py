@@ -6,7 +6,7 @@ from copy import copy
 
 import click
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.amounts import Seconds
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
@@ -22,7 +22,7 @@ def group() -> None:
 @click.option("--lag", "with_lag", is_flag=True, help="Members and lag too: asks for every group's offsets.")
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def list_groups(target: Target, *, with_lag: bool, as_json: bool) -> None:
+def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool) -> None:
     """All groups that this principal may Describe, with type, state and coordinator."""
     from ktui.tui.cli.groups.reading import list_groups
 
@@ -41,7 +41,9 @@ def list_groups(target: Target, *, with_lag: bool, as_json: bool) -> None:
 )
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def describe_groups(target: Target, groups: tuple[str, ...], *, over_s: float | None, as_json: bool) -> None:
+def describe_groups(
+    target: ConnectionConfig, groups: tuple[str, ...], *, over_s: float | None, as_json: bool
+) -> None:
     """Members with what is assigned to them; committed offset, end and lag of every partition."""
     from ktui.tui.cli.groups.reading import describe_groups
 
@@ -60,7 +62,7 @@ def describe_groups(target: Target, groups: tuple[str, ...], *, over_s: float | 
 )
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def why(target: Target, name: str, *, most_s: float | None, as_json: bool) -> None:
+def why(target: ConnectionConfig, name: str, *, most_s: float | None, as_json: bool) -> None:
     """Why a group is behind, since when, and what shows it."""
     from ktui.tui.cli.groups.why import why_group
 
@@ -79,7 +81,7 @@ def why(target: Target, name: str, *, most_s: float | None, as_json: bool) -> No
 )
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def history(target: Target, name: str, *, since: str, as_json: bool) -> None:
+def history(target: ConnectionConfig, name: str, *, since: str, as_json: bool) -> None:
     """Its lag, members and rebalances of the past, also when nobody was watching.
 
     They are read from the group's partition of __consumer_offsets, which needs Read on that topic.

@@ -10,7 +10,7 @@ from typing import Any, Final
 
 import click
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.groups.availability import Availability
 from ktui.adapters.groups.model import Member
 from ktui.adapters.groups.past.events import PastEvent, events_of, members_at
@@ -38,7 +38,7 @@ def moment_of(text: str) -> int:
         raise click.UsageError(str(error)) from None
 
 
-async def show_history(target: Target, group: str, since_ms: int, *, as_json: bool) -> int:
+async def show_history(target: ConnectionConfig, group: str, since_ms: int, *, as_json: bool) -> int:
     """Print it; refused when nothing of the past can be read."""
     async with open_cluster(target) as cluster:
         snapshot = with_topics(await cluster.snapshot())

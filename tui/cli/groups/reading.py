@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Fault
-from ktui.adapters.common.errors import NoAnswer
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.availability import FAULT, Availability
 from ktui.adapters.groups.one_look import GroupReader, offline_group
 from ktui.adapters.groups.past.habits import HabitReader
@@ -20,7 +20,7 @@ from ktui.tui.text.internal_topics import why_no_groups
 from ktui.tui.text.sanitise import safe
 
 
-async def list_groups(target: Target, *, with_lag: bool, as_json: bool) -> int:
+async def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool) -> int:
     """Print all groups."""
     async with open_cluster(target) as cluster:
         snapshot = await cluster.snapshot()
@@ -44,7 +44,7 @@ async def list_groups(target: Target, *, with_lag: bool, as_json: bool) -> int:
 
 
 async def describe_groups(
-    target: Target, names: Sequence[str], *, over_s: float | None, as_json: bool
+    target: ConnectionConfig, names: Sequence[str], *, over_s: float | None, as_json: bool
 ) -> int:
     """Print the groups that there are, complain of those that there are not, or whose lag may not be told."""
     asked = list(dict.fromkeys(names))
@@ -56,7 +56,7 @@ async def describe_groups(
         groups = [known[name] for name in asked if name in known]
         offline = [name for name in asked if name not in known and Availability(snapshot).is_offline(name)]
         if offline and not groups:
-            raise NoAnswer("; ".join(map(offline_group, offline)))
+            raise NoResponseError("; ".join(map(offline_group, offline)))
         _check([fault for fault in reader.faults if (fault.what, fault.where) != FAULT], groups)
         details = await reader.details(groups, over_s=over_s)
         settings = {} if as_json else await reader.settings_of(details.values())
@@ -83,4 +83,4 @@ async def describe_groups(
 def _check(faults: Sequence[Fault], groups: Sequence[object]) -> None:
     """Nothing at all was heard: that is not an empty list."""
     if not groups and faults:
-        raise NoAnswer("; ".join(f"{fault.where}: {fault.reason}" for fault in faults))
+        raise NoResponseError("; ".join(f"{fault.where}: {fault.reason}" for fault in faults))

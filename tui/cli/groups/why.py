@@ -7,8 +7,8 @@ import sys
 from collections.abc import Iterator, Sequence
 from typing import Any, Final
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.masking import Masks
-from ktui.adapters.connections.target import Target
 from ktui.adapters.groups.causes.facts import GroupFacts
 from ktui.adapters.groups.causes.finding import Finding, HeldUp
 from ktui.adapters.groups.causes.inspection import Inspection
@@ -38,7 +38,7 @@ Json = dict[str, Any]
 _LEAST_WIDTH: Final = 40
 
 
-async def why_group(target: Target, name: str, *, most_s: float | None, as_json: bool) -> int:
+async def why_group(target: ConnectionConfig, name: str, *, most_s: float | None, as_json: bool) -> int:
     """Print the causes, or that there is none; refused where a missing right keeps that from being told."""
     longest_s = LONGEST_S if most_s is None else most_s
     async with open_cluster(target) as cluster:

@@ -17,20 +17,20 @@ from ktui.adapters.changes.reassignments.planner import PartitionKey
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.wanted import ChosenPartitions, WantedMoves, parse_partitions
 from ktui.adapters.changes.topic_checks import topic_there
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import NothingToDo
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.one_round import open_cluster, with_topics
 from ktui.tui.cli.changes.change_command import values_given
 from ktui.tui.cli.changes.run_change import carry_out, say, show_plan
 from ktui.tui.cli.exits import Exit, complain, note, run_command
 
 
-def elect_as_given(target: Target, given: dict[str, Any]) -> None:
+def elect_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
     named = _named(given, "--all-topic-partitions")
     run_command(lambda: elect(target, named))
 
 
-def cancel_as_given(target: Target, given: dict[str, Any]) -> None:
+def cancel_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
     named = _named(given, "--all")
     run_command(lambda: cancel(target, named))
 
@@ -41,7 +41,7 @@ def _named(given: dict[str, Any], for_all: str) -> tuple[str, ...]:
     return tuple(given["partitions"])
 
 
-async def elect(target: Target, named: Sequence[str]) -> int:
+async def elect(target: ConnectionConfig, named: Sequence[str]) -> int:
     """Those named, or all that are off when none is."""
     asked = parse_partitions(named)
     async with open_cluster(target, for_change=True) as cluster:
@@ -56,7 +56,7 @@ async def elect(target: Target, named: Sequence[str]) -> int:
         return await carry_out(cluster.operator, ElectLeaders(chosen))
 
 
-def reassign_as_given(target: Target, given: dict[str, Any]) -> None:
+def reassign_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
     operation = ReassignOperation()
     change = operation.asked(values_given(operation, given))
     is_real, waits = given["is_real"], not given["no_wait"]
@@ -66,7 +66,7 @@ def reassign_as_given(target: Target, given: dict[str, Any]) -> None:
 
 
 async def reassign(
-    target: Target, wanted: WantedMoves, *, throttle: int | None, is_real: bool, waits: bool
+    target: ConnectionConfig, wanted: WantedMoves, *, throttle: int | None, is_real: bool, waits: bool
 ) -> int:
     """Shown, or done and waited for."""
     moves = wanted.told(note)
@@ -87,7 +87,7 @@ async def reassign(
             return Exit.DONE
 
 
-async def cancel(target: Target, named: Sequence[str]) -> int:
+async def cancel(target: ConnectionConfig, named: Sequence[str]) -> int:
     """Those named, or all that are running when none is."""
     asked = parse_partitions(named)
     async with open_cluster(target, for_change=True) as cluster:
@@ -102,7 +102,7 @@ async def cancel(target: Target, named: Sequence[str]) -> int:
         return await carry_out(cluster.operator, CancelReassignment(chosen))
 
 
-async def clear_throttle(target: Target) -> int:
+async def clear_throttle(target: ConnectionConfig) -> int:
     """Of all brokers and topics."""
     async with open_cluster(target, for_change=True) as cluster:
         with_topics(await cluster.snapshot())

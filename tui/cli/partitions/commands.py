@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import click
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.options import connection_options, require_address
@@ -45,7 +45,7 @@ class _Reassignments(StrictCommand):
 @click.option("--clear-throttle", is_flag=True, help="Take off a throttle that a move has left behind.")
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def reassignments(target: Target, *, clear_throttle: bool, as_json: bool) -> None:
+def reassignments(target: ConnectionConfig, *, clear_throttle: bool, as_json: bool) -> None:
     """The moves that are running, and how far they are."""
     from ktui.tui.cli.partitions.changing import clear_throttle as clear
     from ktui.tui.cli.partitions.reading import reassignments

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from ktui.adapters.changes.reassignments.progress import Moving, look_at_moves
 from ktui.adapters.changes.reassignments.throttle import CLEAR, Throttled, look_at
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.one_round import open_cluster
 from ktui.tui.cli.changes.run_change import say
 from ktui.tui.cli.exits import Exit, complain
@@ -16,7 +16,7 @@ from ktui.tui.text.formats import UNKNOWN, ids, percent, size_in_words
 from ktui.tui.text.sanitise import safe
 
 
-async def reassignments(target: Target, *, as_json: bool) -> int:
+async def reassignments(target: ConnectionConfig, *, as_json: bool) -> int:
     async with open_cluster(target) as cluster:
         snapshot = await cluster.snapshot()
         admin = cluster.operator.admin

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import click
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.options import connection_options, require_address
@@ -18,7 +18,7 @@ def quota() -> None:
 @quota.command("list")
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def list_quotas(target: Target, *, as_json: bool) -> None:
+def list_quotas(target: ConnectionConfig, *, as_json: bool) -> None:
     """All limits, with whom they are for."""
     from ktui.tui.cli.quotas.reading import list_quotas
 

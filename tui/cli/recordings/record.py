@@ -10,8 +10,8 @@ from typing import TYPE_CHECKING, Final
 
 import click
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.connections.target import Target
 from ktui.adapters.typed.duration_text import duration_text
 from ktui.adapters.typed.sizes import size_bytes
 from ktui.tui.cli.amounts import Seconds
@@ -69,7 +69,7 @@ def _size(_: click.Context, __: click.Parameter, text: str | None) -> int | None
 @connect_option
 @connection_options
 def record(
-    target: Target,
+    target: ConnectionConfig,
     *,
     typed: str,
     limit_bytes: int | None,
@@ -111,7 +111,7 @@ def _store(typed: str, name: str, limit_bytes: int | None, keep_s: float | None)
     return RecordingFile(Path(typed), limit_bytes=limit_bytes or size_bytes(FILE_BYTES))
 
 
-async def _record(target: Target, file: Store, name: str, for_s: float | None) -> int:
+async def _record(target: ConnectionConfig, file: Store, name: str, for_s: float | None) -> int:
     from ktui.adapters.recordings.session import recording_session
 
     started = time.monotonic()

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 import click
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.amounts import Speed
 from ktui.tui.cli.exits import Exit, complain
 from ktui.tui.cli.log import start_log
@@ -184,7 +184,7 @@ def _go_to(player: Player, given: dict[str, Any], times: Times, *, otherwise: fl
     try:
         at = moment_of(text, playing, times)
     except ValueError as error:
-        raise BadSettings(f"--from: {error}") from None
+        raise ConfigError(f"--from: {error}") from None
     player.seek(at, with_past=with_past)
     return beyond(at, playing, times)
 

@@ -11,7 +11,7 @@ from typing import Final
 
 from ktui.adapters.changes.operations.produce import Tally
 from ktui.adapters.common import daemon_thread
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.writing.lines import LONGEST_LINE, InputLines
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.frozen import frozen
@@ -41,7 +41,7 @@ class InputRecords:
                 yield None
             chunk = await reading
             if isinstance(chunk, Exception):
-                raise BadSettings(f"standard input cannot be read: {chunk}") from chunk
+                raise ConfigError(f"standard input cannot be read: {chunk}") from chunk
             if not chunk:
                 break
             reading = self._next_chunk()
@@ -66,7 +66,7 @@ class InputRecords:
         if len(kept) <= longest:
             return
         if limit is None or longest == LONGEST_LINE:
-            raise BadSettings(f"line {number} is longer than {longest:,} bytes")
+            raise ConfigError(f"line {number} is longer than {longest:,} bytes")
         raise limit.refusal(number, f"a line of more than {longest:,} bytes")
 
     def _next_chunk(self) -> asyncio.Future[bytes | Exception]:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from ktui.adapters.common.errors import BadSettings
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.writing.lines import InputLines, JsonLines, TextLines, parse_header
 from ktui.tui.cli.changes.change_command import ChangeCommand, values_given
 from ktui.tui.cli.exits import run_command
@@ -25,7 +25,7 @@ produce = ChangeCommand(
 )
 
 
-def produce_as_given(target: Target, given: dict[str, Any]) -> None:
+def produce_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
     from ktui.adapters.changes.operations.produce import ProduceOperation
     from ktui.tui.cli.records.producing import produce_lines
 
@@ -36,9 +36,9 @@ def produce_as_given(target: Target, given: dict[str, Any]) -> None:
     subjects = values.pop("key_subject"), values.pop("value_subject")
     lines = lines_of(**values)
     if url is None and (message is not None or in_headers):
-        raise BadSettings("--message and --schema-in-headers go with --schema-registry")
+        raise ConfigError("--message and --schema-in-headers go with --schema-registry")
     if url is None and any(subjects):
-        raise BadSettings("--key-subject and --value-subject go with --schema-registry")
+        raise ConfigError("--key-subject and --value-subject go with --schema-registry")
     by = None if url is None else Registry(url, message, in_headers, *subjects)
     run_command(
         lambda: produce_lines(target, topic, lines, largest_record=largest, as_json=values["as_json"], by=by)
@@ -57,28 +57,28 @@ def lines_of(
     keep_bytes: bool = False,
     null_marker: str | None = None,
 ) -> InputLines:
-    """How lines are read; BadSettings for options that exclude each other."""
+    """How lines are read; ConfigError for options that exclude each other."""
     key_bytes = None if key is None else _bytes(key)
     given = tuple(map(parse_header, headers))
     if as_json:
         if key_separator is not None:
-            raise BadSettings("--key-separator is for lines of text; with --json the key is in the line")
+            raise ConfigError("--key-separator is for lines of text; with --json the key is in the line")
         if keep_bytes or null_marker is not None:
-            raise BadSettings(
+            raise ConfigError(
                 f"{'--keep-bytes' if keep_bytes else '--null-marker'} is for lines of text, not for --json"
             )
         if keep_partition and partition is not None:
-            raise BadSettings("--partition and --keep-partition exclude each other")
+            raise ConfigError("--partition and --keep-partition exclude each other")
         return JsonLines(
             key_bytes, given, partition, keeps_partition=keep_partition, keeps_timestamp=keep_timestamp
         )
     if keep_partition or keep_timestamp:
-        raise BadSettings("--keep-partition and --keep-timestamp go with --json")
+        raise ConfigError("--keep-partition and --keep-timestamp go with --json")
     if key_separator is not None:
         if key is not None:
-            raise BadSettings("--key and --key-separator exclude each other")
+            raise ConfigError("--key and --key-separator exclude each other")
         if not key_separator:
-            raise BadSettings("--key-separator must not be empty")
+            raise ConfigError("--key-separator must not be empty")
     separator = None if key_separator is None else _bytes(key_separator.replace(r"\t", "\t"))
     null = None if null_marker is None else _bytes(null_marker)
     return TextLines(key_bytes, separator, given, partition, keep_bytes, null=null)

@@ -9,8 +9,8 @@ from functools import partial
 
 from ktui.adapters.changes.operations.produce import Produce, Tally
 from ktui.adapters.changes.plan import Outcome
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.one_round import open_cluster
 from ktui.adapters.records.decoding.registry_client import RegistryClient
 from ktui.adapters.records.encoding.topic_encoders import TopicEncoders, file_encoders, newest_encoders
@@ -25,7 +25,7 @@ from ktui.tui.text.sanitise import safe
 
 
 async def produce_lines(
-    target: Target,
+    target: ConnectionConfig,
     topic: str,
     lines: InputLines,
     *,
@@ -53,7 +53,7 @@ async def produce_lines(
     return _tell(topic, outcome, tally, as_json=as_json)
 
 
-def _encoders(target: Target, topic: str, by: Registry | None) -> TopicEncoders | None:
+def _encoders(target: ConnectionConfig, topic: str, by: Registry | None) -> TopicEncoders | None:
     """Of the registry that was typed, else of the profile's files."""
     if by is None:
         return file_encoders(target.schema_files, topic)

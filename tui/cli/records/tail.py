@@ -9,7 +9,7 @@ from typing import Any, TypeVar
 
 import click
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.records.filters import conditions
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.filter_terms import of_trace
@@ -89,7 +89,12 @@ T = TypeVar("T")
 )
 @connection_options
 def tail(
-    target: Target, *, topics: tuple[str, ...], schema_registry: str | None, as_json: bool, **given: Any
+    target: ConnectionConfig,
+    *,
+    topics: tuple[str, ...],
+    schema_registry: str | None,
+    as_json: bool,
+    **given: Any,
 ) -> None:
     """The records of a topic. It ends at the offsets that it found when it started, unless -f is given.
 

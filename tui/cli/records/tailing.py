@@ -12,9 +12,9 @@ from datetime import UTC
 from functools import partial
 from typing import TYPE_CHECKING, Final
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.decoded_text import TextForm
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.broker_lookup import reach
 from ktui.adapters.records.filters.doubts import doubt_of
 from ktui.adapters.records.reading.record_buffer import Handover
@@ -40,7 +40,7 @@ _STRETCH: Final = 500
 _REST_S: Final = 1.0
 
 
-async def tail_topic(target: Target, spec: TailSpec, *, as_json: bool, key_form: TextForm) -> int:
+async def tail_topic(target: ConnectionConfig, spec: TailSpec, *, as_json: bool, key_form: TextForm) -> int:
     """Until its end, an interrupt, or the end of who reads it. The exit code."""
     if not as_json:
         for note in moments_understood(spec):
@@ -121,7 +121,7 @@ def _line_of(
     return partial(tail_text.record_line, width=width, decoder=decoder, key_form=key_form, between=between)
 
 
-def _decoder_of(target: Target, topic: str) -> Decoder | None:
+def _decoder_of(target: ConnectionConfig, topic: str) -> Decoder | None:
     """None where records leave as they are: no schemas are known, nothing must not be seen, and Kafka wrote none."""
     has_schemas = bool(target.schema_registry or target.schema_files)
     if not (target.mask_rules or has_schemas or _may_be_internal(topic)):

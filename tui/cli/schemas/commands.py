@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Any, Final, TypeVar
 
 import click
 
-from ktui.adapters.common.errors import BadSettings
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand, values_given
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.options import connection_options
@@ -37,18 +37,18 @@ def _registry_options(command: Callable[..., R]) -> Callable[..., R]:
     """Hands the registry to the command as `registry`."""
 
     @wraps(command)
-    def with_registry(target: Target, schema_registry: str | None, **given: Any) -> R:
+    def with_registry(target: ConnectionConfig, schema_registry: str | None, **given: Any) -> R:
         return command(registry=_registry(schema_registry, target), **given)
 
     return _registry_option(connection_options(with_registry))
 
 
-def _registry(typed: str | None, target: Target) -> SubjectRegistry:
+def _registry(typed: str | None, target: ConnectionConfig) -> SubjectRegistry:
     from ktui.adapters.schemas.subjects import SubjectRegistry
 
     url = typed or target.schema_registry
     if not url:
-        raise BadSettings(
+        raise ConfigError(
             "no schema registry given: name it with --schema-registry URL (or set KTUI_SCHEMA_REGISTRY), "
             "or name a profile that has one with -p NAME"
         )
@@ -99,11 +99,13 @@ def diff(registry: SubjectRegistry, subject: str, old: int | None, new: int | No
 class _SchemaChange(ChangeCommand):
     """The registry is asked, so the cluster need not be named."""
 
-    def run(self, operation: Operation[Any], target: Target, given: dict[str, Any]) -> None:
+    def run(self, operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:
         values = {**values_given(operation, given), "registry": _registry(given["schema_registry"], target)}
         run_command(lambda: self.make(operation, target, values, given))
 
-    async def make(self, operation: Operation[Any], target: Target, values: Values, given: Values) -> int:
+    async def make(
+        self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
+    ) -> int:
         from ktui.adapters.schemas.subjects import in_thread
         from ktui.tui.cli.changes.change_service import change_service
 
@@ -120,7 +122,9 @@ class _Check(_SchemaChange):
         del ctx
         return False
 
-    async def make(self, operation: Operation[Any], target: Target, values: Values, given: Values) -> int:
+    async def make(
+        self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
+    ) -> int:
         from ktui.adapters.changes.operations.register_schema import kind_of
         from ktui.tui.cli.schemas.checking import check
 
@@ -136,7 +140,9 @@ class _Compatibility(_SchemaChange):
     def is_strict(self, ctx: click.Context) -> bool:
         return ctx.params["rule"] is not None
 
-    async def make(self, operation: Operation[Any], target: Target, values: Values, given: Values) -> int:
+    async def make(
+        self, operation: Operation[Any], target: ConnectionConfig, values: Values, given: Values
+    ) -> int:
         from ktui.tui.cli.schemas.reading import show_rule
 
         if values["rule"] is None:

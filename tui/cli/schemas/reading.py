@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Iterator, Sequence
 from functools import partial
 from typing import Any, Final
 
-from ktui.adapters.common.errors import AdapterError, BadSettings
+from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.records.decoding.registry_client import PROTOBUF
 from ktui.adapters.schemas.difference import FieldChange, differences, version_fields
 from ktui.adapters.schemas.field import Field
@@ -147,7 +147,7 @@ async def diff(
     if old is None:
         numbers = await in_thread(partial(registry.numbers, subject))
         if len(numbers) < 2:
-            raise BadSettings(f"{subject} has one version only: there is nothing to compare it with")
+            raise ConfigError(f"{subject} has one version only: there is nothing to compare it with")
         old, new = numbers[-2:]
     then, now = [await in_thread(partial(registry.version, subject, number)) for number in (old, new)]
     changes = await in_thread(lambda: differences(version_fields(then), version_fields(now)))

@@ -7,7 +7,7 @@ from typing import Any
 import click
 
 from ktui.adapters.changes.topics.configs import owners_of
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand, is_given
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.options import connection_options, require_address
@@ -28,7 +28,13 @@ def config() -> None:
 @click.option("--broker-defaults", is_flag=True, help="The defaults for all brokers.")
 @connection_options
 def get(
-    target: Target, keys: tuple[str, ...], *, is_all: bool, is_documented: bool, as_json: bool, **whose: Any
+    target: ConnectionConfig,
+    keys: tuple[str, ...],
+    *,
+    is_all: bool,
+    is_documented: bool,
+    as_json: bool,
+    **whose: Any,
 ) -> None:
     """What is set, and where each value comes from; secret values are never shown."""
     from ktui.tui.cli.settings.reading import get

@@ -10,8 +10,8 @@ from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.changes.topics.definition import topic_id_text
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import GuardRefused
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.one_round import open_cluster
 from ktui.tui.cli.changes.change_command import CONFIRMED
 from ktui.tui.cli.changes.run_change import is_interactive, report_lost, tell, typed_line
@@ -20,11 +20,11 @@ from ktui.tui.text.formats import counted, number, size_in_words
 from ktui.tui.text.sanitise import safe
 
 
-def delete_as_given(target: Target, given: dict[str, Any]) -> None:
+def delete_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
     run_command(lambda: delete_topics(target, given["topics"], given[CONFIRMED]))
 
 
-async def delete_topics(target: Target, names: Sequence[str], confirmed: Sequence[str]) -> int:
+async def delete_topics(target: ConnectionConfig, names: Sequence[str], confirmed: Sequence[str]) -> int:
     """Plan all, have all names confirmed, then delete one after the other; stops at the first that is refused."""
     asked = list(dict.fromkeys(names))
     _check_confirmed(asked, confirmed)

@@ -6,7 +6,7 @@ from typing import Any
 
 import click
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.amounts import Seconds
 from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
 from ktui.tui.cli.exits import run_command
@@ -39,7 +39,7 @@ def topic() -> None:
 )
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def list_topics(target: Target, **given: Any) -> None:
+def list_topics(target: ConnectionConfig, **given: Any) -> None:
     """All topics, or the partitions that one of the flags asks for."""
     from ktui.tui.cli.topics.reading import ListQuestion, list_topics
 
@@ -54,7 +54,7 @@ def list_topics(target: Target, **given: Any) -> None:
 @click.argument("topics", metavar="T...", nargs=-1, required=True)
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def describe_topics(target: Target, topics: tuple[str, ...], *, as_json: bool) -> None:
+def describe_topics(target: ConnectionConfig, topics: tuple[str, ...], *, as_json: bool) -> None:
     """Partitions with leader, replicas, ISR and offsets, and the configuration."""
     from ktui.tui.cli.topics.reading import describe_topics
 
@@ -66,7 +66,7 @@ def describe_topics(target: Target, topics: tuple[str, ...], *, as_json: bool) -
 @click.argument("name", metavar="T")
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def list_producers(target: Target, name: str, *, as_json: bool) -> None:
+def list_producers(target: ConnectionConfig, name: str, *, as_json: bool) -> None:
     """Who writes to a topic: producers with their open transactions. Those without idempotence are not seen."""
     from ktui.tui.cli.topics.producers import list_producers
 

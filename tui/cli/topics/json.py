@@ -6,13 +6,13 @@ from collections.abc import Iterable, Mapping
 from typing import Any
 
 from ktui.adapters.changes.topics.definition import topic_id_text
+from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.cluster.model import ClusterSnapshot, Fault
 from ktui.adapters.cluster.partitions import Partition, partitions
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.rates.keys import Method
 from ktui.adapters.rates.sampling.measure import MeasuredRate
-from ktui.adapters.requests.config_values import ConfigValue
 from ktui.tui.cli.cluster.status_json import iso
 
 Json = dict[str, Any]

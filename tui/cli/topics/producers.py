@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.one_round import open_cluster, with_topics
 from ktui.adapters.polling.topic_producers import TopicProducer, TopicProducers, fetch_topic_producers
 from ktui.tui.cli.cluster.status_json import iso
@@ -20,7 +20,7 @@ from ktui.tui.text.sanitise import safe
 _TITLES = ("PRODUCER", "EPOCH", "TRANSACTIONAL ID", "PARTITIONS", "LAST WRITE", "OPEN TRANSACTION")
 
 
-async def list_producers(target: Target, name: str, *, as_json: bool) -> int:
+async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool) -> int:
     """Print them; those without an id are not known to anybody."""
     async with open_cluster(target) as cluster:
         snapshot = with_topics(await cluster.snapshot())

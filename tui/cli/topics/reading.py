@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot, Fault
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.connections.target import Target
 from ktui.adapters.dead_letters.names import is_worth_a_look
 from ktui.adapters.live.one_round import OpenCluster, open_cluster, with_topics
 from ktui.adapters.polling.topic_details import TopicDetails, fetch_topic_details
@@ -53,7 +53,7 @@ class ListQuestion:
         )
 
 
-async def list_topics(target: Target, question: ListQuestion) -> int:
+async def list_topics(target: ConnectionConfig, question: ListQuestion) -> int:
     """Print all topics, or the partitions that were asked for."""
     is_whole = not question.is_about_partitions
     async with open_cluster(
@@ -97,7 +97,7 @@ def _print_partitions(snapshot: ClusterSnapshot, question: ListQuestion) -> None
     print_json(document)
 
 
-async def describe_topics(target: Target, names: Sequence[str], *, as_json: bool) -> int:
+async def describe_topics(target: ConnectionConfig, names: Sequence[str], *, as_json: bool) -> int:
     """Print the topics that there are, complain of those that there are not."""
     async with open_cluster(target, with_log_dirs=True, with_settings=True) as cluster:
         snapshot = with_topics(await cluster.snapshot())

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import click
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
 from ktui.tui.cli.options import connection_options, require_address
@@ -18,7 +18,7 @@ def user() -> None:
 @user.command("list")
 @click.option("--json", "as_json", is_flag=True, help="One JSON document.")
 @connection_options
-def list_users(target: Target, *, as_json: bool) -> None:
+def list_users(target: ConnectionConfig, *, as_json: bool) -> None:
     """Names, mechanisms and iterations; the cluster never tells secrets."""
     from ktui.tui.cli.users.reading import list_users
 

@@ -6,7 +6,7 @@ from typing import Any
 
 from ktui.adapters.acls.model import ScramUser
 from ktui.adapters.acls.questions import fetch_users
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.one_round import open_cluster
 from ktui.tui.cli.exits import Exit
 from ktui.tui.cli.printing import print_json, print_lines
@@ -14,7 +14,7 @@ from ktui.tui.cli.text_table import screen_lines
 from ktui.tui.views.users.rows import USER_COLUMNS, user_rows
 
 
-async def list_users(target: Target, *, as_json: bool) -> int:
+async def list_users(target: ConnectionConfig, *, as_json: bool) -> int:
     """Print names and mechanisms."""
     async with open_cluster(target) as cluster:
         await cluster.snapshot()

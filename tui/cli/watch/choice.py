@@ -10,8 +10,8 @@ from functools import partial
 from typing import Any, Final
 
 from ktui.adapters.alerts.receivers import Receiver, WebReceiver
-from ktui.adapters.common.errors import BadSettings
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
 from ktui.frozen import frozen
 from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.console import address_of
@@ -31,11 +31,11 @@ _OF_ONE_CLUSTER: Final = (
 @frozen
 class Chosen:
     name: str
-    open_target: Callable[[], Target]
+    open_target: Callable[[], ConnectionConfig]
     profile: Profile | None = None
 
     def receivers(self) -> list[Receiver]:
-        """Those of its profile. BadSettings."""
+        """Those of its profile. ConfigError."""
         return [load() for load in self.receiver_loaders().values()]
 
     def receiver_loaders(self) -> dict[str, Callable[[], Receiver]]:
@@ -51,7 +51,7 @@ def _receiver(table: Table, setting: str) -> Receiver:
 
 
 def choose(names: Sequence[str], given: dict[str, Any], connect: str | None) -> list[Chosen]:
-    """`names`: after -p. `given`: the other options of connections. BadSettings."""
+    """`names`: after -p. `given`: the other options of connections. ConfigError."""
     names = list(dict.fromkeys(names))
     if not names and (given["profile"] or any(given[name] for name in ADDRESSES)):
         return [_as_typed(given, connect)]
@@ -61,7 +61,7 @@ def choose(names: Sequence[str], given: dict[str, Any], connect: str | None) -> 
     if typed and len(names) == 1:
         return [_as_typed({**given, "profile": names[0]}, connect)]
     if typed:
-        raise BadSettings(
+        raise ConfigError(
             f"{typed[0]} is for one cluster: name that with -p or -b, or write it into its profile"
         )
     config = read_config()
@@ -69,13 +69,13 @@ def choose(names: Sequence[str], given: dict[str, Any], connect: str | None) -> 
         profile for profile in config.profiles.values() if profile.is_in_all_clusters
     ]
     if not profiles:
-        raise BadSettings(
+        raise ConfigError(
             f"no cluster to watch: name brokers with -b HOST:PORT, or add a profile to {config.file}"
         )
     return [Chosen(one.name, partial(_anew, one, given["timeout_s"]), one) for one in profiles]
 
 
-def _anew(profile: Profile, timeout_s: float) -> Target:
+def _anew(profile: Profile, timeout_s: float) -> ConnectionConfig:
     """As the file has it by now."""
     now = profile if profile.reread is None else profile.reread()
     return replace(unattended_target(now), timeout_s=timeout_s)

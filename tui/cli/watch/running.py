@@ -15,7 +15,7 @@ from ktui.adapters.alerts.model import TEST, Alert
 from ktui.adapters.alerts.receivers import AlertRefused, CommandReceiver, NotDelivered, Receiver, WebReceiver
 from ktui.adapters.common import daemon_thread
 from ktui.adapters.common.addresses import Address, parse_addresses
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.metrics.server import PATH, MetricsServer
 from ktui.adapters.problems.model import Severity
@@ -46,23 +46,23 @@ class Plan:
 
 
 def listening_at(text: str) -> Address:
-    """Parse --listen. `:9308` has an empty host, which means every address. Raises BadSettings."""
+    """Parse --listen. `:9308` has an empty host, which means every address. Raises ConfigError."""
     text = text.strip()
     is_port_only = text.rfind(":") == 0
     first, *more = parse_addresses(f"0.0.0.0{text}" if is_port_only else text, "--listen")
     if more:
-        raise BadSettings("--listen: give one address")
+        raise ConfigError("--listen: give one address")
     return Address("", first.port) if is_port_only else first
 
 
 def receivers_of(urls: Sequence[str], commands: Sequence[str]) -> list[Receiver]:
-    """BadSettings."""
+    """ConfigError."""
     web = [WebReceiver(Secret(url), "--alert or KTUI_ALERT") for url in urls]
     return [*web, *(CommandReceiver(command, "--alert-command") for command in commands)]
 
 
 async def watch(chosen: Sequence[Chosen], plan: Plan) -> None:
-    """Until it is cancelled. BadSettings where the settings of no cluster can be used."""
+    """Until it is cancelled. ConfigError where the settings of no cluster can be used."""
     watchers = [Watcher(_orders(one, plan)) for one in chosen]
     sys.setswitchinterval(SWITCH_S)
     server = MetricsServer(plan.address, {one.orders.name: one.page for one in watchers})
@@ -123,7 +123,7 @@ async def send_test_alerts(chosen: Sequence[Chosen], common: Sequence[Receiver],
         for receiver in (*common, *one.receivers()):
             found.setdefault(receiver.id, (receiver, one.name))
     if not found:
-        raise BadSettings("--test-alert: there is nobody to tell; give --alert URL or --alert-command CMD")
+        raise ConfigError("--test-alert: there is nobody to tell; give --alert URL or --alert-command CMD")
     errors = await asyncio.gather(*(_send_test(*pair) for pair in found.values()))
     told = [(*pair, error) for pair, error in zip(found.values(), errors, strict=True)]
     if as_json:

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.changes.operations.produce import HEADERS, Tally
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.writing.lines import parse_header
 from ktui.adapters.records.writing.new_records import Header, NewRecord
 
@@ -21,7 +21,7 @@ Values = Mapping[str, str]
 
 
 def record_of(values: Values, encoders: TopicEncoders | None = None) -> NewRecord:
-    """BadSettings or ValueError for what `check` finds fault with, and for what does not fit a schema."""
+    """ConfigError or ValueError for what `check` finds fault with, and for what does not fit a schema."""
     partition = values["partition"].strip()
     key = values["key"].encode("utf-8", "surrogateescape") or None
     value = None if values["kind"] == TOMBSTONE else values["value"].encode("utf-8", "surrogateescape")
@@ -37,7 +37,7 @@ def check(values: Values, partitions: int | None) -> dict[str, str]:
     errors: dict[str, str] = {}
     try:
         list(_headers(values["headers"]))
-    except BadSettings as error:
+    except ConfigError as error:
         errors["headers"] = str(error)
     partition = values["partition"].strip()
     if partition.isdecimal() and partitions is not None and int(partition) >= partitions:

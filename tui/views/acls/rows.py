@@ -17,7 +17,7 @@ from ktui.adapters.acls.model import (
     ResourceKind,
     exact,
 )
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone, line

@@ -5,8 +5,8 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Final
 
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.cluster.model import ClusterSnapshot, DirectoryUse
-from ktui.adapters.requests.config_values import ConfigSource, ConfigValue
 from ktui.tui.text.formats import UNKNOWN, percent, size_in_words
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.setting_rows import SOURCE_WORDS, value_cell

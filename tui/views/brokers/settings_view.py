@@ -8,8 +8,8 @@ from typing import TYPE_CHECKING, Final
 from textual.widget import Widget
 
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
+from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.cluster.model import Fault
-from ktui.adapters.requests.config_values import ConfigValue
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.state import ConsoleState

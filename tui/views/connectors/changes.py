@@ -16,7 +16,7 @@ from ktui.adapters.changes.operations.resume_connector import ResumeConnector
 from ktui.adapters.changes.operations.stop_connector import StopConnector
 from ktui.adapters.changes.plan import Outcome
 from ktui.adapters.changes.registry import operation_of
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.connectors.clusters import worker_at
 from ktui.adapters.connectors.configuration import Configuration
 from ktui.adapters.connectors.worker import Worker
@@ -49,7 +49,7 @@ NONE_HERE: Final = "There is no connector here."
 def _connector(chosen: Selection) -> ConnectorHere:
     here = chosen.one(ConnectorHere)
     if here is None:
-        raise BadSettings(NONE_HERE)
+        raise ConfigError(NONE_HERE)
     return here
 
 

@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from typing import Final
 
 from ktui.adapters.changes.spec import parse_configs
-from ktui.adapters.common.errors import AdapterError, BadSettings
+from ktui.adapters.common.errors import AdapterError, ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.config_file import settings_of_json
 from ktui.adapters.connectors.configuration import Configuration, InvalidConfiguration, Setting, Values
@@ -88,7 +88,7 @@ def short_names(kinds: Sequence[str]) -> Mapping[str, str]:
 
 
 def values_of(typed: Typed, now: Configuration | None = None) -> Values:
-    """The settings that have a value, and another one than now. BadSettings."""
+    """The settings that have a value, and another one than now. ConfigError."""
     shown = {} if now is None else now.shown()
     own = {
         name: text.strip()
@@ -107,7 +107,7 @@ def emptied(typed: Typed, now: Configuration) -> tuple[str, ...]:
 
 
 def _more(typed: Typed) -> Typed:
-    """Manuals of connectors give JSON. BadSettings."""
+    """Manuals of connectors give JSON. ConfigError."""
     text = typed.get(MORE, "")
     if not text.lstrip().startswith("{"):
         return parse_configs(filter(str.strip, text.splitlines()))
@@ -117,7 +117,7 @@ def _more(typed: Typed) -> Typed:
 def _faults(typed: Typed) -> Typed:
     try:
         _more(typed)
-    except BadSettings as error:
+    except ConfigError as error:
         return {MORE: str(error)}
     return {}
 

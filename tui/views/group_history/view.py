@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, ClassVar, Final
 from textual.widget import Widget
 
 from ktui.adapters.cluster.model import Fault
-from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.past.history import GroupHistory, history_of, read_history
 from ktui.adapters.groups.past.model import GroupPast
 from ktui.adapters.groups.view import Wanted
@@ -99,7 +99,7 @@ class GroupHistoryView(View):
         history = await read_history(cluster.pool, topics, self._group, since_ms)
         if history.past.whole_from is None and history.past.reason and not history.past.is_denied:
             # What was read before stays on the screen, and it is asked for again soon.
-            raise NoAnswer(history.past.reason)
+            raise NoResponseError(history.past.reason)
         return history
 
     def _took(self) -> None:

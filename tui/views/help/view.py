@@ -8,7 +8,7 @@ from typing import ClassVar, Final
 from textual.app import ComposeResult
 from textual.binding import Binding, BindingType
 
-from ktui.adapters.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 from ktui.tui.actions.command_kinds import NOTHING
 from ktui.tui.actions.commands import BY_NAME, COMMANDS, TABLE_KEYS, Command, HelpGroup, key_text

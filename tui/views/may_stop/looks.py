@@ -9,10 +9,10 @@ from typing import TYPE_CHECKING, Final
 
 from textual.widget import Widget
 
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.describe_quorum import describe_quorum
 from ktui.adapters.cluster.model import ClusterSnapshot, Fault, Quorum
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.connections.link import Lane
-from ktui.adapters.requests.describe_quorum import describe_quorum
 from ktui.adapters.stopping.ask import LOOK_AGAIN_S, TOO_OLD_S, StopCheck, unconfirmed
 from ktui.adapters.stopping.judge import as_one, judge
 from ktui.adapters.stopping.model import Judgement, Verdict

@@ -7,7 +7,7 @@ from typing import Final
 from ktui import old_names_of
 from ktui.adapters.changes.operations.delete_schema import DeleteSchemaOperation
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibilityOperation
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.schemas.rules import INHERITED
 from ktui.adapters.schemas.subjects import SubjectRegistry, in_thread
 from ktui.tui.actions.selected import Selection
@@ -37,7 +37,7 @@ async def delete_schema(app: DialogHost, chosen: Selection) -> None:
 def _here(app: DialogHost, chosen: Selection) -> tuple[SubjectRegistry, str]:
     settings, subject = app.state.settings, chosen.one(SubjectHere)
     if settings.schema_registry is None or subject is None:
-        raise BadSettings(NONE_HERE)
+        raise ConfigError(NONE_HERE)
     registry = SubjectRegistry(settings.schema_registry, TIMEOUT_S, settings.via, settings.registry_trust)
     return registry, subject.name
 

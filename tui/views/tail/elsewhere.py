@@ -9,7 +9,7 @@ from typing import Final
 from textual.widget import Widget
 
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.json_values import key_text
 from ktui.adapters.records.filters.traces import traces_of
@@ -66,7 +66,7 @@ def ways_to_follow(record: Record, decoder: Decoder) -> Iterator[tuple[str, str]
 class ElsewhereForm(FormScreen):
     def __init__(self, state: ConsoleState, record: Record, ways: tuple[str, ...]) -> None:
         self._state = state
-        self._extents: dict[str, str | BadSettings] = {}
+        self._extents: dict[str, str | ConfigError] = {}
         has_time = BEFORE_MS <= record.timestamp <= LATEST_S * 1000
         start = (
             written((record.timestamp - BEFORE_MS) // 1000 * 1000, state.times.shown_zone)
@@ -88,7 +88,7 @@ class ElsewhereForm(FormScreen):
 
     def _faults(self, values: Mapping[str, str]) -> dict[str, str]:
         extent = self._extent(_topics(values))
-        faults = {"topics": safe(str(extent))} if isinstance(extent, BadSettings) else {}
+        faults = {"topics": safe(str(extent))} if isinstance(extent, ConfigError) else {}
         try:
             parse_start(values["start"], self._state.clock_ms(), self._state.times.shown_zone)
         except ValueError as error:
@@ -99,7 +99,7 @@ class ElsewhereForm(FormScreen):
         extent = self._extent(_topics(values))
         return extent if isinstance(extent, str) else ""
 
-    def _extent(self, text: str) -> str | BadSettings:
+    def _extent(self, text: str) -> str | ConfigError:
         """Once for each text: there may be a hundred thousand topics."""
         if text not in self._extents and self._state.newest.knows_topics:
             sizes = {topic.name: topic.partition_count for topic in self._state.newest.topics}
@@ -107,7 +107,7 @@ class ElsewhereForm(FormScreen):
                 names = topics_of(text, sizes)
                 partitions = counted(sum(sizes[name] for name in names), "partition")
                 self._extents[text] = f"{counted(len(names), 'topic')} with {partitions}."
-            except BadSettings as error:
+            except ConfigError as error:
                 self._extents[text] = error
         return self._extents.get(text, "")
 

@@ -16,8 +16,8 @@ from ktui.adapters.changes.spec import CreateTopic, plain_value
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.changes.topics.definition import newest_definition
 from ktui.adapters.changes.topics.several import MOST
+from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.requests.config_values import ConfigValue
 from ktui.tui.actions.page_stack import Place, ScreenName
 from ktui.tui.actions.selected import Selection
 from ktui.tui.console.asking import on_feed

@@ -15,12 +15,12 @@ from ktui.adapters.changes.shell import create_line
 from ktui.adapters.changes.spec import CreateTopic
 from ktui.adapters.changes.topics.create_fields import CREATE_FIELDS, MIN_ISR, OWN_LINES, POLICIES
 from ktui.adapters.changes.topics.warnings import create_warnings
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.config_values import ConfigValue
 from ktui.adapters.cluster.min_isr import any_strict
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, NoAnswer
-from ktui.adapters.connections.target import Target
-from ktui.adapters.requests.config_values import ConfigValue
+from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates
 from ktui.tui.console.asking import on_feed
@@ -128,7 +128,7 @@ class CreateTopicForm(FormScreen):
             spec = self._spec(values)
         except (AdapterError, ValueError):
             return None
-        own = create_line(spec, Target())
+        own = create_line(spec, ConnectionConfig())
         return safe(f"{own} {shlex.join(self._state.settings.connection_words)}".rstrip())
 
     def action_copy_command(self) -> None:
@@ -141,7 +141,7 @@ class CreateTopicForm(FormScreen):
         try:
             spec = self._spec(values)
             self.outcome = await on_feed(self._state.feed, lambda cluster: _create(cluster, spec))
-        except NoAnswer as error:  # to a question before it; what was sent ends as an UnknownOutcome
+        except NoResponseError as error:  # to a question before it; what was sent ends as an UnknownOutcome
             return FormOutcome(False, f"Nothing was created: {safe(str(error))}")
         except (AdapterError, ValueError) as error:
             return FormOutcome(False, safe(str(error)))

@@ -8,8 +8,8 @@ from typing import Final
 
 from ktui.adapters.changes.spec import parse_configs, plain_value
 from ktui.adapters.changes.topics.configs import SETTINGS, ConfigOwner
-from ktui.adapters.common.errors import BadSettings
-from ktui.adapters.requests.config_values import ConfigType, ConfigValue, ResourceType
+from ktui.adapters.client.requests.config_values import ConfigType, ConfigValue, ResourceType
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.dialogs.change_form import line_of
 from ktui.tui.dialogs.settings_help import about
 from ktui.tui.text.sanitise import safe
@@ -40,7 +40,7 @@ def _in_order(names: Collection[str]) -> tuple[str, ...]:
 
 
 def more_settings(values: Values) -> dict[str, str]:
-    """Those that are set in the same step. BadSettings."""
+    """Those that are set in the same step. ConfigError."""
     return parse_configs(SETTINGS.split(values.get(SETTINGS.name, "")))
 
 
@@ -97,7 +97,7 @@ class EditConfigForm(FormScreen):
         try:
             if key in more_settings(values):
                 return {SETTINGS.name: f"{safe(key)} stands above already"}
-        except BadSettings as error:
+        except ConfigError as error:
             return {SETTINGS.name: safe(str(error))}
         if values["what"] == RESET:
             is_typed = values["value"].strip() not in ("", self._offered)

@@ -9,7 +9,7 @@ from ktui import old_names_of
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
 from ktui.adapters.changes.spec import CreateTopic
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.typed.fields import Now
 from ktui.tui.dialogs.change_form import read_all, values_typed
 from ktui.tui.text.sanitise import safe
@@ -20,7 +20,7 @@ _NO_TIME: Final = Now(lambda: 0)
 
 
 def spec_of(typed: Mapping[str, str], *, default_min_isr: int | None = None) -> CreateTopic:
-    """BadSettings or ValueError for what `check` finds. The brokers' own minimum is not set on the topic."""
+    """ConfigError or ValueError for what `check` finds. The brokers' own minimum is not set on the topic."""
     if typed["min_isr"].strip() == str(default_min_isr):
         typed = {**typed, "min_isr": ""}
     return _CREATE.asked(values_typed(_CREATE, _meant(typed), _NO_TIME))
@@ -31,7 +31,7 @@ def check(typed: Mapping[str, str], snapshot: ClusterSnapshot) -> dict[str, str]
     values, unread = read_all(_CREATE.fields, _meant(typed), _NO_TIME)
     try:
         faults = _CREATE.faults(snapshot, _CREATE.asked(values))
-    except BadSettings as error:
+    except ConfigError as error:
         faults = {"configs": str(error)}
     return {**{name: safe(fault) for name, fault in faults.items()}, **unread}
 

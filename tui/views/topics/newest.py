@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING, Final
 from textual.widget import Widget
 
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import AdapterError, NotPermitted
+from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
@@ -37,7 +37,7 @@ class NewestRecords:
         self._topic: Topic | None = None
         self._chosen_at = inf
         self._found: Newest | AdapterError | None = None
-        self._refused: dict[tuple[str, int], NotPermitted] = {}
+        self._refused: dict[tuple[str, int], AuthorizationError] = {}
         """By topic and count of refreshes: brokers log every refusal, so only a refresh asks again."""
         self._decoder: Decoder | None = None
         self._reader: FreshReader[tuple[Topic, Newest | AdapterError]] = FreshReader(
@@ -67,7 +67,7 @@ class NewestRecords:
         if self._reader.error is not None or self._reader.value is None:
             return
         topic, found = self._reader.value
-        if isinstance(found, NotPermitted):
+        if isinstance(found, AuthorizationError):
             self._refused[topic.name, self._state.refreshes] = found
         if _is_same(topic, self._topic) and found is not self._found:
             self._found = found

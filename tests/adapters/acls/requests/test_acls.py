@@ -15,9 +15,9 @@ from ktui.adapters.acls.requests.scram_users import (
     describe_scram_users,
     set_credential,
 )
-from ktui.adapters.common.errors import BadAnswer, BadSettings, NotPermitted, Refused
+from ktui.adapters.common.errors import AuthorizationError, ConfigError, ProtocolError, RequestError
 from ktui.adapters.common.secret import Secret
-from tests.adapters.connections.scripted_link import scripted
+from tests.adapters.client.connections.scripted_link import scripted
 
 DESCRIBE, CREATE, DELETE, QUOTAS, SCRAM, ALTER_SCRAM = 29, 30, 31, 48, 50, 51
 READ = AclEntry("User:alice", "Topic", "ord", "prefixed", "Read", "Allow")
@@ -45,10 +45,10 @@ async def test_rules_in_words(version: int) -> None:
 
 
 async def test_no_authorizer_and_no_right_are_two_things() -> None:
-    with pytest.raises(Refused, match="no authorizer is configured") as caught:
+    with pytest.raises(RequestError, match="no authorizer is configured") as caught:
         await describe_acls(scripted(DESCRIBE, 3, {"error_code": 54, "error_message": "No Authorizer."}))
     assert has_no_authorizer(caught.value)
-    with pytest.raises(NotPermitted, match="needs Describe on Cluster") as denied:
+    with pytest.raises(AuthorizationError, match="needs Describe on Cluster") as denied:
         await describe_acls(scripted(DESCRIBE, 3, {"error_code": 31}))
     assert not has_no_authorizer(denied.value)
 
@@ -57,7 +57,7 @@ async def test_rules_are_made() -> None:
     link = scripted(CREATE, 3, {"results": [{}, {"error_code": 31}]})
     told = await create_acls(link, [READ, NEVER])
     assert told[0] is None
-    assert isinstance(told[1], NotPermitted)
+    assert isinstance(told[1], AuthorizationError)
     assert "Alter on Cluster" in str(told[1])
     first, second = link.sent[0].read().creations
     assert (first.resource_type, first.resource_name, first.resource_pattern_type) == (2, "ord", 4)
@@ -82,7 +82,7 @@ async def test_rules_are_deleted_exactly() -> None:
 
 async def test_a_word_that_is_not_known_is_never_sent() -> None:
     link = scripted(DELETE, 3)
-    with pytest.raises(BadSettings, match="operation 77"):
+    with pytest.raises(ConfigError, match="operation 77"):
         await delete_acls(link, [AclEntry("User:a", "Topic", "t", "literal", "operation 77", "Allow")])
     assert link.sent == []
 
@@ -96,13 +96,13 @@ async def test_users_and_never_their_secrets() -> None:
         ScramUser("ann", {"SCRAM-SHA-512": 8192, "mechanism 9": 1}),
         ScramUser("zoe", {"SCRAM-SHA-512": 8192}),
     )
-    with pytest.raises(NotPermitted, match="Describe on Cluster"):
+    with pytest.raises(AuthorizationError, match="Describe on Cluster"):
         await describe_scram_users(scripted(SCRAM, 0, {"error_code": 31}))
 
 
 async def test_a_user_that_cannot_be_told_is_not_taken_for_nobody() -> None:
     results = [{"user": "ann", "error_code": -1, "error_message": "Error processing describe user"}]
-    with pytest.raises(Refused, match="Error processing describe user"):
+    with pytest.raises(RequestError, match="Error processing describe user"):
         await describe_scram_users(scripted(SCRAM, 0, {"results": results}), ("ann",))
     results = [{"user": "ann", "error_code": 91}]
     assert await describe_scram_users(scripted(SCRAM, 0, {"results": results}), ("ann",)) == ()
@@ -123,7 +123,7 @@ async def test_a_password_goes_out_salted() -> None:
     assert str(one.salted_password) not in repr(credential)
     (gone,) = link.sent[1].read().deletions
     assert (gone.name, gone.mechanism) == ("ann", 2)
-    with pytest.raises(BadAnswer, match="says nothing of ann"):
+    with pytest.raises(ProtocolError, match="says nothing of ann"):
         await delete_credential(scripted(ALTER_SCRAM, 0, {"results": []}), "ann", "SCRAM-SHA-512")
 
 
@@ -143,5 +143,5 @@ async def test_quotas(version: int) -> None:
         in told
     )
     assert told[-1] == Quota({"user": None}, {"request_percentage": 50.0})
-    with pytest.raises(NotPermitted, match="DescribeConfigs on Cluster"):
+    with pytest.raises(AuthorizationError, match="DescribeConfigs on Cluster"):
         await describe_quotas(scripted(QUOTAS, version, {"error_code": 31, "entries": None}))

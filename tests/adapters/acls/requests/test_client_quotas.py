@@ -4,7 +4,7 @@ import pytest
 
 from ktui.adapters.acls.requests.client_quotas import alter_quota, describe_quotas
 from ktui.adapters.common.errors import NotSupported
-from tests.adapters.connections.scripted_link import scripted
+from tests.adapters.client.connections.scripted_link import scripted
 
 ALTER_QUOTAS, SCRAM = 49, 50
 

@@ -17,15 +17,21 @@ from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import ChangeProgress, Outcome, OutcomeState, Plan
 from ktui.adapters.changes.registry import operation_of
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.errors import BadSettings, ConnectionBroke, NothingToDo, Refused, UnknownOutcome
+from ktui.adapters.common.errors import (
+    ConfigError,
+    ConnectionBroke,
+    NothingToDo,
+    RequestError,
+    UnknownOutcome,
+)
 from ktui.adapters.common.masking import MaskRule
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.target import Target
 from ktui.adapters.dead_letters.journal import Journal
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.protocol.error_codes import Code
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster
 from tests.adapters.changes.little_letters import DLQ, LittleLetters, with_letters
@@ -43,7 +49,7 @@ class Stage:
     little: LittleLetters
     folder: Path
     patch: pytest.MonkeyPatch
-    target: Target
+    target: ConnectionConfig
 
     @property
     def operator(self) -> Operator:
@@ -67,7 +73,7 @@ class Stage:
     def send(self, **given: Any) -> Outcome:
         return self.apply(self.plan(**given))
 
-    def break_off(self, api: Api, *, has_effect: bool) -> None:
+    def break_off(self, api: ApiKey, *, has_effect: bool) -> None:
         """From this request on the cluster cannot be reached, until ktui has given up."""
         plan, link = self.plan(), self.little.admin.link
         own, is_gone = link.request, [False]
@@ -89,7 +95,7 @@ class Stage:
 @pytest.fixture
 def stage(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Stage:
     monkeypatch.setattr(os, "fsync", lambda handle: None)
-    return Stage(with_letters(FakeAdmin(), 6), tmp_path, monkeypatch, Target())
+    return Stage(with_letters(FakeAdmin(), 6), tmp_path, monkeypatch, ConnectionConfig())
 
 
 def test_one_first_then_the_rest_and_then_nothing(stage: Stage) -> None:
@@ -117,7 +123,7 @@ def test_two_plans_of_the_same_letters_send_them_once(stage: Stage) -> None:
 
 def test_the_plan_warns_of_a_compacted_target_and_names_a_retry_topic(stage: Stage) -> None:
     LittleCluster(stage.little.admin, topics={"orders": {"cleanup.policy": "compact"}})
-    stage.little.admin.link.answer(Api.LIST_OFFSETS, stage.little.list_offsets)
+    stage.little.admin.link.answer(ApiKey.LIST_OFFSETS, stage.little.list_offsets)
     operator = stage.operator
     operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("orders-retry-0")]))
     plan = run_virtual(operator.plan(SendBack(DLQ)), stage.patch)
@@ -130,7 +136,7 @@ def test_the_plan_warns_of_a_compacted_target_and_names_a_retry_topic(stage: Sta
 
 def test_a_letter_that_the_target_would_not_take_stays(stage: Stage) -> None:
     LittleCluster(stage.little.admin, topics={"orders": {"max.message.bytes": "200"}})
-    stage.little.admin.link.answer(Api.LIST_OFFSETS, stage.little.list_offsets)
+    stage.little.admin.link.answer(ApiKey.LIST_OFFSETS, stage.little.list_offsets)
     stage.little.fail(6, besides=[("long", b"x" * 200)])
     assert "stays: larger than the 200 bytes that orders takes" in " ".join(stage.plan().warnings)
 
@@ -145,8 +151,8 @@ def test_what_is_masked_goes_to_no_topic_where_it_could_be_read(stage: Stage, ma
         MaskRule("alike", ".card"),
         MaskRule("whole"),
     )
-    stage.target = Target(mask_rules=rules)
-    with pytest.raises(Refused, match=f"6 dead letters stay: {masked} has a mask that open lacks"):
+    stage.target = ConnectionConfig(mask_rules=rules)
+    with pytest.raises(RequestError, match=f"6 dead letters stay: {masked} has a mask that open lacks"):
         stage.plan(to="open")
     for to in (None, "alike", "whole"):
         assert stage.plan(to=to).request.startswith("Produce 6 ")
@@ -175,7 +181,7 @@ def test_of_a_letter_that_lacks_key_or_value_only_the_original_is_sent(
     stage: Stage, key: bytes | None, value: bytes | None, headers: Headers
 ) -> None:
     stage.little.put((DLQ, 0), key, value, headers)
-    with pytest.raises(Refused, match="holds no full copy, and the original is not in its topic"):
+    with pytest.raises(RequestError, match="holds no full copy, and the original is not in its topic"):
         stage.plan(only=(0, 6))
     stage.little.put(("orders", 1), b"key", b"value", [("own", b"1")])
     stage.send(only=(0, 6))
@@ -222,14 +228,14 @@ def test_the_rate_is_kept(stage: Stage) -> None:
 
 @pytest.mark.parametrize("has_effect", [True, False])
 def test_after_a_lost_commit_the_target_says_whether_it_was_made(stage: Stage, *, has_effect: bool) -> None:
-    stage.break_off(Api.END_TXN, has_effect=has_effect)
+    stage.break_off(ApiKey.END_TXN, has_effect=has_effect)
     assert ("Its transaction is ended first" in " ".join(stage.plan().warnings)) is not has_effect
     assert stage.send().sentence.startswith(f"Sent {4 if has_effect else 6} dead letters")
     assert stage.seen == ALL
 
 
 def test_where_the_target_has_lost_the_last_batch_that_is_said_beforehand(stage: Stage) -> None:
-    stage.break_off(Api.END_TXN, has_effect=True)
+    stage.break_off(ApiKey.END_TXN, has_effect=True)
     stage.little.logs["orders", 0][0].data = stage.little.logs[DLQ, 0][0].data
     assert "whether they were stored is not known. They may come twice." in " ".join(stage.plan().warnings)
     assert stage.send().sentence.startswith("Sent 6 dead letters")
@@ -238,7 +244,7 @@ def test_where_the_target_has_lost_the_last_batch_that_is_said_beforehand(stage:
 def test_without_transactions_no_more_than_the_last_batch_comes_twice(stage: Stage) -> None:
     stage.little.allows_transactions = False
     assert "after a break the last batch (up to 2 records) may come twice." in " ".join(stage.plan().warnings)
-    stage.break_off(Api.PRODUCE, has_effect=True)
+    stage.break_off(ApiKey.PRODUCE, has_effect=True)
     assert "They may come twice." in " ".join(stage.plan().warnings)
     stage.send()
     assert stage.seen == [b"v0", *ALL]
@@ -254,13 +260,13 @@ def test_who_may_not_read_the_target_is_not_promised_once(stage: Stage) -> None:
 def test_a_batch_that_is_refused_is_aborted_and_sent_by_the_next_run(stage: Stage) -> None:
     def refuse(told: ChangeProgress) -> None:
         if told.sentence == "Sent back 2 of 6.":
-            stage.little.errors[Api.PRODUCE] = (Code.NOT_ENOUGH_REPLICAS, None)
+            stage.little.errors[ApiKey.PRODUCE] = (ErrorCode.NOT_ENOUGH_REPLICAS, None)
 
     outcome = stage.apply(stage.plan(), refuse)
     assert outcome.state is OutcomeState.INCOMPLETE
     assert "Sent 2 of 6" in outcome.sentence
     assert "min.insync.replicas" in outcome.sentence
-    assert [read.committed for api, read in stage.little.admin.link.sent if api is Api.END_TXN] == [
+    assert [read.committed for api, read in stage.little.admin.link.sent if api is ApiKey.END_TXN] == [
         True,
         False,
     ]
@@ -323,14 +329,14 @@ def test_what_cannot_be_sent_stays_and_the_plan_says_why(stage: Stage) -> None:
     assert [one.headers for one in little.read("orders") if one.value == b"v6"] == [
         [("ktui-sent-back", b"2")]
     ]
-    with pytest.raises(Refused, match="Nothing can be sent back"):
+    with pytest.raises(RequestError, match="Nothing can be sent back"):
         stage.plan()
 
 
 def test_the_guards_see_the_topics_that_the_headers_name(stage: Stage) -> None:
-    stage.target = Target(protected_topics=("orders",))
+    stage.target = ConnectionConfig(protected_topics=("orders",))
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.PROTECTED]
-    stage.target = Target()
+    stage.target = ConnectionConfig()
     stage.little.make("__consumer_offsets")
     stage.little.put((DLQ, 0), b"k", b"v", connect_headers("__consumer_offsets", 0, 1, "X", "no"))
     assert [refusal.guard for refusal in stage.plan().refusals] == [GuardName.INTERNAL]
@@ -342,13 +348,13 @@ def test_a_line_that_was_cut_off_is_passed_over_and_a_damaged_one_is_not(stage: 
     stage.send(first=2)
     assert stage.seen == ALL[:4]
     stage.journal.write_text("?" + stage.journal.read_text())
-    with pytest.raises(BadSettings, match="line 1 is damaged"):
+    with pytest.raises(ConfigError, match="line 1 is damaged"):
         stage.plan()
 
 
 def test_one_run_at_a_time(stage: Stage) -> None:
     stage.send(first=1)
-    with Journal.lock(stage.journal), pytest.raises(Refused, match="Another ktui on this machine"):
+    with Journal.lock(stage.journal), pytest.raises(RequestError, match="Another ktui on this machine"):
         stage.send()
     assert stage.seen == ALL[:1]
 
@@ -359,7 +365,7 @@ def test_one_run_at_a_time(stage: Stage) -> None:
      ({"to": "nowhere"}, "no topic nowhere"), ({"topic": "nowhere"}, "no topic nowhere")],
 )  # fmt: skip
 def test_what_is_not_there_is_refused(stage: Stage, given: dict[str, Any], said: str) -> None:
-    with pytest.raises(Refused, match=said) as caught:
+    with pytest.raises(RequestError, match=said) as caught:
         stage.plan(**given)
     assert not isinstance(caught.value, NothingToDo)
 
@@ -369,5 +375,5 @@ def test_what_is_not_there_is_refused(stage: Stage, given: dict[str, Any], said:
 )
 def test_values_that_cannot_be_used(given: dict[str, Any]) -> None:
     change = SendBack(DLQ, **given)
-    with pytest.raises(BadSettings):
+    with pytest.raises(ConfigError):
         operation_of(change).check(change)

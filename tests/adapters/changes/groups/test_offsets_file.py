@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.changes.groups.offsets_file import offsets_text, read_offsets
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 
 OFFSETS = {("orders", 0): 5, ("orders", 10): 7, ("pay", 2): 0}
 
@@ -51,7 +51,7 @@ def test_of_other_groups_nothing_is_taken(tmp_path: Path) -> None:
 def test_the_line_that_is_wrong_is_named(tmp_path: Path, text: str, groups: str, sentence: str) -> None:
     file = tmp_path / "offsets.csv"
     file.write_text(text)
-    with pytest.raises(BadSettings) as caught:
+    with pytest.raises(ConfigError) as caught:
         read_offsets(file, groups)
     assert str(file) in str(caught.value)
     assert sentence in str(caught.value)

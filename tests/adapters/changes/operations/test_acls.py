@@ -16,8 +16,14 @@ from ktui.adapters.changes.operations.create_acls import CreateAcls
 from ktui.adapters.changes.operations.delete_acls import DeleteAcls
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.registry import BY_NAME
-from ktui.adapters.common.errors import BadSettings, ConnectionBroke, NotPermitted, Refused, UnknownOutcome
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import (
+    AuthorizationError,
+    ConfigError,
+    ConnectionBroke,
+    RequestError,
+    UnknownOutcome,
+)
 from ktui.tui.cli.acls.commands import create
 from ktui.tui.cli.changes.change_command import values_given
 from tests.adapters.changes.audit_lines import audit_lines
@@ -190,7 +196,7 @@ async def test_all_that_an_application_needs_as_kafka_acls_has_it(
     ],
 )
 def test_what_makes_no_rules(options: str, why: str) -> None:
-    with pytest.raises(BadSettings, match=why):
+    with pytest.raises(ConfigError, match=why):
         asked(f"--allow-principal User:app {options}")
 
 
@@ -273,38 +279,38 @@ async def test_rules_of_several_principals_need_a_phrase(stage: Stage) -> None:
 async def test_a_rule_that_went_meanwhile(stage: Stage) -> None:
     plan = await stage.plan(DeleteAcls((READ,)))
     stage.groups.rules = []
-    with pytest.raises(Refused, match="there is no rule"):
+    with pytest.raises(RequestError, match="there is no rule"):
         await stage.operator.apply(plan, typed="User:alice")
     assert stage.admin.link.changes == []
 
 
 EACH = pytest.mark.parametrize(
     ("change", "api"),
-    [(CreateAcls((WRITE,)), Api.CREATE_ACLS), (DeleteAcls((READ,)), Api.DELETE_ACLS)],
+    [(CreateAcls((WRITE,)), ApiKey.CREATE_ACLS), (DeleteAcls((READ,)), ApiKey.DELETE_ACLS)],
     ids=["create", "delete"],
 )
 
 
 @EACH
-async def test_no_right_and_no_authorizer(stage: Stage, change: Change, api: Api) -> None:
+async def test_no_right_and_no_authorizer(stage: Stage, change: Change, api: ApiKey) -> None:
     stage.groups.errors[api] = [31]
-    with pytest.raises(NotPermitted, match="needs Alter on Cluster"):
+    with pytest.raises(AuthorizationError, match="needs Alter on Cluster"):
         await stage.do(change)
     stage.groups.errors[api] = [54]
-    with pytest.raises(Refused, match="no authorizer is configured"):
+    with pytest.raises(RequestError, match="no authorizer is configured"):
         await stage.do(change)
     assert stage.groups.rules == [READ]
 
 
 @EACH
-async def test_lost_answers(stage: Stage, change: Change, api: Api) -> None:
+async def test_lost_answers(stage: Stage, change: Change, api: ApiKey) -> None:
     stage.groups.breaks[api] = ConnectionBroke("it broke")
     outcome = await stage.do(change)
     assert (outcome.state, outcome.notes != ()) == (OutcomeState.DONE, True)
 
 
 @EACH
-async def test_lost_and_not_to_be_found_out(stage: Stage, change: Change, api: Api) -> None:
+async def test_lost_and_not_to_be_found_out(stage: Stage, change: Change, api: ApiKey) -> None:
     stage.groups.breaks[api] = ConnectionBroke("it broke")
     stage.groups.takes_effect = False
     with pytest.raises(UnknownOutcome, match="is not known"):
@@ -322,5 +328,5 @@ async def test_lost_and_not_to_be_found_out(stage: Stage, change: Change, api: A
     ],
 )
 async def test_rules_that_cannot_be(stage: Stage, bad: tuple[AclEntry, ...]) -> None:
-    with pytest.raises(BadSettings):
+    with pytest.raises(ConfigError):
         await stage.plan(CreateAcls(bad))

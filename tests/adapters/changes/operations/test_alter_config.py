@@ -7,10 +7,10 @@ import pytest
 from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
-from ktui.adapters.common.errors import NoAnswer, Refused, UnknownOutcome
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.target import Target
-from ktui.adapters.requests.config_values import ConfigSource
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.config_values import ConfigSource
+from ktui.adapters.common.errors import NoResponseError, RequestError, UnknownOutcome
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
@@ -55,7 +55,7 @@ async def test_a_default_that_reaches_protected_topics_names_them(
     admin: FakeAdmin, operator_of: Make
 ) -> None:
     LittleCluster(admin)
-    operator = operator_of(Target(protected_topics=("pay*", "audit")))
+    operator = operator_of(ConnectionConfig(protected_topics=("pay*", "audit")))
     everyone = ConfigOwner.all_brokers()
     warnings = (await operator.plan(AlterConfig(everyone, {"log.retention.ms": "5"}))).warnings
     assert warnings[-1].startswith("It holds for protected topics (pay*, audit) too")
@@ -92,7 +92,7 @@ async def test_the_defaults_of_all_brokers_are_not_those_of_one(admin: FakeAdmin
 
 async def test_a_refusal_names_all_brokers(admin: FakeAdmin, operator_of: Make) -> None:
     LittleCluster(admin)
-    with pytest.raises(Refused, match="all brokers were not changed"):
+    with pytest.raises(RequestError, match="all brokers were not changed"):
         await operator_of().plan(AlterConfig(ConfigOwner.all_brokers(), {"node.id": "2"}))
 
 
@@ -101,7 +101,7 @@ async def test_what_each_broker_has_is_asked_of_one_that_answers(admin: FakeAdmi
     admin.dead = {1, 2}
     assert "node.id" in await read_configs(admin, ConfigOwner.all_brokers())
     admin.dead = {1, 2, 3}
-    with pytest.raises(NoAnswer, match="No broker tells its settings"):
+    with pytest.raises(NoResponseError, match="No broker tells its settings"):
         await read_configs(admin, ConfigOwner.all_brokers())
 
 
@@ -110,7 +110,7 @@ async def test_without_the_settings_of_now_there_is_no_way_back_to_tell(
 ) -> None:
     with_orders(admin)
     LittleCluster(admin)
-    del admin.link.answers[Api.DESCRIBE_CONFIGS]
+    del admin.link.answers[ApiKey.DESCRIBE_CONFIGS]
     plan = await operator_of().plan(AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "5"}))
     assert plan.undo == "not known: what is set now cannot be read."
 
@@ -136,7 +136,7 @@ async def test_a_value_that_was_not_known_before_proves_nothing(admin: FakeAdmin
     with_orders(admin)
     cluster = LittleCluster(admin, topics={"orders": {"retention.ms": "604800000"}})
     admin.takes_effect = False
-    admin.link.breaks = {Api.INCREMENTAL_ALTER_CONFIGS, Api.DESCRIBE_CONFIGS}
+    admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS, ApiKey.DESCRIBE_CONFIGS}
     operator = operator_of()
     plan = await operator.plan(AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "1000"}))
 
@@ -154,7 +154,7 @@ async def test_of_a_lost_secret_only_that_it_is_set_can_be_seen(
     admin: FakeAdmin, operator_of: Make, before: dict[str, str], is_known: bool
 ) -> None:
     LittleCluster(admin, brokers={"1": before})
-    admin.link.breaks = {Api.INCREMENTAL_ALTER_CONFIGS}
+    admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
     operator = operator_of()
     plan = await operator.plan(AlterConfig(ConfigOwner.broker(1), {"sasl.password": "new"}))
     if is_known:

@@ -8,8 +8,8 @@ from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import AlterConfigs, alter_configs_of
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.topics.configs import ConfigOwner
-from ktui.adapters.common.errors import BadSettings, NotPermitted, Refused, UnknownOutcome
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import AuthorizationError, ConfigError, RequestError, UnknownOutcome
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster
@@ -73,7 +73,7 @@ async def test_all_are_refused(operator_of: Make, little: LittleCluster) -> None
     plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
     little.refusing = dict.fromkeys(NAMES, 29)
     with pytest.raises(
-        NotPermitted, match=r"^Not permitted: orders was not changed; .*\. Nor were the others\.$"
+        AuthorizationError, match=r"^Not permitted: orders was not changed; .*\. Nor were the others\.$"
     ):
         await operator_of().apply(plan, typed="yes")
 
@@ -82,7 +82,7 @@ async def test_a_lost_answer_is_looked_up_for_each(
     admin: FakeAdmin, operator_of: Make, little: LittleCluster
 ) -> None:
     plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
-    admin.link.breaks = {Api.INCREMENTAL_ALTER_CONFIGS}
+    admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
     little.refusing = {"payments": 29}
     with pytest.raises(UnknownOutcome) as caught:
         await operator_of().apply(plan, typed="yes")
@@ -102,7 +102,7 @@ async def test_where_none_is_seen_it_is_not_said_that_none_was_changed(
     outcome = await operator_of().apply(plan, typed="yes")
     assert (outcome.is_done, outcome.notes) == (False, ())
     assert outcome.sentence.startswith("The cluster took the change of orders, ")
-    admin.link.breaks = {Api.INCREMENTAL_ALTER_CONFIGS}
+    admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
     with pytest.raises(UnknownOutcome, match="What became of orders, ") as caught:
         await operator_of().apply(plan, typed="yes")
     assert "Changed" not in str(caught.value)
@@ -111,8 +111,8 @@ async def test_where_none_is_seen_it_is_not_said_that_none_was_changed(
 async def test_a_check_that_was_not_finished_in_time_has_shown_nothing(
     operator_of: Make, little: LittleCluster
 ) -> None:
-    little.errors[Api.INCREMENTAL_ALTER_CONFIGS] = (7, None)
-    with pytest.raises(Refused, match="orders was not changed: the cluster did not finish in the time"):
+    little.errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (7, None)
+    with pytest.raises(RequestError, match="orders was not changed: the cluster did not finish in the time"):
         await operator_of().validate(alter_configs_of(OWNERS, DAY))
 
 
@@ -121,7 +121,7 @@ async def test_none_is_changed_when_one_was_made_anew(
 ) -> None:
     plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
     admin.put("refunds", ((1, 2),), topic_id=SECOND_ID)
-    with pytest.raises(Refused, match="left alone"):
+    with pytest.raises(RequestError, match="left alone"):
         await operator_of().apply(plan, typed="yes")
     assert retentions(little) == ["1000", "1000", None]
 
@@ -138,5 +138,5 @@ async def test_what_is_not_changed_at_once(operator_of: Make, little: LittleClus
         (orders, AlterConfig(payments.owner, {"retention.ms": "5"})),
         tuple(AlterConfig(ConfigOwner.topic(str(number)), DAY) for number in range(51)),
     ):
-        with pytest.raises(BadSettings):
+        with pytest.raises(ConfigError):
             await operator_of().plan(AlterConfigs(wrong))

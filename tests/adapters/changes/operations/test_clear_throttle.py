@@ -10,9 +10,9 @@ from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.operator import Operator
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE, LEADER_REPLICAS
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.errors import NoAnswer, NotPermitted
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError
 from ktui.tui.cli.exits import Exit, exit_code_of
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
@@ -45,7 +45,7 @@ async def test_a_broker_that_is_down_may_still_be_throttled(
 ) -> None:
     operator.snapshot = lambda: ClusterSnapshot(brokers=tuple(map(broker, (1, 2, 3, 9))))
     down = "Broker 9 is down; its throttle may still be on."
-    with pytest.raises(NoAnswer, match=down) as caught:
+    with pytest.raises(NoResponseError, match=down) as caught:
         await operator.plan(CLEAR)
     assert exit_code_of(caught.value) == Exit.NO_CONNECTION
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
@@ -60,10 +60,12 @@ async def test_who_may_not_ask_is_told_the_rights(
     operator: Operator, cluster: LittleCluster, admin: FakeAdmin
 ) -> None:
     def refuse(request: object) -> Mapping[str, object]:
-        raise NotPermitted(31, "CLUSTER_AUTHORIZATION_FAILED", "needs DescribeConfigs on Cluster")
+        raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs DescribeConfigs on Cluster")
 
-    admin.link.answer(Api.DESCRIBE_CONFIGS, refuse)
-    with pytest.raises(NotPermitted, match="To take a throttle off it takes AlterConfigs on Cluster and"):
+    admin.link.answer(ApiKey.DESCRIBE_CONFIGS, refuse)
+    with pytest.raises(
+        AuthorizationError, match="To take a throttle off it takes AlterConfigs on Cluster and"
+    ):
         await operator.plan(CLEAR)
 
 

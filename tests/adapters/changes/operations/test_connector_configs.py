@@ -17,10 +17,10 @@ from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorO
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import OutcomeState, Plan
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.common.errors import BadSettings, Refused, UnknownOutcome
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError, RequestError, UnknownOutcome
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.configuration import InvalidConfiguration
 from ktui.adapters.connectors.offsets import parse_offsets, read_offsets
 from ktui.adapters.connectors.worker import Worker
@@ -42,7 +42,7 @@ def stub() -> Iterator[StubWorker]:
 @pytest.fixture
 def operator(tmp_path: Path) -> Operator:
     paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    return Operator(FakeAdmin(), Target(), paths=paths, patience=Patience(0.2, 0.01))
+    return Operator(FakeAdmin(), ConnectionConfig(), paths=paths, patience=Patience(0.2, 0.01))
 
 
 @pytest.fixture
@@ -70,7 +70,7 @@ async def test_one_value_changes_and_secrets_are_sent_as_they_were(stub: StubWor
     assert stub.sent[-1] == config
     await make(partial(EditConnector, deletes=("url",), sets={"pin": Secret("hunter5")}))
     assert stub.sent[-1] == {"connector.class": KIND, "topics": "new", "pin": "hunter5"}
-    with pytest.raises(Refused, match="it has these values"):
+    with pytest.raises(RequestError, match="it has these values"):
         await make(partial(EditConnector, sets={"pin": Secret("***")}))
 
 
@@ -93,7 +93,7 @@ async def test_what_the_worker_quotes_when_it_is_sent_is_hidden(stub: StubWorker
     quoted = (400, {"message": "Refused: hunter2, hunter7"})
     stub.refuses = {"POST /connectors": quoted, "PUT /connectors/": quoted}
     for plan, told in ((create, "Refused: ***, hunter7"), (edit, "Refused: hunter2, ***")):
-        with pytest.raises(Refused, match=re.escape(told)):
+        with pytest.raises(RequestError, match=re.escape(told)):
             await operator.apply(plan, typed=plan.confirmation.expected)
 
 
@@ -101,7 +101,7 @@ async def test_what_somebody_else_changed_meanwhile_is_not_lost(stub: StubWorker
     worker = Worker(parse_web_address(stub.url, ""), timeout_s=2)
     plan = await operator.plan(EditConnector(worker, "to-s3", {"topics": Secret("a")}))
     stub.connectors["to-s3"]["info"]["config"]["topics"] = "theirs"
-    with pytest.raises(Refused, match="somebody else changed it"):
+    with pytest.raises(RequestError, match="somebody else changed it"):
         await operator.apply(plan, typed=plan.confirmation.expected)
     assert stub.changes == []
 
@@ -136,10 +136,10 @@ async def test_a_new_connector_may_begin_stopped(stub: StubWorker, make: Make) -
 
 
 async def test_a_new_connector_is_made_of_its_configuration(stub: StubWorker, make: Make) -> None:
-    with pytest.raises(Refused, match="There is a connector to-s3 at"):
+    with pytest.raises(RequestError, match="There is a connector to-s3 at"):
         await make(partial(CreateConnector, values=NEW))
     del stub.connectors["to-s3"]
-    with pytest.raises(BadSettings, match=r"pin holds \*\*\*"):
+    with pytest.raises(ConfigError, match=r"pin holds \*\*\*"):
         await make(partial(CreateConnector, values={**NEW, "pin": Secret("***")}))
     assert await make(partial(CreateConnector, values=NEW)) == "to-s3 is created and runs."
     assert stub.sent[-1] == {
@@ -164,7 +164,7 @@ async def test_offsets_of_a_source_are_told_by_what_their_fields_say(
     stub.takes_effect = False
     stub.offsets = [{**told, "offset": {"id": 7, "at": 1}}]
     assert (await operator.apply(plan, typed="to-s3")).state is OutcomeState.DONE
-    with pytest.raises(Refused, match="are these already"):
+    with pytest.raises(RequestError, match="are these already"):
         await operator.plan(change)
 
 
@@ -186,14 +186,14 @@ async def test_offsets_that_a_connector_keeps_elsewhere_are_pointed_at(
 
 async def test_offsets_are_changed_of_a_stopped_connector_only(stub: StubWorker, make: Make) -> None:
     wanted = tuple(parse_offsets(["orders:0=7"]))
-    with pytest.raises(Refused, match="it is running; stop it first"):
+    with pytest.raises(RequestError, match="it is running; stop it first"):
         await make(partial(SetConnectorOffsets, offsets=wanted))
     stub.put("to-s3", state="STOPPED")
     assert await make(partial(SetConnectorOffsets, offsets=wanted)) == "to-s3 is set to these offsets."
     assert stub.offsets == [
         {"partition": {"kafka_topic": "orders", "kafka_partition": 0}, "offset": {"kafka_offset": 7}}
     ]
-    with pytest.raises(Refused, match="are these already"):
+    with pytest.raises(RequestError, match="are these already"):
         await make(partial(SetConnectorOffsets, offsets=wanted))
     assert await make(ResetConnectorOffsets) == "to-s3 is reset to no offsets."
     assert stub.offsets == []

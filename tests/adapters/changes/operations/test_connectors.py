@@ -17,9 +17,9 @@ from ktui.adapters.changes.operations.stop_connector import StopConnector
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import Outcome, OutcomeState
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.common.errors import GuardRefused, Refused, UnknownOutcome
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import GuardRefused, RequestError, UnknownOutcome
 from ktui.adapters.common.web_address import parse_web_address
-from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.worker import Worker
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.connectors.stub_worker import StubWorker
@@ -39,7 +39,7 @@ def stub() -> Iterator[StubWorker]:
 def make(stub: StubWorker, tmp_path: Path) -> Make:
     admin = FakeAdmin()
     paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = Operator(admin, Target(), paths=paths, patience=Patience(0.2, 0.01))
+    operator = Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.2, 0.01))
 
     async def change(kind: Callable[[Worker, str], ConnectorChange]) -> Outcome:
         worker = Worker(parse_web_address(stub.url, ""), timeout_s=0.3)
@@ -53,7 +53,7 @@ async def test_only_what_failed_is_restarted(stub: StubWorker, make: Make) -> No
     outcome = await make(RestartConnector)
     assert outcome == Outcome(OutcomeState.DONE, "to-s3 is restarted and runs.")
     assert stub.changes == ["POST /connectors/to-s3/restart?includeTasks=true&onlyFailed=true"]
-    with pytest.raises(Refused, match="nothing of to-s3 has failed"):
+    with pytest.raises(RequestError, match="nothing of to-s3 has failed"):
         await make(RestartConnector)
 
 
@@ -124,7 +124,7 @@ async def test_nothing_is_sent_to_a_worker_of_another_cluster(
 
 async def test_a_rebalance_refuses_it(stub: StubWorker, make: Make) -> None:
     stub.refuses["PUT"] = (409, {"message": "rebalance"})
-    with pytest.raises(Refused, match="rebalancing; try again"):
+    with pytest.raises(RequestError, match="rebalancing; try again"):
         await make(PauseConnector)
 
 

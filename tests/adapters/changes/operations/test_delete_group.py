@@ -7,8 +7,8 @@ import pytest
 from ktui.adapters.changes.groups import coordinators
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operations.delete_group import DeleteGroup
-from ktui.adapters.common.errors import GuardRefused, NoAnswer, Refused
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import GuardRefused, NoResponseError, RequestError
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_groups import with_groups
@@ -16,7 +16,7 @@ from tests.adapters.changes.little_groups import with_groups
 
 async def test_offsets_on_a_protected_topic_keep_the_group(admin: FakeAdmin, operator_of: Make) -> None:
     groups = with_groups(admin)
-    operator = operator_of(Target(protected_topics=("ord*",)))
+    operator = operator_of(ConnectionConfig(protected_topics=("ord*",)))
     plan = await operator.plan(DeleteGroup("billing"))
     assert [refusal.guard for refusal in plan.refusals] == [GuardName.PROTECTED]
     with pytest.raises(GuardRefused, match="orders is protected by the pattern 'ord\\*'"):
@@ -29,7 +29,7 @@ async def test_offsets_on_another_topic_that_were_set_meanwhile(admin: FakeAdmin
     operator = operator_of()
     plan = await operator.plan(DeleteGroup("billing"))
     groups.offsets["billing"]["others", 0] = 7
-    with pytest.raises(Refused, match="billing was not deleted: it has offsets on others by now"):
+    with pytest.raises(RequestError, match="billing was not deleted: it has offsets on others by now"):
         await operator.apply(plan, typed="billing")
     assert "billing" in groups.offsets
 
@@ -48,7 +48,7 @@ async def test_the_plan_says_that_there_may_be_offsets_which_are_not_told(
     assert told.endswith(there_may_be)
 
     async def silent(*_: object, **__: object) -> frozenset[str]:
-        raise NoAnswer("it did not answer")
+        raise NoResponseError("it did not answer")
 
     monkeypatch.setattr(coordinators, "hidden_topics", silent)
     groups.hidden = set()

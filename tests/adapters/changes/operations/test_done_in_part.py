@@ -13,16 +13,16 @@ from ktui.adapters.changes.operations.delete_records import DeleteRecords
 from ktui.adapters.changes.operations.delete_topics import DeleteTopics
 from ktui.adapters.changes.plan import Outcome, OutcomeState
 from ktui.adapters.changes.spec import DeleteTopic
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import (
     AdapterError,
     ConnectFailed,
     ConnectionBroke,
     ConnectStep,
-    NoAnswer,
+    NoResponseError,
     UnknownOutcome,
 )
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.requests.change_result import ChangeResult
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
@@ -108,14 +108,14 @@ async def test_records_of_a_partition_that_nobody_was_asked_about_are_there(
         f"Records were deleted in 1 of 2 partitions; in partition 1 not: {why}"
     )
     admin.dead = {1, 2}
-    with pytest.raises(NoAnswer, match="orders was not changed: partition 0: "):
+    with pytest.raises(NoResponseError, match="orders was not changed: partition 0: "):
         await operator.apply(later, typed="orders")
 
 
 async def test_records_of_a_partition_whose_answer_was_lost(admin: FakeAdmin, operator_of: Make) -> None:
     with_orders(admin)
     LittleCluster(admin)
-    answers, admin.takes_effect = admin.link.answers[Api.DELETE_RECORDS], False
+    answers, admin.takes_effect = admin.link.answers[ApiKey.DELETE_RECORDS], False
     asked: list[int] = []
 
     def told(request: object) -> object:
@@ -125,7 +125,7 @@ async def test_records_of_a_partition_whose_answer_was_lost(admin: FakeAdmin, op
             raise ConnectionBroke("it broke")
         return answers(request)
 
-    admin.link.answer(Api.DELETE_RECORDS, told)  # type: ignore[arg-type]
+    admin.link.answer(ApiKey.DELETE_RECORDS, told)  # type: ignore[arg-type]
     with pytest.raises(
         UnknownOutcome,
         match=r"Whether records of partition 1 were deleted is not known\. Records were deleted in 1 of 2 partitions",

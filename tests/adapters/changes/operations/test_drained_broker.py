@@ -7,7 +7,7 @@ import pytest
 from ktui.adapters.changes.admin_client import Identity
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.plan import OutcomeState
-from ktui.adapters.common.errors import NoAnswer, NothingToDo, NotPermitted
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NothingToDo
 from tests.adapters.changes.audit_lines import Make
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
@@ -33,7 +33,7 @@ async def test_what_is_not_seen_is_told_before_and_after(little: LittleCluster, 
 
 async def test_nothing_that_one_sees_is_not_nothing(little: LittleCluster, operator_of: Make) -> None:
     operator, nothing = operator_of(), Reassign({}, drained=2)
-    with pytest.raises(NotPermitted, match=REMAIN):
+    with pytest.raises(AuthorizationError, match=REMAIN):
         await operator.plan(nothing)
     little.hidden = {}
     with pytest.raises(NothingToDo, match="all is as it should be"):
@@ -59,7 +59,7 @@ async def test_moves_that_were_made_stay_made_when_nobody_answers_afterwards(
     little: LittleCluster, admin: FakeAdmin, operator_of: Make, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     async def silence() -> Identity:
-        raise NoAnswer("one:9092 did not answer")
+        raise NoResponseError("one:9092 did not answer")
 
     operator = operator_of()
     plan = await operator.plan(OFF_2)

@@ -27,11 +27,17 @@ from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import Outcome, OutcomeState, Plan
 from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.changes.watch import Patience
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import BadSettings, ConnectionBroke, NotPermitted, Refused, UnknownOutcome
+from ktui.adapters.common.errors import (
+    AuthorizationError,
+    ConfigError,
+    ConnectionBroke,
+    RequestError,
+    UnknownOutcome,
+)
 from ktui.adapters.common.masking import MaskRule
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.target import Target
 from ktui.adapters.records.record import Record, TimestampType
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster
@@ -50,7 +56,9 @@ class Stage:
         self.admin = FakeAdmin()
         self.groups: LittleGroups = with_groups(self.admin)
         self.paths = Paths(folder / "audit.jsonl", folder / "deleted")
-        self.operator = Operator(self.admin, Target(), paths=self.paths, patience=Patience(0.02, 0.005))
+        self.operator = Operator(
+            self.admin, ConnectionConfig(), paths=self.paths, patience=Patience(0.02, 0.005)
+        )
 
     @property
     def offsets(self) -> dict[tuple[str, int], int]:
@@ -64,7 +72,7 @@ class Stage:
         return await self.operator.apply(plan, typed=plan.confirmation.expected)
 
     async def refused(self, change: Change) -> str:
-        with pytest.raises(Refused) as caught:
+        with pytest.raises(RequestError) as caught:
             await self.do(change)
         return str(caught.value)
 
@@ -138,7 +146,7 @@ async def test_the_records_that_would_be_read_next_are_told(
     monkeypatch.setattr(partition_reads, "next_record", next_record)
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.OFFSET, 5, only=(("orders", (0,)),)))
     assert plan.facts == ("orders 0   3 → 5   lag 5 afterwards   next: 1970-01-01 00:00:06 UTC, key c42",)
-    stage.operator = Operator(stage.admin, Target(mask_rules=(MaskRule("*", part=RecordPart.KEY),)))
+    stage.operator = Operator(stage.admin, ConnectionConfig(mask_rules=(MaskRule("*", part=RecordPart.KEY),)))
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.SKIP, only=(("orders", (0,)),)))
     assert isinstance(plan.change, ResetOffsets)
     # The record at offset 3 is gone by compaction: the next one is at 4.
@@ -151,7 +159,7 @@ async def test_the_records_that_would_be_read_next_are_told(
 
 
 async def test_a_record_is_skipped_only_where_there_is_one(stage: Stage) -> None:
-    with pytest.raises(BadSettings, match="in which partition"):
+    with pytest.raises(ConfigError, match="in which partition"):
         await stage.plan(ResetOffsets("billing", ResetTarget.SKIP))
     stage.offsets["orders", 0] = 10
     assert "it has read all of orders 0" in await stage.refused(
@@ -211,7 +219,7 @@ async def test_refused_while_members_are_there(stage: Stage, change: Change) -> 
 async def test_refused_when_members_come_between_plan_and_apply(stage: Stage, change: Change) -> None:
     plan = await stage.plan(change)
     stage.groups.members["billing"] = [MEMBER]
-    with pytest.raises(Refused, match=r"stop (it|them) first"):
+    with pytest.raises(RequestError, match=r"stop (it|them) first"):
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
     assert stage.admin.link.changes == []
 
@@ -226,7 +234,7 @@ async def test_a_group_that_is_not_there(stage: Stage, change: Change) -> None:
 
 async def test_a_group_gets_offsets_before_it_starts(stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("ktui.adapters.changes.groups.coordinators._PAUSE_S", 0.001)
-    stage.groups.errors[Api.FIND_COORDINATOR] = [15]  # the topic of the offsets is only being made
+    stage.groups.errors[ApiKey.FIND_COORDINATOR] = [15]  # the topic of the offsets is only being made
     plan = await stage.plan(ResetOffsets("later", ResetTarget.OFFSET, 7, only=(("orders", (1,)),)))
     assert plan.warnings[0] == "There is no group later yet: this makes it. Check its name."
     assert plan.facts == ("orders 1   nothing → 7   lag 3 afterwards",)
@@ -236,9 +244,9 @@ async def test_a_group_gets_offsets_before_it_starts(stage: Stage, monkeypatch: 
 
 
 API = {
-    ResetOffsets: Api.OFFSET_COMMIT,
-    DeleteGroup: Api.DELETE_GROUPS,
-    DeleteGroupOffsets: Api.OFFSET_DELETE,
+    ResetOffsets: ApiKey.OFFSET_COMMIT,
+    DeleteGroup: ApiKey.DELETE_GROUPS,
+    DeleteGroupOffsets: ApiKey.OFFSET_DELETE,
 }
 
 
@@ -256,7 +264,7 @@ async def test_a_coordinator_that_moves_is_found_again(
 async def test_the_coordinator_says_no(stage: Stage, change: Change, code: int) -> None:
     stage.groups.errors[API[type(change)]] = [code] * 9
     before = dict(stage.offsets)
-    with pytest.raises(NotPermitted if code == 30 else Refused) as caught:
+    with pytest.raises(AuthorizationError if code == 30 else RequestError) as caught:
         await stage.do(change)
     assert str(caught.value).startswith(("billing was not", "Not permitted: billing was not"))
     assert stage.offsets == before
@@ -303,14 +311,14 @@ def test_topics_and_partitions_as_they_are_written() -> None:
     assert parse_only("orders") == ("orders", None)
     assert parse_only("orders:0, 2") == ("orders", (0, 2))
     for bad in ("", ":1", "orders:", "orders:x", "orders:-1"):
-        with pytest.raises(BadSettings, match="write a topic"):
+        with pytest.raises(ConfigError, match="write a topic"):
             parse_only(bad)
 
 
 async def test_values_that_cannot_be(stage: Stage) -> None:
     nowhere, negative = ResetOffsets("", ResetTarget.LATEST), ResetOffsets("g", ResetTarget.OFFSET, -1)
     for bad in (nowhere, negative, DeleteGroupOffsets("g", ())):
-        with pytest.raises(BadSettings):
+        with pytest.raises(ConfigError):
             await stage.plan(bad)
 
 
@@ -337,7 +345,7 @@ async def test_who_reads_a_topic(stage: Stage) -> None:
 
 
 async def test_readers_that_could_not_be_asked_for_are_not_known(stage: Stage) -> None:
-    del stage.admin.link.answers[Api.LIST_GROUPS]
+    del stage.admin.link.answers[ApiKey.LIST_GROUPS]
     plan = await stage.plan(DeleteTopic("orders"))
     assert plan.warnings[0].startswith("Which groups read it now is not known")
 

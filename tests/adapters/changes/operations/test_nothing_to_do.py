@@ -17,7 +17,7 @@ from ktui.adapters.changes.operations.register_schema import RegisterSchema
 from ktui.adapters.changes.operations.restart_connector import RestartConnector
 from ktui.adapters.changes.operations.set_compatibility import SetCompatibility
 from ktui.adapters.changes.operations.set_connector_offsets import SetConnectorOffsets
-from ktui.adapters.common.errors import NothingToDo, Refused
+from ktui.adapters.common.errors import NothingToDo, RequestError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.connectors.offsets import parse_offsets
 from ktui.tui.cli.exits import Exit, exit_code_of
@@ -61,6 +61,6 @@ async def test_what_is_not_there_or_cannot_be_is_a_failure(
     admin: FakeAdmin, operator_of: Make, change: Change
 ) -> None:
     with_groups(admin).rules = []
-    with pytest.raises(Refused) as caught:
+    with pytest.raises(RequestError) as caught:
         await operator_of().plan(change)
     assert exit_code_of(caught.value) == Exit.REFUSED

@@ -12,16 +12,16 @@ from ktui.adapters.changes.operations.produce import Produce, Records
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Outcome, OutcomeState
 from ktui.adapters.changes.registry import operation_of
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import (
     AdapterError,
-    BadSettings,
-    NoAnswer,
-    NotPermitted,
-    Refused,
+    AuthorizationError,
+    ConfigError,
+    NoResponseError,
+    RequestError,
     UnknownOutcome,
 )
-from ktui.adapters.connections.target import Target
-from ktui.adapters.records.writing.new_records import Landed, NewRecord
+from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.examples import Given, with_orders
 from tests.adapters.changes.fake_admin import SECOND_ID, FakeAdmin
 
@@ -32,7 +32,7 @@ class Producing:
         with_orders(self.admin)
         self.writer = self.admin.writer_made
         self.audit = folder / "audit.jsonl"
-        self.operator = Operator(self.admin, Target(), paths=Paths(self.audit, folder))
+        self.operator = Operator(self.admin, ConnectionConfig(), paths=Paths(self.audit, folder))
 
     async def write(self, records: Records) -> tuple[Produce, Outcome]:
         change = Produce("orders", records)
@@ -55,7 +55,7 @@ def numbered(count: int) -> list[NewRecord]:
 async def test_one_audit_line_however_many_records(state: Producing) -> None:
     change, outcome = await state.write(Given(*numbered(1_200)))
     assert outcome.sentence == "Wrote 1,200 records to orders."
-    assert change.tally.landed == {0: Landed(1_200, 0, 1_199)}
+    assert change.tally.landed == {0: ProduceResult(1_200, 0, 1_199)}
     assert state.results() == [("done", "Wrote 1,200 records to orders.")]
     assert len(state.audit.read_text().splitlines()) == 2
     assert state.writer.is_closed
@@ -68,11 +68,11 @@ async def test_a_pause_waits_for_the_acknowledgement(state: Producing) -> None:
 
 
 async def test_no_topic_no_record(state: Producing) -> None:
-    with pytest.raises(Refused, match="There is no topic gone"):
+    with pytest.raises(RequestError, match="There is no topic gone"):
         await state.operator.plan(Produce("gone", Given(*numbered(1))))
     plan = await state.operator.plan(Produce("orders", Given(*numbered(1))))
     state.admin.put("orders", ((1, 2),), topic_id=SECOND_ID)
-    with pytest.raises(Refused, match="made another topic of that name"):
+    with pytest.raises(RequestError, match="made another topic of that name"):
         await state.operator.apply(plan)
     assert state.writer.stored == []
 
@@ -82,7 +82,7 @@ async def test_what_stands_before_a_bad_record_is_written(state: Producing) -> N
     change, outcome = await state.write(Given(*records))
     assert outcome.state is OutcomeState.INCOMPLETE
     assert outcome.sentence == "line 3: orders has 2 partitions (0 to 1), not 2. Wrote 2 records before that."
-    assert isinstance(change.tally.stopped_by, BadSettings)
+    assert isinstance(change.tally.stopped_by, ConfigError)
     assert state.writer.stored == records[:2]
     assert state.results() == [("incomplete", outcome.sentence)]
 
@@ -91,7 +91,7 @@ async def test_a_record_that_the_topic_would_not_take_is_not_sent(state: Produci
     state.writer.largest_batch = 1_000
     records = [*numbered(2), NewRecord(b"v" * 2_000, number=3), NewRecord(b"v", number=4)]
     told = r"^line 3: a record of 2,070 bytes is too large: orders takes 1,000 .*\. Wrote 2 records before that\.$"
-    with pytest.raises(Refused, match=told):
+    with pytest.raises(RequestError, match=told):
         await state.write(Given(*records))
     assert state.writer.stored == records[:2]
     assert state.writer.flushes == 1
@@ -101,8 +101,8 @@ async def test_a_record_that_the_topic_would_not_take_is_not_sent(state: Produci
 @pytest.mark.parametrize(
     ("error", "ended"),
     [
-        (Refused(10, "MESSAGE_TOO_LARGE", "too large"), "refused"),
-        (NotPermitted(29, "TOPIC_AUTHORIZATION_FAILED", "too large."), "refused"),
+        (RequestError(10, "MESSAGE_TOO_LARGE", "too large"), "refused"),
+        (AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "too large."), "refused"),
         (UnknownOutcome("too large."), "unknown"),
     ],
 )
@@ -118,15 +118,15 @@ async def test_a_refusal_says_how_far_it_came(state: Producing, error: AdapterEr
 
 
 async def test_a_lost_broker_after_the_first_records(state: Producing) -> None:
-    state.writer.fails_at, state.writer.error = 3, NoAnswer("broker 1: no answer")
+    state.writer.fails_at, state.writer.error = 3, NoResponseError("broker 1: no answer")
     change, outcome = await state.write(Given(*numbered(5)))
     assert outcome.state is OutcomeState.INCOMPLETE
     assert change.tally.stopped_by is state.writer.error
 
 
 async def test_nothing_was_written(state: Producing) -> None:
-    state.writer.fails_at, state.writer.error = 0, NoAnswer("broker 1: no answer")
-    with pytest.raises(NoAnswer, match="broker 1: no answer"):
+    state.writer.fails_at, state.writer.error = 0, NoResponseError("broker 1: no answer")
+    with pytest.raises(NoResponseError, match="broker 1: no answer"):
         await state.write(Given(*numbered(5)))
     assert state.results() == [("not sent", "broker 1: no answer")]
 

@@ -16,15 +16,15 @@ from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import OutcomeState, Plan
 from ktui.adapters.changes.quotas.quota_fields import limits_of
 from ktui.adapters.changes.registry import BY_NAME, operation_of
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.common.errors import (
-    BadSettings,
+    AuthorizationError,
+    ConfigError,
     NothingToDo,
-    NotPermitted,
     NotSupported,
-    Refused,
+    RequestError,
     UnknownOutcome,
 )
-from ktui.adapters.connections.kio_requests import Api
 from ktui.tui.cli.changes.change_command import ChangeCommand, values_given
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -125,12 +125,12 @@ async def test_some_limits_are_deleted_or_all(operator: Operator, quotas: Little
     outcome = await operator.apply(plan, typed="alice")
     assert outcome.sentence == "Deleted limits of user alice: producer rate, request percentage."
     assert quotas.quotas == {}
-    with pytest.raises(Refused, match="it has none"):
+    with pytest.raises(RequestError, match="it has none"):
         await operator.plan(DeleteQuota(OF_ALICE))
 
 
 async def test_a_limit_that_is_not_there_is_not_deleted(operator: Operator) -> None:
-    with pytest.raises(Refused, match="it has no consumer rate"):
+    with pytest.raises(RequestError, match="it has no consumer rate"):
         await operator.plan(DeleteQuota(OF_ALICE, keys=(CONSUMER,)))
 
 
@@ -146,21 +146,21 @@ async def test_a_limit_that_is_not_there_is_not_deleted(operator: Operator) -> N
     ],
 )
 async def test_what_no_cluster_takes(operator: Operator, change: Change, sentence: str) -> None:
-    with pytest.raises(BadSettings, match=sentence):
+    with pytest.raises(ConfigError, match=sentence):
         await operator.plan(change)
 
 
 async def test_it_is_refused_without_the_right(operator: Operator, quotas: LittleQuotas) -> None:
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
-    quotas.errors[Api.ALTER_CLIENT_QUOTAS] = (31, None)
+    quotas.errors[ApiKey.ALTER_CLIENT_QUOTAS] = (31, None)
     with pytest.raises(
-        NotPermitted, match="user alice was not given limits; needs the right AlterConfigs on Cluster"
+        AuthorizationError, match="user alice was not given limits; needs the right AlterConfigs on Cluster"
     ):
         await operator.apply(plan, typed="yes")
 
 
 async def test_a_lost_answer_is_found_out(operator: Operator, admin: FakeAdmin, quotas: LittleQuotas) -> None:
-    admin.link.breaks = {Api.ALTER_CLIENT_QUOTAS}
+    admin.link.breaks = {ApiKey.ALTER_CLIENT_QUOTAS}
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
     outcome = await operator.apply(plan, typed="yes")
     assert outcome.state is OutcomeState.DONE
@@ -176,7 +176,7 @@ async def test_what_others_changed_meanwhile_is_looked_at_again(
 ) -> None:
     plan = await operator.plan(DeleteQuota(OF_ALICE))
     quotas.quotas[ALICE] = {PRODUCER: 7e6}
-    with pytest.raises(Refused, match="Look at it again"):
+    with pytest.raises(RequestError, match="Look at it again"):
         await operator.apply(plan, typed="alice")
     assert quotas.quotas[ALICE] == {PRODUCER: 7e6}
 
@@ -184,7 +184,7 @@ async def test_what_others_changed_meanwhile_is_looked_at_again(
 async def test_an_answer_about_nothing_is_a_lost_one(
     operator: Operator, admin: FakeAdmin, quotas: LittleQuotas
 ) -> None:
-    admin.link.answer(Api.ALTER_CLIENT_QUOTAS, lambda request: {"entries": []})
+    admin.link.answer(ApiKey.ALTER_CLIENT_QUOTAS, lambda request: {"entries": []})
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
     with pytest.raises(UnknownOutcome, match="Whether user alice was given limits is not known"):
         await operator.apply(plan, typed="yes")
@@ -199,7 +199,7 @@ async def test_the_largest_limit_of_all_can_be_set_again(operator: Operator, quo
 
 
 async def test_an_old_broker(operator: Operator, admin: FakeAdmin) -> None:
-    del admin.link.answers[Api.DESCRIBE_CLIENT_QUOTAS]
+    del admin.link.answers[ApiKey.DESCRIBE_CLIENT_QUOTAS]
     with pytest.raises(NotSupported, match=r"Kafka does from 2\.6 on"):
         await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
 

@@ -16,8 +16,8 @@ from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Outcome, OutcomeState
 from ktui.adapters.changes.reassignments import arrival
 from ktui.adapters.changes.reassignments.throttle import LEADER_RATE
-from ktui.adapters.common.errors import NoAnswer, NothingToDo, Refused, UnknownOutcome
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import NoResponseError, NothingToDo, RequestError, UnknownOutcome
 from tests.adapters.changes.audit_lines import audit_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import SlowCluster, with_orders
@@ -74,7 +74,7 @@ async def test_a_copy_that_was_added_after_the_plan_is_not_taken_away(
 ) -> None:
     plan = await operator.plan(Reassign({ORDERS: (2, 1)}, waits=False))
     admin.put("orders", ((1, 2, 3), (2, 3)))
-    with pytest.raises(Refused, match="Nothing was moved: orders-0 has other replicas by now"):
+    with pytest.raises(RequestError, match="Nothing was moved: orders-0 has other replicas by now"):
         await operator.apply(plan, typed="yes")
     assert not cluster.moving
 
@@ -100,25 +100,25 @@ async def test_the_end_of_one_move_leaves_the_throttle_of_another_on(
 async def test_moves_outlast_controllers_that_do_not_answer(
     operator: Operator, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    answers = admin.link.answers[Api.LIST_PARTITION_REASSIGNMENTS]
+    answers = admin.link.answers[ApiKey.LIST_PARTITION_REASSIGNMENTS]
     asked = asyncio.Event()
 
     def silent(_request: Any) -> Any:
         asked.set()
-        raise NoAnswer("broker 1: no answer")
+        raise NoResponseError("broker 1: no answer")
 
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
-    admin.link.answer(Api.LIST_PARTITION_REASSIGNMENTS, silent)
+    admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     await asked.wait()
     await asyncio.sleep(0.4)  # longer than the patience of the operator
     assert not task.done()
-    admin.link.answer(Api.LIST_PARTITION_REASSIGNMENTS, answers)
+    admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, answers)
     cluster.arrive(*ORDERS)
     assert (await task).is_done
 
     monkeypatch.setattr(arrival, "_BLIND", 0)
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (1, 2)}, throttle=RATE))
-    admin.link.answer(Api.LIST_PARTITION_REASSIGNMENTS, silent)
+    admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     with pytest.raises(UnknownOutcome, match=r"does not tell of its moves.*throttle stays on"):
         await task
     assert throttled(cluster) == {"1", "2", "3"}
@@ -128,11 +128,11 @@ async def test_a_move_without_a_throttle_that_is_lost_from_sight_names_none(
     operator: Operator, cluster: SlowCluster, admin: FakeAdmin, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def silent(_request: Any) -> Any:
-        raise NoAnswer("broker 1: no answer")
+        raise NoResponseError("broker 1: no answer")
 
     monkeypatch.setattr(arrival, "_BLIND", 0)
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}))
-    admin.link.answer(Api.LIST_PARTITION_REASSIGNMENTS, silent)
+    admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     with pytest.raises(UnknownOutcome, match=r"They go on by themselves\.$"):
         await task
 
@@ -153,13 +153,13 @@ async def test_the_plan_names_a_broker_that_is_down_and_stays(operator: Operator
 
 
 def silent(_request: Any) -> Any:
-    raise NoAnswer("broker 1: no answer")
+    raise NoResponseError("broker 1: no answer")
 
 
 async def test_a_plan_does_not_guess_what_is_moving(
     operator: Operator, cluster: SlowCluster, admin: FakeAdmin
 ) -> None:
-    admin.link.answer(Api.LIST_PARTITION_REASSIGNMENTS, silent)
+    admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}))).warnings
     assert warnings[-1].startswith("Whether partitions are being moved already is not known")
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
@@ -175,7 +175,7 @@ async def test_a_throttle_that_others_may_need_stays_on(
 
     async def last_look(names: Any) -> Any:
         """They have arrived, and only the throttle is left."""
-        admin.link.answer(Api.LIST_PARTITION_REASSIGNMENTS, silent)
+        admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
         return await topics_named(names)
 
     admin.topics_named = last_look  # type: ignore[method-assign]
@@ -221,7 +221,7 @@ async def test_a_move_that_ended_by_itself_is_not_said_to_be_cancelled(
     """The answer to the cancellation is lost, and then nothing is moving any more."""
     moving = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}))
     plan = await operator.plan(CancelReassignment({"orders": (0,)}))
-    admin.link.breaks = {Api.ALTER_PARTITION_REASSIGNMENTS}
+    admin.link.breaks = {ApiKey.ALTER_PARTITION_REASSIGNMENTS}
     if arrives:
         cluster.arrive(*ORDERS)
     outcome = await operator.apply(plan, typed="yes")
@@ -235,7 +235,7 @@ async def test_what_has_arrived_holds_up_no_cancellation(operator: Operator, clu
     both = CancelReassignment({"orders": (0, 1), "others": (0,)})
     with pytest.raises(NothingToDo, match="none of these partitions is being moved"):
         await operator.plan(both)
-    with pytest.raises(Refused, match="There is no partition orders-7"):
+    with pytest.raises(RequestError, match="There is no partition orders-7"):
         await operator.plan(CancelReassignment({"orders": (7,)}))
     cluster.moving = {OTHERS: ((3,), (1,))}
     plan = await operator.plan(both)
@@ -246,7 +246,7 @@ async def test_what_has_arrived_holds_up_no_cancellation(operator: Operator, clu
 async def test_a_cancellation_that_is_refused_as_a_whole(operator: Operator, cluster: SlowCluster) -> None:
     cluster.moving = {OTHERS: ((3,), (1,))}
     cluster.kept = {OTHERS}
-    with pytest.raises(Refused, match="others-0 was not cancelled"):
+    with pytest.raises(RequestError, match="others-0 was not cancelled"):
         await run(operator, CancelReassignment({"others": (0,)}))
 
 
@@ -289,7 +289,7 @@ async def test_where_partitions_are_is_not_guessed(
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}, throttle=RATE))
 
     async def silent(_names: object) -> Any:
-        raise NoAnswer("broker 1: no answer")
+        raise NoResponseError("broker 1: no answer")
 
     monkeypatch.setattr(admin, "topics_named", silent)
     cluster.arrive(*ORDERS)

@@ -12,8 +12,8 @@ from ktui.adapters.changes.operations.register_schema import RegisterSchema
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import Outcome, OutcomeState
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.common.errors import Refused, UnknownOutcome
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import RequestError, UnknownOutcome
 from ktui.adapters.schemas.subjects import SubjectRegistry
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.records.decoding.stub_registry import StubRegistry
@@ -35,7 +35,7 @@ def stub() -> Iterator[StubRegistry]:
 @pytest.fixture
 def operator(tmp_path: Path) -> Operator:
     paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    return Operator(FakeAdmin(), Target(), paths=paths, patience=Patience(0.2, 0.01))
+    return Operator(FakeAdmin(), ConnectionConfig(), paths=paths, patience=Patience(0.2, 0.01))
 
 
 def change(stub: StubRegistry, subject: str = "orders-value") -> RegisterSchema:
@@ -48,7 +48,7 @@ async def test_it_is_the_next_version(stub: StubRegistry, operator: Operator) ->
     stub.answers[LOOK_UP] = {"version": 2}
     outcome = await operator.apply(plan)
     assert outcome == Outcome(OutcomeState.DONE, "order.avsc is version 2 of orders-value.")
-    with pytest.raises(Refused, match="it is version 2 of orders-value"):
+    with pytest.raises(RequestError, match="it is version 2 of orders-value"):
         await operator.plan(change(stub))
 
 
@@ -58,14 +58,14 @@ async def test_a_new_subject(stub: StubRegistry, operator: Operator) -> None:
 
 async def test_one_that_breaks_the_rule_is_not_sent(stub: StubRegistry, operator: Operator) -> None:
     stub.answers["/compatibility/subjects/orders-value/versions/1"] = {"is_compatible": False}
-    with pytest.raises(Refused, match="it breaks BACKWARD: shop is new and has no default"):
+    with pytest.raises(RequestError, match="it breaks BACKWARD: shop is new and has no default"):
         await operator.plan(change(stub))
 
 
 async def test_the_registry_refuses(stub: StubRegistry, operator: Operator) -> None:
     plan = await operator.plan(change(stub))
     stub.answers[REGISTER] = 409
-    with pytest.raises(Refused, match=r"order\.avsc was not registered: the registry says HTTP 409"):
+    with pytest.raises(RequestError, match=r"order\.avsc was not registered: the registry says HTTP 409"):
         await operator.apply(plan)
 
 

@@ -13,8 +13,8 @@ from ktui.adapters.changes.operations.set_compatibility import SetCompatibility
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import Outcome, OutcomeState
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.common.errors import BadSettings, ConnectionBroke, Refused
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError, ConnectionBroke, RequestError
 from ktui.adapters.records.decoding.registry_client import Failed
 from ktui.adapters.schemas.subjects import SubjectRegistry, SubjectVersion
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -54,7 +54,7 @@ def registry(server: LivingRegistry) -> SubjectRegistry:
 @pytest.fixture
 def operator(tmp_path: Path) -> Operator:
     paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    return Operator(FakeAdmin(), Target(), paths=paths, patience=Patience(0.2, 0.01))
+    return Operator(FakeAdmin(), ConnectionConfig(), paths=paths, patience=Patience(0.2, 0.01))
 
 
 async def delete(operator: Operator, change: DeleteSchema) -> str:
@@ -71,7 +71,7 @@ async def test_a_subject_is_deleted(
     assert plan.facts == ("orders-value   versions 1-3",)
     assert await delete(operator, change) == "orders-value is deleted."
     assert server.changes == ["DELETE /subjects/orders-value"]
-    with pytest.raises(Refused, match="orders-value was not deleted: it "):
+    with pytest.raises(RequestError, match="orders-value was not deleted: it "):
         await operator.plan(change)
 
 
@@ -86,7 +86,7 @@ async def test_and_for_good(
         "DELETE /subjects/orders-value?permanent=true",
     ]
     assert not server.versions or release is CONFLUENT_5_4
-    with pytest.raises(Refused, match="it is not in the registry"):
+    with pytest.raises(RequestError, match="it is not in the registry"):
         await operator.plan(change)
 
 
@@ -94,7 +94,7 @@ async def test_and_for_good(
 async def test_a_registry_that_forgets_at_once_is_not_asked_for_less(
     server: LivingRegistry, registry: SubjectRegistry, operator: Operator
 ) -> None:
-    with pytest.raises(Refused, match=r"can only delete for good.*can no longer be decoded"):
+    with pytest.raises(RequestError, match=r"can only delete for good.*can no longer be decoded"):
         await operator.plan(DeleteSchema(registry, "orders-value"))
     assert server.changes == []
 
@@ -105,7 +105,7 @@ async def test_one_version_and_later_for_good(
     change = DeleteSchema(registry, "orders-value", 2)
     assert await delete(operator, change) == "version 2 of orders-value is deleted."
     assert registry.numbers("orders-value") == (1, 3)
-    with pytest.raises(Refused, match="it was before, and can only be deleted for good"):
+    with pytest.raises(RequestError, match="it was before, and can only be deleted for good"):
         await operator.plan(change)
     server.changes.clear()
     for_good = DeleteSchema(registry, "orders-value", 2, for_good=True)
@@ -118,7 +118,7 @@ async def test_what_others_refer_to_stays(
     server: LivingRegistry, registry: SubjectRegistry, operator: Operator
 ) -> None:
     server.add("cart-value", '"Order"', "AVRO", ("Order", "orders-value", 2))
-    with pytest.raises(Refused, match="was not deleted: version 1 of cart-value refers to it"):
+    with pytest.raises(RequestError, match="was not deleted: version 1 of cart-value refers to it"):
         await operator.plan(DeleteSchema(registry, "orders-value"))
     unused = DeleteSchema(registry, "orders-value", 1, for_good=registry.deletes_for_good_only)
     assert (await operator.plan(unused)).refusals == ()
@@ -130,7 +130,9 @@ async def test_a_version_that_was_registered_meanwhile_stays(
     plan = await operator.plan(DeleteSchema(registry, "orders-value", for_good=True))
     server.add("orders-value", '"string"')
     server.changes.clear()
-    with pytest.raises(Refused, match="orders-value was not deleted: somebody else changed it meanwhile"):
+    with pytest.raises(
+        RequestError, match="orders-value was not deleted: somebody else changed it meanwhile"
+    ):
         await operator.apply(plan, typed="orders-value")
     assert server.changes == []
 
@@ -160,7 +162,7 @@ async def test_nothing_is_deleted_for_good_while_it_is_not_known_who_refers_to_i
         raise Failed("no answer from the registry")
 
     monkeypatch.setattr(registry, "referring", is_silent)
-    with pytest.raises(Refused, match="whether others refer to it is not known"):
+    with pytest.raises(RequestError, match="whether others refer to it is not known"):
         await operator.plan(DeleteSchema(registry, "orders-value", for_good=True))
     plan = await operator.plan(DeleteSchema(registry, "orders-value"))
     assert plan.warnings == ("Whether others refer to it is not known: the registry does not tell.",)
@@ -172,7 +174,7 @@ async def test_the_subjects_of_a_protected_topic_are_protected(
 ) -> None:
     server.add(subject, '"int"')
     paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = Operator(FakeAdmin(), Target(protected_topics=("payments",)), paths=paths)
+    operator = Operator(FakeAdmin(), ConnectionConfig(protected_topics=("payments",)), paths=paths)
     plan = await operator.plan(DeleteSchema(registry, subject))
     assert [refusal.guard for refusal in plan.refusals] == ["protected"]
 
@@ -188,7 +190,7 @@ async def test_a_rule_is_set(server: LivingRegistry, registry: SubjectRegistry, 
         "The rule of orders-value is FULL now.",
         "FULL",
     )
-    with pytest.raises(Refused, match="orders-value has FULL already"):
+    with pytest.raises(RequestError, match="orders-value has FULL already"):
         await operator.plan(change)
 
 
@@ -211,7 +213,7 @@ async def test_a_rule_is_taken_away_without_what_else_is_set(
     server.beside["orders-value"] = {"normalize": True, "alias": "orders"}
     change = SetCompatibility(registry, "orders-value", "DEFAULT")
     if release is CONFLUENT_7:
-        with pytest.raises(Refused, match="before Confluent 8 a registry forgets alias, normalize too"):
+        with pytest.raises(RequestError, match="before Confluent 8 a registry forgets alias, normalize too"):
             await operator.plan(change)
     else:
         plan = await operator.plan(change)
@@ -225,7 +227,7 @@ async def test_a_rule_that_somebody_else_set_meanwhile_stays(
 ) -> None:
     plan = await operator.plan(SetCompatibility(registry, "orders-value", "NONE"))
     server.rules["orders-value"] = "FULL"
-    with pytest.raises(Refused, match="somebody else changed it meanwhile"):
+    with pytest.raises(RequestError, match="somebody else changed it meanwhile"):
         await operator.apply(plan, typed="yes")
     assert server.rules["orders-value"] == "FULL"
 
@@ -248,13 +250,13 @@ async def test_an_older_registry_cannot_take_it_away(
 ) -> None:
     server.rules["orders-value"] = "FULL"
     plan = await operator.plan(SetCompatibility(registry, "orders-value", "DEFAULT"))
-    with pytest.raises(Refused, match=r"HTTP 405.* Before Confluent 7 no rule can be taken away"):
+    with pytest.raises(RequestError, match=r"HTTP 405.* Before Confluent 7 no rule can be taken away"):
         await operator.apply(plan, typed="yes")
 
 
 async def test_a_rule_for_all_names_the_protected_topics(registry: SubjectRegistry, tmp_path: Path) -> None:
     paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = Operator(FakeAdmin(), Target(protected_topics=("pay*", "audit")), paths=paths)
+    operator = Operator(FakeAdmin(), ConnectionConfig(protected_topics=("pay*", "audit")), paths=paths)
     (warning,) = (await operator.plan(SetCompatibility(registry, None, "FULL"))).warnings
     assert warning.startswith("It holds for schemas of protected topics (pay*, audit) too")
 
@@ -265,5 +267,5 @@ async def test_the_rule_of_all(server: LivingRegistry, registry: SubjectRegistry
     assert plan.warnings == ("Any schema can be registered then, also one that breaks consumers.",)
     outcome = await operator.apply(plan, typed="all subjects")
     assert (outcome.sentence, server.rules) == ("The rule of all subjects is NONE now.", {None: "NONE"})
-    with pytest.raises(BadSettings, match="DEFAULT is not a rule for all subjects"):
+    with pytest.raises(ConfigError, match="DEFAULT is not a rule for all subjects"):
         await operator.plan(SetCompatibility(registry, None, "DEFAULT"))

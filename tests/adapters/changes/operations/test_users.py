@@ -11,22 +11,22 @@ from ktui.adapters.changes.operations.delete_user import DeleteUser
 from ktui.adapters.changes.operations.set_user import SetUser
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import Outcome, OutcomeState
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import (
-    BadSettings,
+    AuthorizationError,
+    ConfigError,
     ConnectionBroke,
-    NotPermitted,
     NotSupported,
-    Refused,
+    RequestError,
     UnknownOutcome,
 )
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.target import Target
 from tests.adapters.changes.audit_lines import Make, audit_lines
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_users import NEW, OLD, LittleUsers, with_users
 
-ALTER = Api.ALTER_USER_SCRAM_CREDENTIALS
+ALTER = ApiKey.ALTER_USER_SCRAM_CREDENTIALS
 BOTH = ("SCRAM-SHA-256", "SCRAM-SHA-512")
 ANN = SetUser("ann", password=Secret(NEW))
 BOB = SetUser("bob", password=Secret(NEW))
@@ -83,7 +83,7 @@ async def test_an_old_password_that_still_works_is_told(users: LittleUsers, oper
 
 
 async def test_who_logs_in_as_the_user_is_told(users: LittleUsers, admin: FakeAdmin) -> None:
-    operator = Operator(admin, Target(), principal="User:ann")
+    operator = Operator(admin, ConnectionConfig(), principal="User:ann")
     for change in (ANN, DeleteUser("ann")):
         assert any(
             "You log in as this user yourself" in one for one in (await operator.plan(change)).warnings
@@ -115,7 +115,7 @@ async def test_one_of_two_mechanisms_is_refused(users: LittleUsers, operator: Op
     outcome = await do(operator, replace(BOB, mechanisms=BOTH))
     assert outcome.state is OutcomeState.INCOMPLETE
     assert outcome.notes == ("SCRAM-SHA-512: bob was not changed: unacceptable credential.",)
-    with pytest.raises(Refused, match="bob was not changed: unacceptable credential"):
+    with pytest.raises(RequestError, match="bob was not changed: unacceptable credential"):
         await do(operator, replace(BOB, mechanisms=("SCRAM-SHA-512",)))
 
 
@@ -143,7 +143,7 @@ async def test_a_user_and_one_mechanism_are_deleted(users: LittleUsers, operator
 async def test_who_is_not_there_is_not_deleted(
     users: LittleUsers, operator: Operator, change: Change, why: str
 ) -> None:
-    with pytest.raises(Refused) as caught:
+    with pytest.raises(RequestError) as caught:
         await operator.plan(change)
     assert str(caught.value) == why
 
@@ -154,7 +154,7 @@ async def test_somebody_was_quicker(
 ) -> None:
     plan = await operator.plan(change)
     users.users[change.user] = {"SCRAM-SHA-512": (4096, OLD)}
-    with pytest.raises(Refused, match="somebody has changed the user meanwhile"):
+    with pytest.raises(RequestError, match="somebody has changed the user meanwhile"):
         await operator.apply(plan, typed=plan.confirmation.expected)
     assert users.admin.link.changes == []
 
@@ -214,7 +214,7 @@ async def test_brokers_without_scram_users(operator: Operator) -> None:
 
 async def test_no_right(users: LittleUsers, operator: Operator) -> None:
     users.errors[ALTER] = (31, None)
-    with pytest.raises(NotPermitted, match="needs the right Alter on Cluster"):
+    with pytest.raises(AuthorizationError, match="needs the right Alter on Cluster"):
         await do(operator, BOB)
 
 
@@ -230,5 +230,5 @@ async def test_no_right(users: LittleUsers, operator: Operator) -> None:
     ],
 )
 async def test_what_cannot_be(operator: Operator, bad: Change) -> None:
-    with pytest.raises(BadSettings):
+    with pytest.raises(ConfigError):
         await operator.plan(bad)

@@ -9,18 +9,18 @@ from dataclasses import dataclass, field
 from enum import Enum
 from typing import Any, Final
 
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import (
     AdapterError,
+    AuthorizationError,
     ConnectFailed,
     ConnectionBroke,
     ConnectStep,
-    NoAnswer,
-    NotPermitted,
+    NoResponseError,
     UnknownOutcome,
 )
-from ktui.adapters.connections.kio_requests import Api
 from ktui.adapters.records.decoding.registry_client import Declined, Failed, Unanswered
-from ktui.adapters.requests.change_result import ChangeResult
 from tests.adapters.changes.answering_link import QUESTIONS
 from tests.adapters.changes.examples import CONNECT, REGISTRY
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -73,7 +73,7 @@ class Faults:
             own = getattr(self.admin, name)
             setattr(self.admin, name, self._around(own, is_change=name in _CHANGING, refuse=self._say_no))
         writer = self.admin.writer_made
-        for name, lost in (("start", NoAnswer), ("put", UnknownOutcome)):
+        for name, lost in (("start", NoResponseError), ("put", UnknownOutcome)):
             own = getattr(writer, name)
             setattr(writer, name, self._around(own, is_change=name == "put", lost=lost))
         link = self.admin.link
@@ -140,7 +140,7 @@ class Faults:
                 case Fault.REFUSED if changes and refuse is not None:
                     return await refuse(DENIED, own, *args, **named)
                 case Fault.REFUSED:
-                    raise NotPermitted(29, "TOPIC_AUTHORIZATION_FAILED", "needs a right")
+                    raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs a right")
                 case Fault.DEAD:
                     raise ConnectFailed("one:9092", ConnectStep.CONNECT, "connection refused")
             raise lost("one:9092 closed the connection")
@@ -149,7 +149,7 @@ class Faults:
 
     def _of_link(self, own: Callable[..., Awaitable[bytes]]) -> Callable[..., Awaitable[bytes]]:
         async def request(api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
-            api = Api(api_key)
+            api = ApiKey(api_key)
 
             async def refuse(
                 code: int, perform: Callable[..., Awaitable[bytes]], *args: Any, **named: Any

@@ -31,9 +31,9 @@ from ktui.adapters.changes.registry import BY_NAME
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.users.credentials import MECHANISMS
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.common.errors import AdapterError, GuardRefused, Refused, UnknownOutcome
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import AdapterError, GuardRefused, RequestError, UnknownOutcome
 from ktui.adapters.common.secret import Secret
-from ktui.adapters.connections.target import Target
 from tests.adapters.changes.examples import EXAMPLES, Example
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_users import NEW
@@ -73,7 +73,7 @@ def stand(name: str, folder: Path) -> tuple[Operator, Change, FakeAdmin]:
     change = example.change
     if isinstance(change, Produce):
         change = replace(change, tally=Tally())
-    return Operator(admin, Target(), paths=paths, patience=PATIENCE), change, admin
+    return Operator(admin, ConnectionConfig(), paths=paths, patience=PATIENCE), change, admin
 
 
 async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> Run:
@@ -95,7 +95,7 @@ async def run(name: str, folder: Path, at: Mapping[int, Fault], after: str) -> R
         told, sentence = outcome.state.value, " ".join((outcome.sentence, *outcome.notes))
     except UnknownOutcome as error:
         told, sentence = "unknown", str(error)
-    except (Refused, GuardRefused) as error:
+    except (RequestError, GuardRefused) as error:
         told, sentence = "refused", str(error)
     except AdapterError as error:
         told, sentence = "not sent", str(error)

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 from ktui.adapters.changes.reassignments.copies import copy_sentences
+from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.cluster.model import DirectoryUse
-from ktui.adapters.requests.log_dirs import LogDirs
 
 GIB = 1 << 30
 NOW = {("orders", 0): (1, 2), ("orders", 1): (1, 2)}

@@ -9,7 +9,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.changes.reassignments.move_file import read_moves
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 
 
 def row(**changed: object) -> dict[str, object]:
@@ -46,7 +46,7 @@ def test_all_that_generate_prints_is_not_one_document(tmp_path: Path) -> None:
     document = json.dumps({"version": 1, "partitions": [row()]})
     headings = ("Current partition replica assignment", "Proposed partition reassignment configuration")
     file.write_text("\n".join(f"{heading}\n{document}\n" for heading in headings))
-    with pytest.raises(BadSettings, match='keep only the JSON below "Proposed partition reassignment conf'):
+    with pytest.raises(ConfigError, match='keep only the JSON below "Proposed partition reassignment conf'):
         read_moves(file)
 
 
@@ -63,7 +63,7 @@ def test_all_that_generate_prints_is_not_one_document(tmp_path: Path) -> None:
     ],
 )
 def test_entries_that_cannot_be_carried_out(tmp_path: Path, wrong: dict[str, Any], why: str) -> None:
-    with pytest.raises(BadSettings, match=why):
+    with pytest.raises(ConfigError, match=why):
         read_moves(written(tmp_path, {"partitions": [row(partition=1), row(**wrong)]}))
 
 
@@ -77,7 +77,7 @@ def test_entries_that_cannot_be_carried_out(tmp_path: Path, wrong: dict[str, Any
     ],
 )
 def test_other_files(tmp_path: Path, document: object, why: str) -> None:
-    with pytest.raises(BadSettings, match=why):
+    with pytest.raises(ConfigError, match=why):
         read_moves(written(tmp_path, document))
 
 
@@ -87,6 +87,6 @@ def test_a_name_that_stands_twice_in_an_entry(tmp_path: Path) -> None:
         '{"partitions": [{"topic": "orders", "partition": 0, "replicas": [1],\n"replicas": [2]}]}'
     )
     with pytest.raises(
-        BadSettings, match=r'moves\.json: "replicas" stands twice in {"topic": "orders", "part'
+        ConfigError, match=r'moves\.json: "replicas" stands twice in {"topic": "orders", "part'
     ):
         read_moves(file)

@@ -15,7 +15,7 @@ from ktui.adapters.changes.reassignments.throttle import (
     LEADER_RATE,
     LEADER_REPLICAS,
 )
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.client.connections.codec import ApiKey
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
 
@@ -132,14 +132,14 @@ async def test_a_throttle_stays_that_of_before_when_others_begin_later(
 async def test_what_cannot_be_taken_off_is_named(cluster: LittleCluster, admin: FakeAdmin) -> None:
     throttle = of(cluster)
     await throttle.put_on(5000)
-    alter = admin.link.answers[Api.INCREMENTAL_ALTER_CONFIGS]
+    alter = admin.link.answers[ApiKey.INCREMENTAL_ALTER_CONFIGS]
 
     def refuses_broker_2(request: Any) -> Any:
         is_2 = request.resources[0].resource_name == "2"
-        cluster.errors = {Api.INCREMENTAL_ALTER_CONFIGS: (42, "Not now")} if is_2 else {}
+        cluster.errors = {ApiKey.INCREMENTAL_ALTER_CONFIGS: (42, "Not now")} if is_2 else {}
         return alter(request)
 
-    admin.link.answer(Api.INCREMENTAL_ALTER_CONFIGS, refuses_broker_2)
+    admin.link.answer(ApiKey.INCREMENTAL_ALTER_CONFIGS, refuses_broker_2)
     ended = await throttle.take_off()
     assert ended.is_left
     (note,) = ended.notes

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from ktui.adapters.changes.reassignments.partition_selection import moves_off, moves_to_factor
-from ktui.adapters.requests.reassignments import Reassignment
+from ktui.adapters.client.requests.reassignments import Reassignment
 from tests.tui.builders import broker, kraft, partition, topic
 
 RUNNING = {("orders", 0): Reassignment(replicas=(1, 2, 4, 3), adding=(4,), removing=(3,))}

@@ -6,7 +6,7 @@ import pytest
 
 from ktui.adapters.changes.reassignments.planner import Brokers, off_broker, with_factor
 from ktui.adapters.cluster.partitions import Partition
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 
 RACKS = {1: "a", 2: "b", 3: "c", 4: "a", 5: "b", 6: "c"}
 
@@ -56,9 +56,9 @@ def test_what_has_the_factor_already_stays() -> None:
 
 
 def test_more_replicas_than_brokers() -> None:
-    with pytest.raises(BadSettings, match="needs as many brokers; 6 are up"):
+    with pytest.raises(ConfigError, match="needs as many brokers; 6 are up"):
         with_factor(rows(row(1)), 7, brokers())
-    with pytest.raises(BadSettings):
+    with pytest.raises(ConfigError):
         with_factor(rows(row(1)), 0, brokers())
 
 
@@ -72,11 +72,11 @@ def test_off_a_broker_that_is_down_and_unknown_by_rack() -> None:
 
 
 def test_nobody_left_to_take_it() -> None:
-    with pytest.raises(BadSettings, match="t needs 2 copies, and without broker 1 only 1 broker remains"):
+    with pytest.raises(ConfigError, match="t needs 2 copies, and without broker 1 only 1 broker remains"):
         off_broker(rows(row(1, 2)), 1, Brokers({1: None, 2: None}))
     many = [*rows(row(1, 2, 3)), (("u", 0), row(3, 2, 1)), (("free", 0), row(1, 2))]
     with pytest.raises(
-        BadSettings, match="2 topics need 3 copies, and without broker 1 only 2 brokers remain"
+        ConfigError, match="2 topics need 3 copies, and without broker 1 only 2 brokers remain"
     ):
         off_broker(many, 1, Brokers({1: None, 2: None, 3: None}))
 

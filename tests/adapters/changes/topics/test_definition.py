@@ -9,7 +9,7 @@ import pytest
 
 from ktui.adapters.changes.spec import CreateTopic
 from ktui.adapters.changes.topics.definition import load_definition, newest_definition
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 
 SAVED = '{"name": "orders", "partitions": 2, "replication_factor": 2, "configs": null, "cluster_id": "a"}'
 ORDERS = CreateTopic("orders", 2, 2)
@@ -29,7 +29,7 @@ def test_a_damaged_file_is_told_and_passed_over(tmp_path: Path, text: str, why: 
     (tmp_path / "orders.json").write_text(SAVED)
     damaged = tmp_path / "newer.json"
     damaged.write_text(text)
-    with pytest.raises(BadSettings, match=why):
+    with pytest.raises(ConfigError, match=why):
         load_definition(damaged)
     assert newest_definition(tmp_path, None, "a") == ORDERS
 
@@ -39,6 +39,6 @@ def test_an_older_file_does_not_stand_in_for_one_that_was_edited_wrongly(tmp_pat
     older.write_text(SAVED)
     os.utime(older, (0, 0))
     (tmp_path / "orders-20260102T000000000000Z-no-id.json").write_text(SAVED[:-1] + ",}")
-    with pytest.raises(BadSettings, match=r"orders-20260102T\S+ is not JSON: line 1"):
+    with pytest.raises(ConfigError, match=r"orders-20260102T\S+ is not JSON: line 1"):
         newest_definition(tmp_path, "orders", "a")
     assert newest_definition(tmp_path, "order", "a") is None

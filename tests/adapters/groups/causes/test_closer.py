@@ -12,7 +12,7 @@ import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import NoAnswer, Refused
+from ktui.adapters.common.errors import NoResponseError, RequestError
 from ktui.adapters.groups.causes import closer as module
 from ktui.adapters.groups.causes.closer import Kept, PartitionInspector
 from ktui.adapters.groups.causes.facts import OpenTransaction, PartFacts, Unread
@@ -39,7 +39,7 @@ def answers(monkeypatch: pytest.MonkeyPatch, *told: Kept | Exception) -> list[An
     """What the broker says of the retention, time after time."""
     left = list(told)
 
-    async def kept_by(_: object, topics: Sequence[str]) -> Mapping[str, Kept | Refused]:
+    async def kept_by(_: object, topics: Sequence[str]) -> Mapping[str, Kept | RequestError]:
         answer = left.pop(0)
         if isinstance(answer, Exception):
             raise answer
@@ -56,7 +56,7 @@ def answers(monkeypatch: pytest.MonkeyPatch, *told: Kept | Exception) -> list[An
 async def test_a_retention_that_could_not_be_read_is_asked_for_again(
     monkeypatch: pytest.MonkeyPatch, clock: list[float]
 ) -> None:
-    left = answers(monkeypatch, NoAnswer("no answer within 5 s"), Kept(60.0), Kept(90.0))
+    left = answers(monkeypatch, NoResponseError("no answer within 5 s"), Kept(60.0), Kept(90.0))
     closer, there = PartitionInspector(Pool(), timeout_s=5), snapshot()  # type: ignore[arg-type]
     for _ in range(2):
         (part,), unknown = await closer.look(there, [PART], None)

@@ -6,7 +6,7 @@ from ktui.adapters.groups.causes.facts import OffsetMove, PartFacts
 from ktui.adapters.groups.causes.history import KEPT_S, MemberHistory, PartHistory
 from ktui.adapters.groups.causes.pace import written_per_s
 from ktui.adapters.groups.causes.restless import WINDOW_S, restless
-from ktui.adapters.groups.model import GroupSeen, Member
+from ktui.adapters.groups.model import GroupDescription, Member
 
 
 def test_the_first_commit_of_all_is_one() -> None:
@@ -63,7 +63,7 @@ def test_members_that_come_and_go_for_days_are_not_kept() -> None:
     members, found = MemberHistory(), set()
     for number in range(5_000):
         one = Member(f"m-{number}", None, "reader", "10.0.0.1", {})
-        members.take(10.0 * number, GroupSeen("g", "Stable", (one,), "range"))
+        members.take(10.0 * number, GroupDescription("g", "Stable", (one,), "range"))
         found.add(len(members.rosters))
     assert max(found) <= WINDOW_S / 10 + 2
     assert restless(members.rosters, 50_000)

@@ -6,6 +6,7 @@ from array import array
 from collections.abc import Mapping
 from typing import Any
 
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.groups.causes import inspection
 from ktui.adapters.groups.causes.facts import GroupFacts
 from ktui.adapters.groups.causes.inspection import Inspection
@@ -13,8 +14,7 @@ from ktui.adapters.groups.causes.rules import judge
 from ktui.adapters.groups.causes.unsettled import is_unsettled
 from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.model import GroupPast
-from ktui.adapters.protocol.error_codes import Code
-from tests.adapters.connections.stub import METADATA, running
+from tests.adapters.client.connections.stub import METADATA, running
 from tests.adapters.groups import coordinators
 from tests.adapters.groups.coordinators import COMMITTED, RANGES, TOPIC, Coordinator, pool_of, snapshot_of
 from tests.support.patience import PATIENCE_S
@@ -37,7 +37,7 @@ class Resigning(Coordinator):
     """It still lists the group, and coordinates it no more."""
 
     def _offsets(self, name: str) -> Mapping[str, Any]:
-        return {"group_id": name, "error_code": Code.NOT_COORDINATOR}
+        return {"group_id": name, "error_code": ErrorCode.NOT_COORDINATOR}
 
 
 async def look(broker: Coordinator) -> GroupFacts:

@@ -6,7 +6,7 @@ import struct
 
 import pytest
 
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.groups.past.commits import Commit, CommitColumns, read_commit
 
 KEY = b"\0\1\0\1g\0\1t\0\0\0\7"
@@ -24,7 +24,7 @@ KEY = b"\0\1\0\1g\0\1t\0\0\0\7"
 )
 def test_offset_and_time_in_each_version(value: bytes) -> None:
     assert read_commit(KEY, value) == (42, 99)
-    with pytest.raises(BadAnswer):
+    with pytest.raises(ProtocolError):
         read_commit(KEY, value[:12])
 
 

@@ -8,8 +8,8 @@ from dataclasses import replace
 import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.errors import NoAnswer, NotPermitted
-from ktui.adapters.groups.model import GroupDetail, GroupPart, GroupSeen, LagStatus, Member, Standing
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError
+from ktui.adapters.groups.model import GroupDescription, GroupDetail, GroupPart, LagStatus, Member, Standing
 from ktui.adapters.groups.past import habits as habits_module
 from ktui.adapters.groups.past import log_reading
 from ktui.adapters.groups.past.commits import Commits
@@ -59,7 +59,7 @@ async def test_a_log_that_may_not_be_read_is_left_alone_for_all_groups(
 
     async def find(_: object, group: str) -> None:
         asked.append(group)
-        raise NotPermitted(29, "TOPIC_AUTHORIZATION_FAILED", "needs Read on topic __consumer_offsets")
+        raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Read on topic __consumer_offsets")
 
     monkeypatch.setattr(log_reading, "_find", find)
     read = HabitReader(pool_of({}), ClusterSnapshot)
@@ -70,7 +70,7 @@ async def test_a_log_that_may_not_be_read_is_left_alone_for_all_groups(
 def detail(status: LagStatus | None, behind_s: float, standing: Standing | None) -> GroupDetail:
     member = Member("m", None, "c", "h", {"orders": (0,)})
     part = GroupPart("orders", 0, 5, 9, member, status=status, lag=4, behind_s=behind_s, standing=standing)
-    return GroupDetail("g", GroupSeen("g", "Stable", (member,), ""), (part,), None, NOW, manned_at=NOW)
+    return GroupDetail("g", GroupDescription("g", "Stable", (member,), ""), (part,), None, NOW, manned_at=NOW)
 
 
 def test_a_log_is_read_once_for_who_stands_still_and_once_more_when_it_is_far_behind() -> None:
@@ -94,7 +94,7 @@ async def test_a_log_that_could_not_be_read_has_another_turn(monkeypatch: pytest
     monkeypatch.setattr(habits_module.time, "monotonic", lambda: now)
 
     async def find(_: object, group: str) -> None:
-        raise NoAnswer("partition 3 of __consumer_offsets has no leader now")
+        raise NoResponseError("partition 3 of __consumer_offsets has no leader now")
 
     monkeypatch.setattr(log_reading, "_find", find)
     read = HabitReader(pool_of({}), ClusterSnapshot)

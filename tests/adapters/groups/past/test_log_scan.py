@@ -6,12 +6,12 @@ import struct
 
 import pytest
 
+from ktui.adapters.client.batches.walk import walk
 from ktui.adapters.common.steps import at_once
 from ktui.adapters.groups.model import PartKey
 from ktui.adapters.groups.past.commits import Commit, Commits
 from ktui.adapters.groups.past.log_scan import LogScan
 from ktui.adapters.groups.past.partition_of import partition_of
-from ktui.adapters.records.batches.walk import walk
 from tests.adapters.records.reading.made_batches import Made, batch
 
 TRANSACTIONAL, CONTROL = 0x10, 0x30

@@ -8,12 +8,12 @@ from collections.abc import Mapping, Sequence
 
 import pytest
 
+from ktui.adapters.client.requests.list_offsets import OffsetSpec
 from ktui.adapters.groups.model import PartKey
 from ktui.adapters.groups.past import history as module
 from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.model import Generation, GroupPast
 from ktui.adapters.groups.past.past_ends import PastEnds
-from ktui.adapters.requests.list_offsets import At
 from ktui.tui.cli.groups.history import history_lines
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
 from tests.adapters.groups.past.test_history import Following
@@ -37,11 +37,13 @@ async def verdict(
     """Return the text of `group history`. `records`: their ages in seconds; None: the leader returns an error."""
     now_ms = round(1000 * time.time())
 
-    async def offsets(_ends: object, _leader: int, _parts: object, at: At | int) -> Mapping[PartKey, int]:
+    async def offsets(
+        _ends: object, _leader: int, _parts: object, at: OffsetSpec | int
+    ) -> Mapping[PartKey, int]:
         if records is None:
             return {}
-        if isinstance(at, At):
-            return {KEY: start if at is At.EARLIEST else len(records)}
+        if isinstance(at, OffsetSpec):
+            return {KEY: start if at is OffsetSpec.EARLIEST else len(records)}
         young = (offset for offset in range(start, len(records)) if now_ms - 1000 * records[offset] >= at)
         return {KEY: next(young, -1)}
 

@@ -10,16 +10,16 @@ from kio.schema.consumer_protocol_assignment.v3 import data as assignment_v3
 from kio.serial import entity_reader, entity_writer
 from kio.serial.errors import SerialError
 
-from ktui.adapters.common.errors import BadAnswer, NotPermitted, Refused
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.requests.find_coordinator import find_coordinator
+from ktui.adapters.common.errors import AuthorizationError, ProtocolError, RequestError
 from ktui.adapters.common.steps import at_once
-from ktui.adapters.connections.link import Link
-from ktui.adapters.groups.model import Committed, GroupSeen, GroupType, Member
+from ktui.adapters.groups.model import Committed, GroupDescription, GroupType, Member
 from ktui.adapters.groups.requests.describe_groups import describe_groups, group_operations, read_assignment
 from ktui.adapters.groups.requests.group_offsets import decode_offsets, fetch_offsets, fetch_share_offsets
 from ktui.adapters.groups.requests.list_groups import decode_groups, list_groups
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.requests.find_coordinator import find_coordinator
-from tests.adapters.connections.scripted_link import response, scripted
+from tests.adapters.client.connections.scripted_link import response, scripted
 
 LIST, DESCRIBE, OFFSETS, CONSUMER, SHARE, SHARE_OFFSETS, STREAMS, FIND = 16, 15, 9, 69, 77, 90, 89, 10
 
@@ -41,7 +41,7 @@ async def test_who_will_keep_a_group(version: int) -> None:
         return scripted(FIND, version, answer)
 
     assert await find_coordinator(answering(0), "g") == 7
-    with pytest.raises(NotPermitted, match="Describe on group g"):
+    with pytest.raises(AuthorizationError, match="Describe on group g"):
         await find_coordinator(answering(30), "g")
 
 
@@ -86,7 +86,7 @@ async def test_what_may_be_done_with_a_group(
 
 
 async def test_a_coordinator_that_is_loading() -> None:
-    with pytest.raises(Refused, match="still loading"):
+    with pytest.raises(RequestError, match="still loading"):
         await list_groups(scripted(LIST, 5, {"error_code": 14}), 1)
 
 
@@ -95,7 +95,7 @@ def test_broken_lists_are_refused_or_read_as_kio_reads_them(version: int) -> Non
     rng = random.Random(version)
     data = response(LIST, version, {"groups": [row(f"group-{n}" * n) for n in range(6)]})
     for end in range(len(data)):
-        with pytest.raises(BadAnswer):
+        with pytest.raises(ProtocolError):
             at_once(decode_groups(data[:end], version, 1))
     for _ in range(300):
         broken = bytearray(data)
@@ -103,7 +103,7 @@ def test_broken_lists_are_refused_or_read_as_kio_reads_them(version: int) -> Non
         try:
             told = at_once(decode_groups(bytes(broken), version, 1))
             oracle, _ = entity_reader(load_response_schema(LIST, version))(bytes(broken), 0)
-        except (BadAnswer, Refused, ValueError):
+        except (ProtocolError, RequestError, ValueError):
             continue
         assert [(g.name, g.protocol) for g in told] == [(g.group_id, g.protocol_type) for g in oracle.groups]
 
@@ -157,11 +157,11 @@ async def test_members_of_classic_groups(version: int) -> None:
     told = await describe_groups(link, GroupType.CLASSIC, ["g", "c", "no"])
     instance = "i-1" if version >= 4 else None
     expected = Member("m-1", instance, "app", "10.0.0.1", {"orders": (0, 2)})
-    assert told["g"] == GroupSeen("g", "Stable", (expected,), "range")
+    assert told["g"] == GroupDescription("g", "Stable", (expected,), "range")
     connect = told["c"]
-    assert isinstance(connect, GroupSeen)
+    assert isinstance(connect, GroupDescription)
     assert connect.members[0].assigned is None
-    assert isinstance(told["no"], NotPermitted)
+    assert isinstance(told["no"], AuthorizationError)
     assert "Describe on group no" in str(told["no"])
     assert list(link.sent[0].read().groups) == ["g", "c", "no"]
 
@@ -182,7 +182,7 @@ async def test_members_of_newer_groups(kind: GroupType, api: int, version: int) 
     }
     told = await describe_groups(scripted(api, version, answer), kind, ["g", "gone"])
     seen = told["g"]
-    assert isinstance(seen, GroupSeen)
+    assert isinstance(seen, GroupDescription)
     assert (seen.assignor, seen.members[0].assigned) == ("uniform", {"orders": (1, 3)})
     assert seen.reads("orders")
     assert seen.owners() == {("orders", 1): seen.members[0], ("orders", 3): seen.members[0]}
@@ -203,7 +203,7 @@ async def test_streams_members_hold_tasks_which_are_partitions_of_the_topics_of_
     for topology in ({"epoch": 1, "subtopologies": parts}, {"epoch": 1, "subtopologies": None}, None):
         link = scripted(STREAMS, 0, {"groups": [{**group, "topology": topology}]})
         told = (await describe_groups(link, GroupType.STREAMS, ["g"]))["g"]
-        assert isinstance(told, GroupSeen)
+        assert isinstance(told, GroupDescription)
         assert told.is_live
         assigned.append(told.members[0].assigned)
     assert assigned == [{"orders": (0, 1), "payments": (0, 1), "app-repartition": (2,)}, None, None]
@@ -219,7 +219,7 @@ async def test_offsets_of_many_groups_in_one_request() -> None:
     link = scripted(OFFSETS, 9, answer)
     told = await fetch_offsets(link, ["a", "b"])
     assert told["a"] == {("t", 0): Committed(5)}
-    assert isinstance(told["b"], NotPermitted)
+    assert isinstance(told["b"], AuthorizationError)
     (sent,) = link.sent
     assert [(group.group_id, group.topics) for group in sent.read().groups] == [("a", None), ("b", None)]
 
@@ -234,7 +234,7 @@ def test_broken_offsets_are_refused_or_read_as_kio_reads_them(version: int) -> N
         "a": {(t, i): Committed(at) for t in ("orders", "payments") for i, at in ((0, 5), (2, 7))}
     }
     for end in range(len(data)):
-        with pytest.raises(BadAnswer):
+        with pytest.raises(ProtocolError):
             at_once(decode_offsets(data[:end], version, "a"))
     for _ in range(300):
         broken = bytearray(data)
@@ -242,7 +242,7 @@ def test_broken_offsets_are_refused_or_read_as_kio_reads_them(version: int) -> N
         try:
             told = at_once(decode_offsets(bytes(broken), version, "a"))
             oracle, _ = entity_reader(load_response_schema(OFFSETS, version))(bytes(broken), 0)
-        except (BadAnswer, SerialError, ValueError):
+        except (ProtocolError, SerialError, ValueError):
             continue
         for group in getattr(oracle, "groups", (oracle,)):
             one = told[getattr(group, "group_id", "a")]
@@ -252,7 +252,7 @@ def test_broken_offsets_are_refused_or_read_as_kio_reads_them(version: int) -> N
                 for part in topic.partitions
                 if not part.error_code and part.committed_offset >= 0
             }
-            assert isinstance(one, Refused) if group.error_code else one == known
+            assert isinstance(one, RequestError) if group.error_code else one == known
 
 
 @pytest.mark.parametrize("version", range(2, 8))
@@ -271,4 +271,4 @@ async def test_start_offsets_of_share_groups(version: int, lag: int, told_lag: i
               {"group_id": "no", "error_code": 30}]  # fmt: skip
     told = await fetch_share_offsets(scripted(SHARE_OFFSETS, version, {"groups": groups}), ["s", "no"])
     assert told["s"] == {("t", 1): Committed(12, told_lag)}
-    assert isinstance(told["no"], NotPermitted)
+    assert isinstance(told["no"], AuthorizationError)

@@ -11,21 +11,21 @@ from dataclasses import dataclass, field
 from kio.index import load_request_schema
 from kio.serial import entity_reader
 
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.offsets.wire import API_KEY
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import partition_at, table_of
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.connections.pool import BrokerPool
-from ktui.adapters.connections.target import Target
 from ktui.adapters.polling.poller import PollState
 from ktui.adapters.rates.sampling.idle_poller import IdleTopicsPoller
 from ktui.adapters.rates.sampling.offsets_line import OffsetsLine
 from ktui.adapters.rates.sampling.poller import RatesPoller
 from ktui.adapters.rates.view import RatesView
-from ktui.adapters.requests.offsets.wire import API_KEY
+from tests.adapters.client.connections.stub import Asked, Stub, running
+from tests.adapters.client.requests.offsets.answers import Row, answer
 from tests.adapters.cluster.clusters import partition
-from tests.adapters.connections.stub import Asked, Stub, running
 from tests.adapters.polling.poll_states import Told
-from tests.adapters.requests.offsets.answers import Row, answer
 from tests.support.patience import PATIENCE_S
 
 VERSION = 9
@@ -122,7 +122,7 @@ async def watched(
     async with running(*leaders.stubs.values()):
         pool = BrokerPool([stub.address for stub in leaders.stubs.values()])
         pool.learn({broker: stub.address for broker, stub in leaders.stubs.items()})
-        state = PollState(Target(rates_bytes_per_s=budget), pool, pool, leaders.told)
+        state = PollState(ConnectionConfig(rates_bytes_per_s=budget), pool, pool, leaders.told)
         try:
             made = Watched(leaders, state, [])
             made.rates.lines._lines.update({b: OffsetsLine(pool, b, timeout_s=answer_s) for b in brokers})

@@ -8,7 +8,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 
-from ktui.adapters.common.errors import BadAnswer, BadSettings, NoAnswer
+from ktui.adapters.common.errors import ConfigError, NoResponseError, ProtocolError
 from ktui.adapters.rates.sampling.http_counters import CountersAt
 from tests.adapters.rates.test_metrics_text import STRIMZI
 
@@ -64,7 +64,7 @@ async def test_counters_are_fetched(place: str) -> None:
 async def test_a_login_in_the_address_is_sent_to_its_server_and_shown_to_nobody(place: str) -> None:
     counters = await CountersAt(place.replace("//", "//me:hunter2@") + "/locked").fetch()
     assert counters.handler_idle == 0.97
-    with pytest.raises(NoAnswer) as caught:
+    with pytest.raises(NoResponseError) as caught:
         await CountersAt(place.replace("//", "//me:hunter3@") + "/locked").fetch()
     assert str(caught.value) == f"{place}/locked: HTTP 401 Unauthorized"
 
@@ -72,10 +72,10 @@ async def test_a_login_in_the_address_is_sent_to_its_server_and_shown_to_nobody(
 @pytest.mark.parametrize(
     ("path", "error", "words"),
     [
-        ("/missing", NoAnswer, "HTTP 404"),
-        ("/moved", NoAnswer, "HTTP 302"),
-        ("/empty", BadAnswer, "tells neither"),
-        ("/jolokia", BadAnswer, "not an answer of Jolokia"),
+        ("/missing", NoResponseError, "HTTP 404"),
+        ("/moved", NoResponseError, "HTTP 302"),
+        ("/empty", ProtocolError, "tells neither"),
+        ("/jolokia", ProtocolError, "not an answer of Jolokia"),
     ],
 )
 async def test_other_answers_are_errors_with_a_sentence(
@@ -86,7 +86,7 @@ async def test_other_answers_are_errors_with_a_sentence(
 
 
 async def test_nobody_there() -> None:
-    with pytest.raises(NoAnswer, match="refused"):
+    with pytest.raises(NoResponseError, match="refused"):
         await CountersAt("http://127.0.0.1:1/metrics").fetch()
 
 
@@ -94,11 +94,11 @@ async def test_a_silent_address_holds_nobody_and_is_not_asked_twice(place: str) 
     counters = CountersAt(f"{place}/hangs")
     before = threading.active_count()
     for _ in range(3):
-        with pytest.raises(NoAnswer, match=r"within 0\.05 s"):
+        with pytest.raises(NoResponseError, match=r"within 0\.05 s"):
             await counters.fetch(timeout_s=0.05)
     assert threading.active_count() <= before + 2
     Handler.hold.set()
-    with pytest.raises(BadAnswer):
+    with pytest.raises(ProtocolError):
         await counters.fetch()
 
 
@@ -106,5 +106,5 @@ async def test_a_silent_address_holds_nobody_and_is_not_asked_twice(place: str) 
     "url", ["file:///etc/passwd", "ftp://host/metrics", "host:9090", "http:///metrics", ""]
 )
 def test_addresses_that_cannot_be_asked(url: str) -> None:
-    with pytest.raises(BadSettings, match="needed is http"):
+    with pytest.raises(ConfigError, match="needed is http"):
         CountersAt(url)

@@ -11,17 +11,17 @@ from typing import cast
 
 import pytest
 
-from ktui.adapters.connections.answer_times import note
-from ktui.adapters.connections.link import Link, VersionRange
-from ktui.adapters.connections.pool import BrokerPool
+from ktui.adapters.client.connections.link import Link, VersionRange
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.connections.response_times import note
+from ktui.adapters.client.requests.log_dirs import LogDirs
+from ktui.adapters.client.requests.offsets.wire import API_KEY
 from ktui.adapters.rates.keys import Method
 from ktui.adapters.rates.sampling import measure as module
 from ktui.adapters.rates.sampling.measure import Measured, MeasuredRate, measure_rates
-from ktui.adapters.requests.log_dirs import LogDirs
-from ktui.adapters.requests.offsets.wire import API_KEY
-from tests.adapters.connections.stub import Stub
+from tests.adapters.client.connections.stub import Stub
+from tests.adapters.client.requests.offsets.answers import Row, answer
 from tests.adapters.rates.sampling.leaders import VERSION, Leaders, topic, watched
-from tests.adapters.requests.offsets.answers import Row, answer
 
 SECONDS = 0.3
 

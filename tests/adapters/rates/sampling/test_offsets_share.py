@@ -1,10 +1,10 @@
 from __future__ import annotations
 
+from ktui.adapters.client.requests.offsets.wire import MOST_PARTITIONS
 from ktui.adapters.common.steps import at_once
 from ktui.adapters.rates.sampling.offsets_requests import requests_for
 from ktui.adapters.rates.sampling.offsets_share import shares_of
 from ktui.adapters.rates.track import Track
-from ktui.adapters.requests.offsets.wire import MOST_PARTITIONS
 from tests.adapters.rates.sampling.leaders import topic
 
 LARGE = [topic("large", (1,) * 12_000), topic("two", (1, 2, -1, 2))]

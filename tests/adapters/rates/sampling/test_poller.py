@@ -8,6 +8,8 @@ from dataclasses import replace
 
 import pytest
 
+from ktui.adapters.client.requests.offsets import table as offsets_table
+from ktui.adapters.client.requests.offsets.table import Decoded
 from ktui.adapters.cluster.model import NONE_TOLD, ClusterSnapshot, Fault
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.steps import Steps
@@ -19,8 +21,6 @@ from ktui.adapters.rates.sampling import poller as module
 from ktui.adapters.rates.sampling.busy_topics import SMALL_PARTITIONS
 from ktui.adapters.rates.sampling.offsets_line import OffsetsAnswer, Request
 from ktui.adapters.rates.totals import SHOWN_MISSES
-from ktui.adapters.requests.offsets import table as offsets_table
-from ktui.adapters.requests.offsets.table import Decoded
 from tests.adapters.rates.sampling.leaders import topic, watched
 from tests.support.patience import PATIENCE_S
 

@@ -10,7 +10,7 @@ from typing import Final
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.recordings import writer
 from ktui.adapters.recordings.folders.files import files_in
 from ktui.adapters.recordings.folders.places import folder_in, recorded_folder
@@ -169,7 +169,7 @@ def test_recording_goes_on_when_the_folder_is_deleted(tmp_path: Path) -> None:
     go_on(cluster, 3)
     shutil.rmtree(tmp_path / "prod")
     go_on(cluster, 3)
-    with pytest.raises(BadSettings, match="is being written by another recorder"):
+    with pytest.raises(ConfigError, match="is being written by another recorder"):
         RecordingFolder(tmp_path / "prod", USUAL)
     cluster.close()
     assert FolderTape(tmp_path / "prod").ends_at == MIDNIGHT + 5
@@ -198,9 +198,9 @@ def test_a_full_disk_is_told_leaves_no_files_and_recording_goes_on(
 
 def test_what_cannot_be_a_folder_of_recordings_is_refused(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
-    with pytest.raises(BadSettings, match="file is not a folder"):
+    with pytest.raises(ConfigError, match="file is not a folder"):
         RecordingFolder(tmp_path / "file", USUAL)
-    with pytest.raises(BadSettings, match="it has no recording"):
+    with pytest.raises(ConfigError, match="it has no recording"):
         tape_of(tmp_path)
 
 
@@ -210,7 +210,7 @@ def test_of_several_clusters_one_has_to_be_named(tmp_path: Path) -> None:
         go_on(cluster, 2)
         cluster.close()
         assert number or tape_of(tmp_path).ends_at == MIDNIGHT + 1
-    with pytest.raises(BadSettings, match=r"several clusters \(prod, staging\)"):
+    with pytest.raises(ConfigError, match=r"several clusters \(prod, staging\)"):
         tape_of(tmp_path)
 
 

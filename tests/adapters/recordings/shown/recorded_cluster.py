@@ -11,10 +11,10 @@ from ktui.adapters.cluster.events import ControllerChanged, SourceName, Stamp
 from ktui.adapters.cluster.model import Controller
 from ktui.adapters.connectors.model import FAILED, RUNNING, SINK, Connector, ConnectorsView, Task
 from ktui.adapters.groups.model import (
+    GroupDescription,
     GroupDetail,
     GroupListed,
     GroupPart,
-    GroupSeen,
     GroupType,
     LagStatus,
     Member,
@@ -43,7 +43,7 @@ def group(name: str, at: float, *, partitions: int = 2, is_stuck: bool = False) 
                 standing=Standing(400.0, 5.0) if is_stuck else None,
             )
         )  # fmt: skip
-    seen = GroupSeen(name, "Stable", (member,), "range")
+    seen = GroupDescription(name, "Stable", (member,), "range")
     return GroupDetail(name, seen, tuple(parts), None, at, ((int(at // 20), 7),), False, at - 900, at)
 
 

@@ -10,7 +10,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.records.again import neighbours
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.record_buffer import Handover
@@ -35,7 +35,7 @@ async def test_another_record_at_its_place_is_not_taken_for_it(
     if not other:
         assert await asking == original
         return
-    with pytest.raises(NoAnswer):
+    with pytest.raises(NoResponseError):
         await asking
 
 

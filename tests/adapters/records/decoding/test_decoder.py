@@ -15,7 +15,7 @@ import pytest
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory, timestamp_pb2
 
 from ktui.adapters.common.decoded_text import Reading, RecordPart, TextForm
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.masking import MaskRule, Masks
 from ktui.adapters.records.decoding import decoder as decoder_module
 from ktui.adapters.records.decoding.decoder import Decoder
@@ -278,7 +278,7 @@ async def test_each_schema_is_asked_for_once_until_a_failure_is_old(stub: StubRe
 
 def test_addresses_that_cannot_be_used() -> None:
     for wrong in ("registry:8081", "ftp://registry", "http://", "file:///etc/passwd", "http://[::1"):
-        with pytest.raises(BadSettings, match="--schema-registry"):
+        with pytest.raises(ConfigError, match="--schema-registry"):
             SchemaRegistry(wrong)
 
 

@@ -9,7 +9,7 @@ import pytest
 from google.protobuf import descriptor_pb2
 
 from ktui.adapters.common.decoded_text import Reading, RecordPart, TextForm
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.proto_text import descriptor_of
@@ -83,7 +83,7 @@ async def test_a_descriptor_set(tmp_path: Path) -> None:
     assert (await read_again(SchemaFile("orders", str(file), "Item"), b'{"sku":"b"}')).text == '{"sku":"b"}'
     file.write_bytes(descriptor_pb2.FileDescriptorSet(file=[order]).SerializeToString())
     with pytest.raises(
-        BadSettings, match=r"no type shared\.Item; protoc adds .*, shared/item\.proto with --include_imports"
+        ConfigError, match=r"no type shared\.Item; protoc adds .*, shared/item\.proto with --include_imports"
     ):
         read_schema(SchemaFile("orders", str(file)))
 
@@ -92,7 +92,7 @@ async def test_a_json_schema_is_for_writing(tmp_path: Path) -> None:
     file = tmp_path / "order.json"
     file.write_text('{"type": "object", "required": ["first"]}')
     assert (await read_again(SchemaFile("orders", str(file)))).form is TextForm.JSON_SCHEMA
-    with pytest.raises(BadSettings, match="line 1: 'first' is a required property"):
+    with pytest.raises(ConfigError, match="line 1: 'first' is a required property"):
         await read_again(SchemaFile("orders", str(file)), b"{}")
 
 
@@ -105,7 +105,7 @@ async def test_a_json_schema_in_several_files(tmp_path: Path) -> None:
     (tmp_path / "parts/sku.json").write_text('{"type": "string", "$comment": "see item.json"}')
     file = SchemaFile("orders", str(tmp_path / "order.json"))
     assert (await read_again(file)).text == LINE.decode()
-    with pytest.raises(BadSettings, match=r"line 1: first\.sku: expected string, not 5"):
+    with pytest.raises(ConfigError, match=r"line 1: first\.sku: expected string, not 5"):
         await read_again(file, b'{"first": {"sku": 5}}')
 
 
@@ -125,7 +125,7 @@ async def test_a_json_schema_in_several_files(tmp_path: Path) -> None:
 )  # fmt: skip
 def test_a_file_that_cannot_be_used(tmp_path: Path, name: str, text: str, complaint: str) -> None:
     (tmp_path / name).write_text(text)
-    with pytest.raises(BadSettings) as told:
+    with pytest.raises(ConfigError) as told:
         read_schema(SchemaFile("orders", str(tmp_path / name)))
     assert str(told.value).startswith(f"{tmp_path / name}")
     assert complaint in str(told.value)
@@ -136,7 +136,7 @@ def test_a_type_in_two_files_that_differ(tmp_path: Path) -> None:
     (tmp_path / "item-1.avsc").write_text(json.dumps(ITEM))
     (tmp_path / "item-2.avsc").write_text(json.dumps({**ITEM, "fields": []}))
     with pytest.raises(
-        BadSettings, match=r"the type shop\.Item is in item-1\.avsc and item-2\.avsc, and differs"
+        ConfigError, match=r"the type shop\.Item is in item-1\.avsc and item-2\.avsc, and differs"
     ):
         read_schema(SchemaFile("orders", str(tmp_path / "order.avsc")))
 

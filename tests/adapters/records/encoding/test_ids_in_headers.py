@@ -12,7 +12,7 @@ from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerialize
 from confluent_kafka.serialization import MessageField, SerializationContext
 
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.registry_client import RegistryClient
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
@@ -72,5 +72,5 @@ async def test_what_the_others_write(stub: StubRegistry, client: SchemaRegistryC
 
 def test_a_registry_without_guids(stub: StubRegistry) -> None:
     del stub.answers["/subjects/orders-value/versions/latest"]["guid"]
-    with pytest.raises(BadSettings, match="the registry gives schemas no GUIDs"):
+    with pytest.raises(ConfigError, match="the registry gives schemas no GUIDs"):
         newest_encoders(RegistryClient(stub.url, 5), "orders", in_headers=True)

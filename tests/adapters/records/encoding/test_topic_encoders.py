@@ -7,7 +7,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.decoding.registry_client import Absent, RegistryClient
 from ktui.adapters.records.encoding.topic_encoders import TopicEncoders, newest_encoders
 from ktui.adapters.records.writing.lines import JsonLines, TextLines
@@ -65,7 +65,7 @@ def test_what_was_decoded_is_written_by_the_schema_of_this_topic(stub: StubRegis
     )
     given["decoded"] = {"value_not_decoded": "schema 9 is not in the registry"}
     with pytest.raises(
-        BadSettings, match="line 1: the value was not decoded when it was read: schema 9 is not"
+        ConfigError, match="line 1: the value was not decoded when it was read: schema 9 is not"
     ):
         lines.record(json.dumps(given).encode(), 1)
 
@@ -84,7 +84,7 @@ def test_what_was_decoded_is_written_by_the_schema_of_this_topic(stub: StubRegis
     ],
 )
 def test_a_line_that_does_not_fit(stub: StubRegistry, line: bytes, complaint: str) -> None:
-    with pytest.raises(BadSettings) as told:
+    with pytest.raises(ConfigError) as told:
         TextLines(encoders=encoders(stub)).record(line, 3)
     assert str(told.value).startswith(complaint)
 
@@ -93,11 +93,11 @@ def test_schemas_that_cannot_be_used(stub: StubRegistry) -> None:
     with pytest.raises(Absent, match="subject payments-value is not in the registry"):
         newest_encoders(RegistryClient(stub.url, 5), "payments")
     with pytest.raises(
-        BadSettings, match="orders-value is not a schema of Protobuf: it has no message Order"
+        ConfigError, match="orders-value is not a schema of Protobuf: it has no message Order"
     ):
         newest_encoders(RegistryClient(stub.url, 5), "orders", "Order")
     stub.add(101, '{"type": "record"}')
-    with pytest.raises(BadSettings, match="the newest schema of orders-value cannot be used: "):
+    with pytest.raises(ConfigError, match="the newest schema of orders-value cannot be used: "):
         encoders(stub)
 
 
@@ -107,14 +107,14 @@ def test_rules_for_writing_are_not_passed_over(stub: StubRegistry) -> None:
     encrypt = {"name": "pii", "kind": "TRANSFORM", "mode": "WRITEREAD", "type": "ENCRYPT", "tags": ["PII"]}
     newest["ruleSet"] = {"domainRules": [encrypt, {**encrypt, "name": "off", "disabled": True}]}
     with pytest.raises(
-        BadSettings, match=r"orders-value has rules for whoever writes, .*: pii \(ENCRYPT\)\. What"
+        ConfigError, match=r"orders-value has rules for whoever writes, .*: pii \(ENCRYPT\)\. What"
     ):
         encoders(stub)
     newest["ruleSet"] = {
         "encodingRules": [{**encrypt, "name": "whole", "mode": "WRITE"}],
         "domainRules": None,
     }
-    with pytest.raises(BadSettings, match=r"whole \(ENCRYPT\)"):
+    with pytest.raises(ConfigError, match=r"whole \(ENCRYPT\)"):
         encoders(stub)
     newest["ruleSet"] = {
         "domainRules": [{**encrypt, "mode": "READ"}],

@@ -9,7 +9,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.records.decoding.json_values import JsonValues
 from ktui.adapters.records.decoding.schemas import SchemaRegistry
 from ktui.adapters.records.filters.filter import Filter
@@ -51,7 +51,7 @@ def record_set() -> bytes:
 
 async def given(run: TailContext) -> list[int]:
     """The offsets that match, as a reader takes the steps."""
-    from ktui.adapters.records.batches.walk import walk
+    from ktui.adapters.client.batches.walk import walk
 
     data = record_set()
     for found in scan(ScanJob("t", 0, data, walk(data, 0, len(data)), 0, None, None), run):
@@ -83,7 +83,7 @@ async def test_without_a_registry_only_plain_json_has_fields() -> None:
 class Unconnected:
     """A cluster that is never asked."""
 
-    def __init__(self, target: Target) -> None:
+    def __init__(self, target: ConnectionConfig) -> None:
         self.target = target
         self.pool: Any = self
 
@@ -95,7 +95,7 @@ async def test_records_that_are_kept_are_looked_through_once_the_schema_is_there
     registry: StubRegistry,
 ) -> None:
     registry.pause.clear()
-    tail = LiveTail(Unconnected(Target(schema_registry=registry.url)), TailSpec("t"), None)
+    tail = LiveTail(Unconnected(ConnectionConfig(schema_registry=registry.url)), TailSpec("t"), None)
     await given(tail._run)
     tail.want(replace(tail.spec, filter=parse_filter('.customer == "c1"', 0)))
     tail.want(replace(tail.spec, filter=parse_filter(WANTED, 0)))

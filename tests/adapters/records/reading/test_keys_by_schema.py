@@ -8,10 +8,10 @@ from pathlib import Path
 
 import pytest
 
+from ktui.adapters.client.batches.compiled_reader import has_keys_by_schema
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.schema_file import SchemaFile
-from ktui.adapters.connections.target import Target
-from ktui.adapters.records.batches.compiled_reader import has_keys_by_schema
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.partitioning.learner import Learner
 from ktui.adapters.records.partitioning.partitioners import partition_of
@@ -55,7 +55,7 @@ async def found(text: str, url: str | None, codec: int = 0) -> tuple[list[int], 
     """Offsets that match, and what is told of them."""
     run = TailContext(TailSpec("t"), Keeper(1 << 20, None))
     run.spec = TailSpec(
-        "t", filter=fitting(registry_for(Target(schema_registry=url)), run)(parse_filter(text, 0))
+        "t", filter=fitting(registry_for(ConnectionConfig(schema_registry=url)), run)(parse_filter(text, 0))
     )
     for step in scan(job(batches(codec)), run):
         if step.missing is not None:
@@ -70,7 +70,9 @@ async def test_keys_with_a_schema_are_found_behind_a_record_without_a_key(
     first: bytes | None, codec: int, registry: StubRegistry
 ) -> None:
     run = TailContext(TailSpec("t"), Keeper(1 << 20, None))
-    wanted = fitting(registry_for(Target(schema_registry=registry.url)), run)(parse_filter("key=42", 0))
+    wanted = fitting(registry_for(ConnectionConfig(schema_registry=registry.url)), run)(
+        parse_filter("key=42", 0)
+    )
     run.spec = TailSpec("t", filter=wanted)
     keys = [first, framed(2, avro("long", 42)), framed(2, avro("long", 43))]
     data = batch([Made(n, 1 + n * 400, key, b'{"id":1}', []) for n, key in enumerate(keys)], codec=codec)
@@ -110,7 +112,7 @@ async def test_with_a_schema_in_a_file(tmp_path: Path, text: str, offsets: list[
     files = (SchemaFile("t", str(tmp_path / "key.avsc"), part=RecordPart.KEY),)
     run = TailContext(TailSpec("t"), Keeper(1 << 20, None))
     run.spec = TailSpec(
-        "t", filter=fitting(registry_for(Target(schema_files=files)), run)(parse_filter(text, 0))
+        "t", filter=fitting(registry_for(ConnectionConfig(schema_files=files)), run)(parse_filter(text, 0))
     )
     assert run.filter.exact_key is None
     data = b"".join(

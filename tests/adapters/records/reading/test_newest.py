@@ -7,12 +7,12 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.common.errors import AdapterError, NoAnswer
+from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.records.reading import newest
 from ktui.adapters.records.reading.lookup import Lookup
 from ktui.adapters.records.reading.newest import MOST_PARTITIONS, RECORDS, newest_records
 from ktui.adapters.records.record import Record, TimestampType
-from ktui.adapters.requests.list_offsets import At
 from tests.tui.builders import topic
 
 POOL: Any = type("Pool", (), {"link": lambda *_, **__: None})()
@@ -28,8 +28,10 @@ class Log:
         patch.setattr(Lookup, "offsets", self.offsets)
         patch.setattr(newest, "fetched_records", self.fetch)
 
-    async def offsets(self, leaders: Mapping[int, int], at: At, **_: Any) -> dict[int, int | AdapterError]:
-        return {index: self.ends[index] if at is At.LATEST else 0 for index in leaders}
+    async def offsets(
+        self, leaders: Mapping[int, int], at: OffsetSpec, **_: Any
+    ) -> dict[int, int | AdapterError]:
+        return {index: self.ends[index] if at is OffsetSpec.LATEST else 0 for index in leaders}
 
     async def fetch(self, _: Any, __: Any, index: int, first: int, end: int, **___: Any) -> Any:
         self.fetches += 1
@@ -53,8 +55,8 @@ async def test_of_large_records_the_very_last_are_read(monkeypatch: pytest.Monke
 
 
 async def test_a_silent_leader_is_not_taken_for_an_empty_partition(monkeypatch: pytest.MonkeyPatch) -> None:
-    log = Log(monkeypatch, [0, NoAnswer("silent")])
+    log = Log(monkeypatch, [0, NoResponseError("silent")])
     assert (await newest_records(POOL, topic("t", 2))).left_out == 1
-    log.ends = [NoAnswer("silent")] * 2
-    with pytest.raises(NoAnswer):
+    log.ends = [NoResponseError("silent")] * 2
+    with pytest.raises(NoResponseError):
         await newest_records(POOL, topic("t", 2))

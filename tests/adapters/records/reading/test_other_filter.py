@@ -7,7 +7,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.start import LiveTail
@@ -32,7 +32,7 @@ from tests.support.patience import PATIENCE_S
     ],
 )
 async def test_what_the_last_filter_left_out(before: str, after: str, is_told: bool) -> None:
-    tail = LiveTail(Unconnected(Target()), TailSpec("t", EARLIEST, parse_filter(before, 0)), None)
+    tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST, parse_filter(before, 0)), None)
     run = tail._run
     run.count_seen(10 if before else 1)
     await run.give([Record("t", 1, 7, 1, TimestampType.CREATE, b"c1", b"a")])
@@ -46,7 +46,7 @@ async def test_what_the_last_filter_left_out(before: str, after: str, is_told: b
 
 @pytest.mark.parametrize(("read", "position"), [(100, 500), (1_000_000, 1_000_500)])
 async def test_what_was_left_out_is_read_again_unless_it_is_much(read: int, position: int) -> None:
-    tail = LiveTail(Unconnected(Target()), TailSpec("t", EARLIEST, parse_filter("key=c1", 0)), None)
+    tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST, parse_filter("key=c1", 0)), None)
     run = tail._run
     run.cursors[0] = PartitionCursor(0, leader=1, start=500, position=500 + read)
     run.count_seen(read)
@@ -60,7 +60,7 @@ async def test_what_was_left_out_is_read_again_unless_it_is_much(read: int, posi
 
 async def test_a_tail_that_has_ended_shows_what_another_filter_leaves_of_it() -> None:
     views: asyncio.Queue[TailSnapshot] = asyncio.Queue()
-    tail = LiveTail(Unconnected(Target()), TailSpec("t", EARLIEST), views.put_nowait)
+    tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST), views.put_nowait)
     await tail._run.give([Record("t", 1, n, 1, TimestampType.CREATE, b"c%d" % n, b"a") for n in range(3)])
     tail._run.finish(StopReason.INTERRUPT, "It was stopped.")
     tail.want(replace(tail.spec, filter=parse_filter("key=c1", 0)))
@@ -74,7 +74,7 @@ async def test_a_filter_that_would_never_end_says_so_and_leaves_what_is_kept(
 ) -> None:
     monkeypatch.setattr(expressions, "PATIENCE_S", 0.1)
     views: asyncio.Queue[TailSnapshot] = asyncio.Queue()
-    tail = LiveTail(Unconnected(Target()), TailSpec("t", EARLIEST), views.put_nowait)
+    tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST), views.put_nowait)
     await tail._run.give([Record("t", 1, 7, 1, TimestampType.CREATE, b"c1", b"a" * 60)])
     if has_ended:
         tail._run.finish(StopReason.END, "Everything up to the end was read.")

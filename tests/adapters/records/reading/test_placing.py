@@ -6,9 +6,10 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.protocol.error_code_list import Code
-from ktui.adapters.protocol.error_codes import refusal
-from ktui.adapters.records.batches.fetch_wire import FetchAnswer, FetchedPartition
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.protocol.error_codes import refusal
+from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchResponse
+from ktui.adapters.client.requests.list_offsets import OffsetSpec
 from ktui.adapters.records.reading import next_record
 from ktui.adapters.records.reading.engine import how_it_ended
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
@@ -19,7 +20,6 @@ from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Back, Since
 from ktui.adapters.records.tail_view import StopReason
-from ktui.adapters.requests.list_offsets import At
 from tests.adapters.records.reading.made_batches import Made, batch
 
 
@@ -27,8 +27,8 @@ class OldTopic:
     """Its records have no time."""
 
     async def offsets(self, leaders: dict[int, int], at: Any, **_: Any) -> dict[int, Any]:
-        refused = refusal(Code.UNSUPPORTED_FOR_MESSAGE_FORMAT, needs="")
-        return {partition: 7 if isinstance(at, At) else refused for partition in leaders}
+        refused = refusal(ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, needs="")
+        return {partition: 7 if isinstance(at, OffsetSpec) else refused for partition in leaders}
 
 
 async def test_a_moment_in_records_without_time_is_refused_at_once() -> None:
@@ -50,8 +50,8 @@ class Untimed:
         return {of: self._offset(self._times[of], at) for of in leaders}
 
     def _offset(self, time: int | None, at: int) -> int:
-        if at in {At.EARLIEST, At.LATEST}:
-            return 10 * (at == At.LATEST)
+        if at in {OffsetSpec.EARLIEST, OffsetSpec.LATEST}:
+            return 10 * (at == OffsetSpec.LATEST)
         return -1 if time is None or time < at else 0
 
 
@@ -95,9 +95,9 @@ class Links:
 async def test_so_many_records_back_where_each_is_a_transaction(
     monkeypatch: pytest.MonkeyPatch, count: int, first: int
 ) -> None:
-    async def fetch(_: Any, __: Any, asks: Any, ___: Any) -> FetchAnswer:
+    async def fetch(_: Any, __: Any, asks: Any, ___: Any) -> FetchResponse:
         data = b"".join(TRANSACTIONS[asks[0].offset :])
-        return FetchAnswer(data, 0, 0, (FetchedPartition(0, 0, 60, 60, 0, (), -1, 0, len(data)),))
+        return FetchResponse(data, 0, 0, (FetchedPartition(0, 0, 60, 60, 0, (), -1, 0, len(data)),))
 
     monkeypatch.setattr(next_record, "fetch", fetch)
     run = TailContext(TailSpec("t", start=Back(count)), Keeper(1 << 20, None))
@@ -110,9 +110,9 @@ async def test_so_many_records_back_where_each_is_a_transaction(
 
 class Ends:
     def __init__(self, *, earliest: int, latest: int) -> None:
-        self._ends = {At.EARLIEST: earliest, At.LATEST: latest}
+        self._ends = {OffsetSpec.EARLIEST: earliest, OffsetSpec.LATEST: latest}
 
-    async def offsets(self, leaders: dict[int, int], at: At, **_: Any) -> dict[int, int]:
+    async def offsets(self, leaders: dict[int, int], at: OffsetSpec, **_: Any) -> dict[int, int]:
         return dict.fromkeys(leaders, self._ends[at])
 
 

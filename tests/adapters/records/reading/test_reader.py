@@ -5,10 +5,10 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NotPermitted
-from ktui.adapters.connections.link import VersionRange
-from ktui.adapters.protocol.error_code_list import Code
-from ktui.adapters.records.batches.fetch_wire import FetchAnswer, FetchedPartition
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchResponse
+from ktui.adapters.common.errors import AuthorizationError, ConnectFailed, ConnectStep
 from ktui.adapters.records.filters.conditions import Within
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.filters.filter_text import parse_filter
@@ -43,12 +43,12 @@ def of_one(**given: Any) -> tuple[TailContext, PartitionCursor, BrokerReader]:
     return run, cursor, BrokerReader(run, 1, DeadLink())
 
 
-def answer(records: bytes = b"", **given: Any) -> FetchAnswer:
+def answer(records: bytes = b"", **given: Any) -> FetchResponse:
     whole: dict[str, Any] = {
         "partition": 0, "error": 0, "high_watermark": 9, "last_stable": 9, "log_start": 0, "aborted": (),
         "preferred": -1, "start": 0, "end": len(records), "diverged_at": -1, **given,
     }  # fmt: skip
-    return FetchAnswer(records, 0, 0, (FetchedPartition(**whole),))
+    return FetchResponse(records, 0, 0, (FetchedPartition(**whole),))
 
 
 DATA = batch([Made(n, 1, b"k", b"v", []) for n in range(3)], last=5)
@@ -120,7 +120,7 @@ async def test_a_reader_that_ends_gives_back_what_it_has_not_worked_through(
     _, cursor, reader = of_one()
     is_at_work = asyncio.Event()
 
-    async def fetch(*_: object) -> FetchAnswer:
+    async def fetch(*_: object) -> FetchResponse:
         return answer(DATA)
 
     async def over() -> None:
@@ -193,12 +193,12 @@ async def test_a_broker_that_does_not_answer() -> None:
 @pytest.mark.parametrize(
     ("code", "is_out_of_range"),
     [
-        (Code.OFFSET_OUT_OF_RANGE, True),
-        (Code.NOT_LEADER_OR_FOLLOWER, False),
-        (Code.FENCED_LEADER_EPOCH, False),
+        (ErrorCode.OFFSET_OUT_OF_RANGE, True),
+        (ErrorCode.NOT_LEADER_OR_FOLLOWER, False),
+        (ErrorCode.FENCED_LEADER_EPOCH, False),
     ],
 )
-async def test_refusals_of_a_partition(code: Code, is_out_of_range: bool) -> None:
+async def test_refusals_of_a_partition(code: ErrorCode, is_out_of_range: bool) -> None:
     run, cursor, reader = of_one()
     reader._claimed()
     assert reader._taken(answer(error=code), [cursor]) == []
@@ -210,9 +210,9 @@ async def test_refusals_of_a_partition(code: Code, is_out_of_range: bool) -> Non
 async def test_a_missing_right_ends_it() -> None:
     run, cursor, reader = of_one()
     reader._claimed()
-    reader._taken(answer(error=Code.TOPIC_AUTHORIZATION_FAILED), [cursor])
+    reader._taken(answer(error=ErrorCode.TOPIC_AUTHORIZATION_FAILED), [cursor])
     assert (run.stopped, run.sentence) == (StopReason.FAILED, "needs Read on topic t")
-    assert isinstance(run.error, NotPermitted)
+    assert isinstance(run.error, AuthorizationError)
 
 
 async def test_a_log_that_was_cut_back() -> None:
@@ -233,7 +233,7 @@ async def test_a_follower_that_is_nearer() -> None:
     assert reader._claimed() == []
     near = BrokerReader(reader._run, 3, DeadLink())
     assert near._claimed() == [cursor]
-    near._taken(answer(error=Code.OFFSET_OUT_OF_RANGE), [cursor])
+    near._taken(answer(error=ErrorCode.OFFSET_OUT_OF_RANGE), [cursor])
     assert (cursor.preferred, cursor.is_out_of_range) == (None, False)
 
 

@@ -3,8 +3,8 @@ from __future__ import annotations
 import asyncio
 import random
 
-from ktui.adapters.records.batches.lazy_records import LazyRecords
 from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.lazy_records import LazyRecords
 from ktui.adapters.records.reading.budget import Budget, PaceMeter
 from ktui.adapters.records.reading.record_buffer import Handover, Keeper
 from ktui.adapters.records.record import Record, TimestampType

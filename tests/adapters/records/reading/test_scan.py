@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.records.batches.walk import walk
+from ktui.adapters.client.batches.walk import walk
 from ktui.adapters.records.filters.filter import EVERYTHING, Filter
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.reading.scan import Aborted, ScanJob, scan

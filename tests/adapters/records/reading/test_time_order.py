@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.records.batches.lazy_records import LazyRecords
+from ktui.adapters.records.lazy_records import LazyRecords
 from ktui.adapters.records.reading import time_order
 from ktui.adapters.records.reading.handing_on import hand_on, left_out
 from ktui.adapters.records.reading.partition_cursor import SILENT_S, PartitionCursor

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
+from ktui.adapters.client.batches.compiled_reader import has_values_by_schema
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.schema_file import SchemaFile
-from ktui.adapters.connections.target import Target
-from ktui.adapters.records.batches.compiled_reader import has_values_by_schema
 from ktui.adapters.records.filters.filter_text import parse_filter
 from ktui.adapters.records.reading.record_buffer import Keeper
 from ktui.adapters.records.reading.run import TailContext
@@ -40,7 +40,7 @@ def registry() -> Iterator[StubRegistry]:
         yield stub
 
 
-async def found(text: str, target: Target, values: list[bytes | None], codec: int) -> list[int]:
+async def found(text: str, target: ConnectionConfig, values: list[bytes | None], codec: int) -> list[int]:
     run = TailContext(TailSpec("t"), Keeper(1 << 20, None))
     run.spec = TailSpec("t", filter=fitting(registry_for(target), run)(parse_filter(text, 0)))
     data = b"".join(batch([Made(n, 1, b"k" * 200, value, [])], codec=codec) for n, value in enumerate(values))
@@ -61,13 +61,13 @@ WANTED = [
 @pytest.mark.parametrize(("text", "offsets"), WANTED)
 async def test_with_a_registry(registry: StubRegistry, text: str, offsets: list[int], codec: int) -> None:
     values = [framed(1, avro(ORDER, PAID)), framed(1, avro(ORDER, NEW)), b"PAID", None]
-    assert await found(text, Target(schema_registry=registry.url), values, codec) == offsets
+    assert await found(text, ConnectionConfig(schema_registry=registry.url), values, codec) == offsets
 
 
 @pytest.mark.parametrize("text", ["PAID", "value*=4711"])
 async def test_with_a_schema_in_a_file(tmp_path: Path, text: str) -> None:
     (tmp_path / "order.avsc").write_text(json.dumps(ORDER))
-    target = Target(schema_files=(SchemaFile("t", str(tmp_path / "order.avsc")),))
+    target = ConnectionConfig(schema_files=(SchemaFile("t", str(tmp_path / "order.avsc")),))
     assert await found(text, target, [avro(ORDER, PAID)], 0) == [0]
 
 

@@ -9,8 +9,8 @@ from typing import Any
 import pytest
 
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.records.batches.lazy_records import LazyRecords
 from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.lazy_records import LazyRecords
 from ktui.adapters.records.reading.handing_on import hand_on
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.record_buffer import Keeper

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.search.topics import MOST_TOPICS, is_several, topics_of
 
 KNOWN = ("payments", "orders.eu", "orders", "_schemas", "__consumer_offsets")
@@ -27,10 +27,10 @@ def test_internal_topics_are_searched_only_when_they_are_asked_for() -> None:
     ],
 )
 def test_a_slip_is_not_taken_for_a_gap(text: str, said: str) -> None:
-    with pytest.raises(BadSettings, match=said):
+    with pytest.raises(ConfigError, match=said):
         topics_of(text, KNOWN)
 
 
 def test_too_many_are_refused() -> None:
-    with pytest.raises(BadSettings, match="501 topics, and ktui searches at most 500"):
+    with pytest.raises(ConfigError, match="501 topics, and ktui searches at most 500"):
         topics_of("*", map(str, range(MOST_TOPICS + 1)))

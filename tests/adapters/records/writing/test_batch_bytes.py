@@ -6,8 +6,8 @@ import random
 
 from aiokafka.record.default_records import DefaultRecordBatch
 
-from ktui.adapters.records.batches.plain_records import plain_records
-from ktui.adapters.records.batches.walk import walk
+from ktui.adapters.client.batches.plain_records import plain_records
+from ktui.adapters.client.batches.walk import walk
 from ktui.adapters.records.writing.batch_bytes import ProducerId, batch_bytes
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.records.writing.record_sizes import batch_size

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.writing.lines import JsonLines, TextLines, parse_header
 from ktui.adapters.records.writing.new_records import NewRecord
 
@@ -18,7 +18,7 @@ def test_the_first_separator_ends_the_key() -> None:
     lines = TextLines(separator=b"::", headers=(("a", b"1"),), partition=4)
     assert lines.record(b"k::v::w", 7) == NewRecord(b"v::w", b"k", (("a", b"1"),), 4, number=7)
     assert lines.record(b"::v", 1) == NewRecord(b"v", b"", (("a", b"1"),), 4)
-    with pytest.raises(BadSettings, match="line 8: there is no key separator '::' in it"):
+    with pytest.raises(ConfigError, match="line 8: there is no key separator '::' in it"):
         lines.record(b"value", 8)
 
 
@@ -33,7 +33,7 @@ def test_what_windows_adds_to_lines_is_no_part_of_a_record() -> None:
 
 def test_lines_of_a_mac_are_not_written_as_one_record() -> None:
     with pytest.raises(
-        BadSettings, match=r"as spreadsheets on a Mac end lines\. .* `tr '\\r' '\\n'`, or write"
+        ConfigError, match=r"as spreadsheets on a Mac end lines\. .* `tr '\\r' '\\n'`, or write"
     ):
         TextLines().record(b"a;1\rb;2\rc;3\r", 1)
     assert TextLines(keeps_bytes=True).record(b"a\rb", 1) == NewRecord(b"a\rb")
@@ -51,7 +51,7 @@ def test_utf_16_is_refused_at_the_first_line(encoding: str) -> None:
     line = "c1:42\r\n".encode(encoding).split(b"\n")[0]
     for lines in (TextLines(), TextLines(separator=b":"), JsonLines()):
         with pytest.raises(
-            BadSettings, match=r"the input is UTF-16\. Save it as UTF-8, for example with `iconv"
+            ConfigError, match=r"the input is UTF-16\. Save it as UTF-8, for example with `iconv"
         ):
             lines.record(line, 1)
     assert TextLines(keeps_bytes=True).record(line, 1) == NewRecord(line)
@@ -134,7 +134,7 @@ def test_blank_lines_are_passed_over() -> None:
     ],
 )
 def test_says_which_line_is_wrong_and_why(line: bytes, why: str) -> None:
-    with pytest.raises(BadSettings, match=f"line 5: .*{why}"):
+    with pytest.raises(ConfigError, match=f"line 5: .*{why}"):
         JsonLines(keeps_partition=True, keeps_timestamp=True).record(line, 5)
 
 
@@ -142,9 +142,9 @@ def test_headers_of_the_command_line() -> None:
     assert parse_header("a=b=c") == ("a", b"b=c")
     assert parse_header("a=") == ("a", b"")
     for wrong in ("a", "=b", ""):
-        with pytest.raises(BadSettings, match="NAME=VALUE"):
+        with pytest.raises(ConfigError, match="NAME=VALUE"):
             parse_header(wrong)
     with pytest.raises(
-        BadSettings, match="'trace = 1': write trace=VALUE, or the blank is a part of the name"
+        ConfigError, match="'trace = 1': write trace=VALUE, or the blank is a part of the name"
     ):
         parse_header("trace = 1")

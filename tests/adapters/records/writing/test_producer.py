@@ -11,9 +11,9 @@ import pytest
 from aiokafka.errors import MessageSizeTooLargeError, UnknownError
 from aiokafka.producer.message_accumulator import BatchBuilder
 
-from ktui.adapters.common.errors import Refused
-from ktui.adapters.protocol.error_code_list import Code
-from ktui.adapters.records.writing.new_records import Landed, NewRecord
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from ktui.adapters.records.writing.producer import RecordWriter, refusal_of
 
 REFUSED = 1
@@ -52,7 +52,7 @@ async def test_a_record_that_waits_in_a_batch_comes_before_the_refused_one(write
         for number in range(2, 50):
             await writer.put(NewRecord(b"y" * 300, partition=REFUSED, number=number))
 
-    with pytest.raises(Refused):
+    with pytest.raises(RequestError):
         await write()
     assert writer.first_unwritten == 1
 
@@ -60,7 +60,7 @@ async def test_a_record_that_waits_in_a_batch_comes_before_the_refused_one(write
 async def test_a_record_that_is_on_its_way_comes_before_the_refused_one(writer: RecordWriter) -> None:
     await writer.put(NewRecord(b"x", partition=0, number=1))
     await writer.put(NewRecord(b"y", partition=REFUSED, number=2))
-    with pytest.raises(Refused):
+    with pytest.raises(RequestError):
         await writer.flush()
     assert writer.first_unwritten == 1
 
@@ -72,12 +72,12 @@ async def test_what_was_acknowledged_last_counts(writer: RecordWriter) -> None:
     await writer.send()
     acknowledged.set_result(SimpleNamespace(offset=7))
     await writer.close()
-    assert writer.landed == {0: Landed(1, 7, 7)}
+    assert writer.landed == {0: ProduceResult(1, 7, 7)}
     assert writer.first_unwritten is None
 
 
 def test_a_topic_in_an_old_format_names_its_setting() -> None:
-    error = refusal_of(Code.UNSUPPORTED_FOR_MESSAGE_FORMAT, "t")
+    error = refusal_of(ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, "t")
     assert str(error).startswith("t: its message.format.version is older than 0.11")
     assert "once every consumer of the topic supports the newer format" in str(error)
 
@@ -86,8 +86,8 @@ async def test_a_refusal_that_aiokafka_has_no_name_for_is_told_whatever_others_a
     writer: RecordWriter,
 ) -> None:
     writer._producer.refusal = UnknownError()
-    writer._client.refusals[REFUSED] = Code.INVALID_RECORD
+    writer._client.refusals[REFUSED] = ErrorCode.INVALID_RECORD
     writer._client.was_sent, writer._client.last_code = True, 0
     await writer.put(NewRecord(b"y", partition=REFUSED, number=1))
-    with pytest.raises(Refused, match=r"a compacted topic wants a key, for example$"):
+    with pytest.raises(RequestError, match=r"a compacted topic wants a key, for example$"):
         await writer.flush()

@@ -3,7 +3,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.zookeeper.connection.ensemble import Ensemble, parse_ensemble
 
 ZK1 = Address("zk1", 2181)
@@ -36,7 +36,7 @@ def test_an_ensemble_as_zookeeper_connect_writes_it(text: str, expected: Ensembl
     ],
 )
 def test_what_is_wrong_is_said(text: str, says: str) -> None:
-    with pytest.raises(BadSettings, match=says):
+    with pytest.raises(ConfigError, match=says):
         parse_ensemble(text, "--zookeeper")
 
 

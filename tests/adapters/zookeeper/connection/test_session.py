@@ -9,7 +9,7 @@ import pytest
 from kazoo.protocol.serialization import Create, Delete, SetData
 
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NoAnswer, NotPermitted
+from ktui.adapters.common.errors import AuthorizationError, ConnectFailed, ConnectStep, NoResponseError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.zookeeper.cluster_lookup import look_up
 from ktui.adapters.zookeeper.connection import session as session_module
@@ -85,7 +85,7 @@ async def test_reading(server: FakeServer, opened: Opened) -> None:
 async def test_acls_are_refusals(server: FakeServer, opened: Opened) -> None:
     server.tree.hidden.add("/config/brokers")
     session = await connected(opened())
-    with pytest.raises(NotPermitted, match="/config/brokers is hidden by an ACL"):
+    with pytest.raises(AuthorizationError, match="/config/brokers is hidden by an ACL"):
         await session.get("/config/brokers")
     nodes = nodes_of(await session.read_many(["/config/brokers", "/controller_epoch"]))
     assert [node.error for node in nodes] == [NO_AUTH, 0]
@@ -112,7 +112,7 @@ async def test_many_nodes_are_read_the_way_the_server_knows(
             try:
                 nodes = nodes_of(await session.read_many(asked))
                 break
-            except NoAnswer:
+            except NoResponseError:
                 await asyncio.sleep(0.01)  # the server that said 3.9.2 ended the session
     assert [node.data for node in nodes[:2]] == [b"7", b""]
     assert (nodes[1].error, len(nodes)) == (NO_NODE, 302)
@@ -173,7 +173,7 @@ async def test_an_older_server_has_no_tree_watch(server: FakeServer, opened: Ope
             try:
                 assert not await session.watch_tree("/brokers/topics")
                 break
-            except NoAnswer:
+            except NoResponseError:
                 await asyncio.sleep(0.01)  # the server that said 3.9.2 ended the session
 
 
@@ -237,10 +237,10 @@ async def test_a_broken_connection_fails_what_waits_and_comes_back(
     question = asyncio.create_task(session.get("/controller_epoch"))
     await until(session.waiting_since)
     server.drop()
-    with pytest.raises(NoAnswer):
+    with pytest.raises(NoResponseError):
         await question
     await until(lambda: session.state is SessionState.SUSPENDED)
-    with pytest.raises(NoAnswer):
+    with pytest.raises(NoResponseError):
         await session.get("/controller_epoch")
     server.is_silent = False
     server.drop()

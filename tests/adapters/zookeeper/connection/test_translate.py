@@ -12,21 +12,28 @@ from kazoo.exceptions import (
     UnimplementedError,
 )
 
-from ktui.adapters.common.errors import AdapterError, BadAnswer, NoAnswer, NotPermitted, NotSupported, Refused
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    NoResponseError,
+    NotSupported,
+    ProtocolError,
+    RequestError,
+)
 from ktui.adapters.zookeeper.connection.translate import translated
 
 
 @pytest.mark.parametrize(
     ("error", "expected"),
     [
-        (NoAuthError(), NotPermitted),
+        (NoAuthError(), AuthorizationError),
         (UnimplementedError(), NotSupported),
-        (ConnectionLoss(), NoAnswer),
-        (SessionExpiredError(), NoAnswer),
-        (ConnectionClosedError(), NoAnswer),
-        (KazooException("its own"), NoAnswer),
-        (MarshallingError(), Refused),
-        (RuntimeError("xids do not match"), BadAnswer),
+        (ConnectionLoss(), NoResponseError),
+        (SessionExpiredError(), NoResponseError),
+        (ConnectionClosedError(), NoResponseError),
+        (KazooException("its own"), NoResponseError),
+        (MarshallingError(), RequestError),
+        (RuntimeError("xids do not match"), ProtocolError),
     ],
 )
 def test_each_kind_of_error(error: Exception, expected: type[AdapterError]) -> None:

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.zookeeper.connection import zk_sasl
 from ktui.adapters.zookeeper.connection.zk_config import NO_ZK_CONFIG, ZkTls, read_zk_config, zk_config_of
@@ -70,7 +70,7 @@ def test_tls_by_kafkas_names_and_by_zookeepers() -> None:
     ],
 )
 def test_what_cannot_be_used_is_said(text: str, says: str) -> None:
-    with pytest.raises(BadSettings, match=says) as caught:
+    with pytest.raises(ConfigError, match=says) as caught:
         zk_config_of(text, "zk.properties")
     assert "\n" not in str(caught.value)
 
@@ -95,7 +95,7 @@ def test_sasl_inline_and_by_a_section_of_a_file(tmp_path: Path) -> None:
     assert inline == by_file == ZkSasl("ops", Secret("p}w;"))
     named = f"java.security.auth.login.config={file}\nzookeeper.sasl.clientconfig="
     assert zk_config_of(f"{named}Mine", "f").sasl == inline
-    with pytest.raises(BadSettings, match="has no section Nobody"):
+    with pytest.raises(ConfigError, match="has no section Nobody"):
         zk_config_of(f"{named}Nobody", "f")
     assert zk_config_of(f"zookeeper.sasl.client=false\nzookeeper.sasl.jaas.config={JAAS}", "f").sasl is None
     assert "p}w" not in repr(inline)
@@ -103,12 +103,12 @@ def test_sasl_inline_and_by_a_section_of_a_file(tmp_path: Path) -> None:
 
 def test_sasl_without_its_package_is_refused_in_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(zk_sasl, "find_spec", lambda name: None)
-    with pytest.raises(BadSettings, match=r"install 'kafka-ktui\[zookeeper-sasl\]'"):
+    with pytest.raises(ConfigError, match=r"install 'kafka-ktui\[zookeeper-sasl\]'"):
         zk_config_of(f"zookeeper.sasl.jaas.config={JAAS}", "f")
 
 
 def test_a_file_that_is_not_there(tmp_path: Path) -> None:
-    with pytest.raises(BadSettings, match=r"zk\.properties"):
+    with pytest.raises(ConfigError, match=r"zk\.properties"):
         read_zk_config(tmp_path / "zk.properties")
     (tmp_path / "zk.properties").write_text("zookeeper.auth=digest:ann:secret")
     assert read_zk_config(tmp_path / "zk.properties").digest == Secret("ann:secret")

@@ -7,7 +7,7 @@ import pytest
 
 from ktui.adapters.cluster.partitions import NO_LEADER, NOT_LOADED
 from ktui.adapters.cluster.replica_sets import EMPTY, replicas_of
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode
 from ktui.adapters.zookeeper.decode import UnreadableNode
 from ktui.adapters.zookeeper.topics import partition_states
@@ -83,7 +83,7 @@ def test_what_is_not_there_or_cannot_be_read_has_its_place() -> None:
 
 def test_an_answer_without_states() -> None:
     assert columns(states_of(got_many([]), 0)) == [[], [], [], [], [], [], {}]
-    with pytest.raises(BadAnswer):
+    with pytest.raises(ProtocolError):
         states_of(got_many(some_nodes(random.Random(1), 3))[:90], 0)
 
 

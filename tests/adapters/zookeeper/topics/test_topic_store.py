@@ -7,7 +7,7 @@ import pytest
 
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.partitions import NOT_LOADED, Partition, partition_at, partitions
-from ktui.adapters.common.errors import BadAnswer
+from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.zookeeper.connection.wire import NO_AUTH, NO_NODE, ZNode
 from ktui.adapters.zookeeper.topics.topic_store import NODES_AT_ONCE, NodesQuestion, ReadOutcome, TopicStore
 from tests.adapters.zookeeper.raw import got_many
@@ -234,7 +234,7 @@ def test_side_questions_are_bounded_by_nodes() -> None:
 
 
 def test_an_answer_that_does_not_fit_is_a_bad_answer(store: TopicStore) -> None:
-    with pytest.raises(BadAnswer):
+    with pytest.raises(ProtocolError):
         take(store, [topic([[1, 2], [2, 1]]), state(1, [1])])
 
 

@@ -11,20 +11,20 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD, BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.common.errors import (
     AdapterError,
-    BadSettings,
+    AuthorizationError,
+    ConfigError,
     ConnectFailed,
     ConnectStep,
     LoginRefused,
-    NoAnswer,
-    NotPermitted,
+    NoResponseError,
 )
-from ktui.adapters.connections.target import Target
 from ktui.adapters.stopping import ask
 from ktui.tui.cli.brokers import may_stop as command
-from tests.adapters.requests.metadata.answers import P, T
+from tests.adapters.client.requests.metadata.answers import P, T
 from tests.adapters.stopping.living_brokers import LivingBrokers
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 
@@ -58,7 +58,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     made = Cluster(LivingBrokers(dict.fromkeys((1, 2, 3), WELL)), kraft([orders, audit]))
 
     @asynccontextmanager
-    async def open_cluster(target: Target, **_: object) -> AsyncIterator[SimpleNamespace]:
+    async def open_cluster(target: ConnectionConfig, **_: object) -> AsyncIterator[SimpleNamespace]:
         if made.failures:
             raise made.failures.pop(0)
         yield SimpleNamespace(
@@ -73,7 +73,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
 
 async def may_stop(*ids: int, **options: Any) -> int:
     given = {"rack": None, "margin": 0, "wait_s": None, "as_json": False, **options}
-    return await command.may_stop(Target(), ids, **given)
+    return await command.may_stop(ConnectionConfig(), ids, **given)
 
 
 async def test_each_node_by_itself(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
@@ -179,7 +179,7 @@ async def test_a_wait_ends_with_a_no_when_its_time_is_over(cluster: Cluster) -> 
     ],
 )
 async def test_nodes_that_do_not_exist(cluster: Cluster, asked: dict[str, Any], sentence: str) -> None:
-    with pytest.raises(BadSettings, match=sentence):
+    with pytest.raises(ConfigError, match=sentence):
         await may_stop(*asked.pop("ids", ()), **asked)
 
 
@@ -197,7 +197,7 @@ async def test_who_could_not_look_says_neither_yes_nor_no(
     )
 
     async def refused() -> ClusterSnapshot:
-        raise NotPermitted(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
+        raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster")
 
     monkeypatch.setattr(cluster, "snapshot", refused)
     assert await may_stop() == 2
@@ -272,7 +272,7 @@ async def test_a_controller_gets_a_no_amid_an_election(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.known = replace(cluster.known, quorum=None, controller=None)
-    cluster.brokers.quorum_error = NoAnswer("it has no leader")
+    cluster.brokers.quorum_error = NoResponseError("it has no leader")
     assert await may_stop(102) == 1
     assert capsys.readouterr().out.splitlines() == [
         "controller 102: no",
@@ -285,7 +285,7 @@ async def test_no_wait_brings_a_right_that_is_missing(
     cluster: Cluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.known = replace(cluster.known, quorum=None, controller=None)
-    cluster.brokers.quorum_error = NotPermitted(
+    cluster.brokers.quorum_error = AuthorizationError(
         31, "CLUSTER_AUTHORIZATION_FAILED", "needs Describe on Cluster"
     )
     assert await may_stop(1, wait_s=60) == 2

@@ -6,7 +6,7 @@ import click
 import pytest
 
 from ktui.adapters.changes.registry import BY_NAME, OPERATIONS
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.changes.change_command import ChangeCommand, values_given
 from ktui.tui.cli.groups.commands import group
 
@@ -54,5 +54,5 @@ def test_a_broker_id_may_have_a_plus() -> None:
 
 def test_a_topic_without_a_name_is_refused_in_a_sentence() -> None:
     operation = BY_NAME["create-topic"]
-    with pytest.raises(BadSettings, match="A topic needs a name"):
+    with pytest.raises(ConfigError, match="A topic needs a name"):
         operation.check(operation.asked(values_given(operation, {"name": ""})))

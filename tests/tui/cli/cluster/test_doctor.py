@@ -9,12 +9,12 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.authentication.security import PLAINTEXT, Security, SecurityProtocol
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectStep
 from ktui.adapters.common.masking import MaskRule
-from ktui.adapters.connections.target import Target
 from ktui.adapters.live.checkup import Reached, Rights, reach
-from ktui.adapters.protocol.acl_operation import AclOperation
 from ktui.tui.cli.cluster.doctor_text import finding_lines, guard_lines
 from ktui.tui.profiles.redacted import redacted
 from tests.support.clusters.foreign import Foreign
@@ -105,7 +105,9 @@ via = "socks5://me:hunter2@gate:1080"
 
 def test_what_guards_a_profile_is_told_and_what_guards_less_than_it_seems() -> None:
     rules = (MaskRule("users", ".name"), MaskRule("users", ".mail"))
-    target = Target(name="a", environment="Prod", protected_topics=("audit*", "payments.*"), mask_rules=rules)
+    target = ConnectionConfig(
+        name="a", environment="Prod", protected_topics=("audit*", "payments.*"), mask_rules=rules
+    )
     assert list(guard_lines(target)) == [
         "  changes    locked until somebody unlocks them (environment Prod)",
         "  protected  audit*, payments.*",
@@ -113,10 +115,10 @@ def test_what_guards_a_profile_is_told_and_what_guards_less_than_it_seems() -> N
         "payments* means all that begin with payments",
         "  masked     users",
     ]
-    assert list(guard_lines(Target(name="a", environment="test"))) == [
+    assert list(guard_lines(ConnectionConfig(name="a", environment="test"))) == [
         "  changes    not locked (environment test)"
     ]
-    assert not list(guard_lines(Target()))
+    assert not list(guard_lines(ConnectionConfig()))
 
 
 def test_each_pattern_shows_how_many_topics_it_matches(tmp_path: Path) -> None:

@@ -10,9 +10,9 @@ from types import SimpleNamespace
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import NO_BROKER, NONE_TOLD, ClusterSnapshot, Fault
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep
-from ktui.adapters.connections.target import Target
 from ktui.tui.cli.cluster import status
 from ktui.tui.cli.cluster.status_json import problems_total, status_document, worst_first
 from ktui.tui.cli.cluster.status_text import status_lines
@@ -77,11 +77,11 @@ def test_a_cluster_that_died_is_not_shown_as_it_was(
         cluster.silence = silences.pop(0)
         return kraft([])
 
-    async def nobody_asked(_: Target) -> None:
+    async def nobody_asked(_: ConnectionConfig) -> None:
         """There is no such broker."""
 
     @asynccontextmanager
-    async def open_cluster(_: Target, **__: object) -> AsyncIterator[SimpleNamespace]:
+    async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
         yield cluster
 
     async def as_reached(told: ClusterSnapshot) -> ClusterSnapshot:

@@ -11,8 +11,8 @@ from pathlib import Path
 import click
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
-from ktui.adapters.connections.kio_requests import Api
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.root import command_line
 from tests.support.clusters.foreign import MISSING, OPTIONAL, Foreign
 from tests.support.network.strangers import black_hole, closed_port
@@ -56,7 +56,10 @@ def test_each_is_asked_as_its_profile_says_and_nobody_for_a_password(tmp_path: P
 
 
 def test_an_ill_cluster_stands_first_and_makes_the_exit_code(tmp_path: Path) -> None:
-    with Foreign(NOTHING_OPTIONAL) as well, Foreign({Api.DESCRIBE_QUORUM: MISSING}, free_percent=1) as full:
+    with (
+        Foreign(NOTHING_OPTIONAL) as well,
+        Foreign({ApiKey.DESCRIBE_QUORUM: MISSING}, free_percent=1) as full,
+    ):
         done = status(
             tmp_path,
             profile("a", well.address) + profile("b", full.address),
@@ -96,7 +99,7 @@ def test_what_cannot_be_meant_is_refused(
 ) -> None:
     monkeypatch.setenv("XDG_CONFIG_HOME", str(tmp_path))
     monkeypatch.setattr("ktui.tui.cli.cluster.status_all.start_log", lambda *_: None)
-    with pytest.raises((click.UsageError, BadSettings), match=said):
+    with pytest.raises((click.UsageError, ConfigError), match=said):
         command_line().main([*words, "--all-profiles"], standalone_mode=False)
 
 

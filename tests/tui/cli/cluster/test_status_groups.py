@@ -12,8 +12,8 @@ from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.problems.model import Kind
 from ktui.tui.cli.cluster.status_groups import look_at_groups
 from tests.adapters.changes.operations.test_groups import assignment
-from tests.adapters.connections.scripted_link import response
-from tests.adapters.connections.stub import Asked, running
+from tests.adapters.client.connections.scripted_link import response
+from tests.adapters.client.connections.stub import Asked, running
 from tests.adapters.groups.coordinators import (
     DESCRIBE,
     LIST,

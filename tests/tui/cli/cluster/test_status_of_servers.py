@@ -9,9 +9,9 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import WrongCluster
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.target import Target
 from ktui.tui.cli.cluster.status import _status
 from ktui.tui.cli.exits import Exit
 from tests.support.clusters.foreign import MISSING, Foreign, refusing
@@ -31,7 +31,7 @@ def closed_port() -> Iterator[int]:
 
 async def status_of(server: Foreign, capsys: pytest.CaptureFixture[str]) -> tuple[int, dict[str, Any], str]:
     """Exit code, document and text."""
-    target = Target(bootstrap_servers=(server.address,), timeout_s=60)
+    target = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=60)
     code = await _status(target, as_json=True, limit=None, watch_s=None)
     document = json.loads(capsys.readouterr().out)
     assert await _status(target, as_json=False, limit=None, watch_s=None) == code
@@ -67,7 +67,7 @@ async def test_where_no_broker_is_reached_at_its_own_address_none_is_called_miss
 async def test_advertised_addresses_that_never_respond_are_named(capsys: pytest.CaptureFixture[str]) -> None:
     with black_hole() as hole, refusing(INVALID_REQUEST) as server:
         server.elsewhere.update(dict.fromkeys((1, 2, 3), int(hole.address.rpartition(":")[2])))
-        target = Target(bootstrap_servers=(server.address,), timeout_s=2)
+        target = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=2)
         code = await _status(target, as_json=False, limit=None, watch_s=None, is_strict=True)
         assert hole.address in capsys.readouterr().out.splitlines()[0]
     assert code == Exit.NO_CONNECTION
@@ -76,7 +76,7 @@ async def test_advertised_addresses_that_never_respond_are_named(capsys: pytest.
 async def test_disks_that_fill_up_are_told_where_brokers_tell_of_them(
     capsys: pytest.CaptureFixture[str],
 ) -> None:
-    with refusing(INVALID_REQUEST, keys=(Api.DESCRIBE_QUORUM,), free_percent=4) as server:
+    with refusing(INVALID_REQUEST, keys=(ApiKey.DESCRIBE_QUORUM,), free_percent=4) as server:
         code, document, text = await status_of(server, capsys)
         server.free_percent = None
         _, unknown, _ = await status_of(server, capsys)
@@ -110,6 +110,6 @@ async def test_a_server_without_min_isr_has_unknown_counts_and_a_reason(
 async def test_one_advertised_address_of_another_cluster_fails_the_check() -> None:
     with refusing(MISSING, cluster_id="other") as other, refusing(MISSING) as server:
         server.elsewhere[2] = other.address.port
-        target = Target(bootstrap_servers=(server.address,), timeout_s=60)
+        target = ConnectionConfig(bootstrap_servers=(server.address,), timeout_s=60)
         with pytest.raises(WrongCluster, match=f"{other.address}.* cluster other, not {server.cluster_id}"):
             await _status(target, as_json=False, limit=None, watch_s=None)

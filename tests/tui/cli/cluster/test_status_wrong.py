@@ -11,8 +11,8 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, DirectoryUse, Fault, Sizes
-from ktui.adapters.connections.target import Target
 from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
 from ktui.adapters.live import one_round
 from ktui.adapters.live.one_round import OpenCluster
@@ -95,7 +95,7 @@ def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
         return told
 
     @asynccontextmanager
-    async def open_cluster(_: Target, **__: object) -> AsyncIterator[SimpleNamespace]:
+    async def open_cluster(_: ConnectionConfig, **__: object) -> AsyncIterator[SimpleNamespace]:
         yield cluster
 
     cluster.snapshot, cluster.as_reached, cluster.with_internal_topics = snapshot, as_reached, as_reached
@@ -104,7 +104,7 @@ def failed_disk(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.mark.usefixtures("failed_disk")
 async def test_strict_exits_1_for_whatever_is_red(capsys: pytest.CaptureFixture[str]) -> None:
-    target = Target()
+    target = ConnectionConfig()
     assert await _status(target, as_json=True, limit=None, watch_s=None) == 0
     document = json.loads(capsys.readouterr().out)
     assert [(each["key"], each["severity"]) for each in document["wrong"]] == [
@@ -131,7 +131,7 @@ async def test_groups_are_looked_at_for_as_long_as_was_said(
         return EMPTY_GROUPS
 
     monkeypatch.setattr(status_groups, "look_at_groups", look_at_groups)
-    assert await _status(Target(), as_json=True, limit=None, watch_s=None, groups_s=45.0) == 0
+    assert await _status(ConnectionConfig(), as_json=True, limit=None, watch_s=None, groups_s=45.0) == 0
     assert json.loads(capsys.readouterr().out)["not_looked_at"] == ["connectors"]
     assert asked_s == [45.0]
 
@@ -150,7 +150,7 @@ async def test_strict_calls_nothing_well_that_no_broker_tells(
     monkeypatch.setattr(ProblemsView, "has_red", False)
     for is_strict, expected in ((True, code), (False, 0)):
         given = {"as_json": True, "limit": None, "watch_s": None, "groups_s": 1.0}
-        assert await _status(Target(), **given, is_strict=is_strict) == expected
+        assert await _status(ConnectionConfig(), **given, is_strict=is_strict) == expected
 
 
 @pytest.mark.parametrize(

@@ -11,9 +11,9 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.web_address import parse_web_addresses
-from ktui.adapters.connections.target import Target
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.live import one_round
 from ktui.tui.cli.cluster import status_connectors
@@ -49,7 +49,7 @@ def shown(monkeypatch: pytest.MonkeyPatch, members: AnsweringLink) -> dict[str, 
         return told
 
     @asynccontextmanager
-    async def open_cluster(target: Target, **_: object) -> AsyncIterator[Any]:
+    async def open_cluster(target: ConnectionConfig, **_: object) -> AsyncIterator[Any]:
         pool = SimpleNamespace(link=lambda broker, lane, *, timeout_s: members)
         yield SimpleNamespace(
             with_internal_topics=as_reached, as_reached=as_reached, snapshot=snapshot, silence=None, pool=pool
@@ -60,7 +60,7 @@ def shown(monkeypatch: pytest.MonkeyPatch, members: AnsweringLink) -> dict[str, 
 
 
 async def status(url: str | None, *, as_json: bool = False) -> int:
-    target = Target(connect=() if url is None else parse_web_addresses((url,), ""), timeout_s=0.5)
+    target = ConnectionConfig(connect=() if url is None else parse_web_addresses((url,), ""), timeout_s=0.5)
     return await _status(target, as_json=as_json, limit=None, watch_s=None)
 
 
@@ -127,7 +127,7 @@ async def test_the_log_is_read_once_for_each_failure(
 
     monkeypatch.setattr(status_connectors, "with_states_since", with_states_since)
     cluster: Any = SimpleNamespace(pool=SimpleNamespace(link=lambda *_, **__: AnsweringLink()))
-    target, dated = Target(connect=parse_web_addresses((stub.url,), ""), timeout_s=0.5), {}
+    target, dated = ConnectionConfig(connect=parse_web_addresses((stub.url,), ""), timeout_s=0.5), {}
     stub.put("to-s3", "FAILED")
     for others in ((), (), ("to-gcs",)):
         for name in others:
@@ -145,7 +145,7 @@ async def test_connectors_of_one_name_are_told_apart(
         for worker in (stub, other):
             worker.put("to-s3", "FAILED")
         other.put("more", "RUNNING")
-        target = Target(connect=parse_web_addresses((stub.url, other.url), ""), timeout_s=0.5)
+        target = ConnectionConfig(connect=parse_web_addresses((stub.url, other.url), ""), timeout_s=0.5)
         assert await _status(target, as_json=False, limit=None, watch_s=None) == 1
     out = capsys.readouterr().out
     assert all(f"  to-s3 at {worker.url}: task 0 failed" in out for worker in (stub, other))

@@ -14,11 +14,11 @@ import pytest
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.common.errors import NotPermitted, Refused
-from ktui.adapters.connections.kio_requests import Api
-from ktui.adapters.connections.target import Target
-from ktui.adapters.protocol.acl_operation import AclOperation
-from ktui.adapters.protocol.error_codes import Code
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import AuthorizationError, RequestError
 from ktui.tui.cli.exits import Exit
 from ktui.tui.cli.groups import changing
 from ktui.tui.cli.groups.changing import export_offsets, has_aim, reset_groups, resets_of
@@ -40,13 +40,13 @@ def groups(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleGroups:
     made = with_groups(admin)
     made.offsets["audit"] = dict(made.offsets["billing"])
     paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = Operator(admin, Target(), paths=paths, patience=Patience(0.02, 0.005))
+    operator = Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.02, 0.005))
 
     async def reached() -> None:
         return None
 
     @asynccontextmanager
-    async def open_cluster(target: Target, **_: bool) -> AsyncIterator[Any]:
+    async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[Any]:
         yield SimpleNamespace(operator=operator, reached=reached)
 
     monkeypatch.setattr(changing, "open_cluster", open_cluster)
@@ -73,10 +73,10 @@ async def test_offsets_of_now_and_as_they_would_be(
     groups: LittleGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     groups.members["billing"] = [MEMBER]
-    assert await export_offsets(Target(), ["billing"], ["orders:1"]) == 0
+    assert await export_offsets(ConnectionConfig(), ["billing"], ["orders:1"]) == 0
     assert capsys.readouterr().out == "orders,1,4\n"
     changes = resets_of(["audit"], **{**NOWHERE, "to_offset": 4})
-    assert await reset_groups(Target(), changes, exports=True, executes=False) == 0
+    assert await reset_groups(ConnectionConfig(), changes, exports=True, executes=False) == 0
     assert capsys.readouterr().out == "orders,0,4\norders,1,4\n"
     assert groups.offsets["audit"] == {("orders", 0): 3, ("orders", 1): 4}
 
@@ -86,10 +86,12 @@ async def test_offsets_that_are_not_told_are_not_left_out_in_silence(
 ) -> None:
     """Whoever sets them again from the file would lose them."""
     groups.members["billing"], groups.hidden = [MEMBER], {"orders"}
-    assert await export_offsets(Target(), ["audit", "billing"], []) == Exit.REFUSED
+    assert await export_offsets(ConnectionConfig(), ["audit", "billing"], []) == Exit.REFUSED
     assert "not all offsets of billing are known: how far it has read orders" in capsys.readouterr().err
-    with pytest.raises(NotPermitted, match="The offsets of audit were not written: its offsets on orders"):
-        await export_offsets(Target(), ["audit"], ["orders"])
+    with pytest.raises(
+        AuthorizationError, match="The offsets of audit were not written: its offsets on orders"
+    ):
+        await export_offsets(ConnectionConfig(), ["audit"], ["orders"])
 
 
 async def test_that_some_offsets_may_not_be_told_is_said(
@@ -97,12 +99,12 @@ async def test_that_some_offsets_may_not_be_told_is_said(
 ) -> None:
     """Nobody tells of those on hidden topics: it looks as if these were all."""
     groups.hidden = {"__consumer_offsets"}
-    assert await export_offsets(Target(), ["audit"], []) == 0
+    assert await export_offsets(ConnectionConfig(), ["audit"], []) == 0
     told = capsys.readouterr()
     assert told.out == "orders,0,3\norders,1,4\n"
     assert "offsets of audit on topics that you may not describe are left out" in told.err
     changes = resets_of(["audit"], **{**NOWHERE, "to_offset": 9})
-    assert await reset_groups(Target(), changes, exports=False, executes=True) == 0
+    assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=True) == 0
     assert "topics that you may not describe stay as they are" in capsys.readouterr().err
 
 
@@ -110,7 +112,7 @@ async def test_offsets_that_are_exported_while_they_are_set_can_be_set_again(
     groups: LittleGroups, capsys: pytest.CaptureFixture[str], tmp_path: Path
 ) -> None:
     changes = resets_of(["audit"], **{**NOWHERE, "to_offset": 9})
-    assert await reset_groups(Target(), changes, exports=True, executes=True) == 0
+    assert await reset_groups(ConnectionConfig(), changes, exports=True, executes=True) == 0
     printed = capsys.readouterr()
     assert printed.out == "orders,0,9\norders,1,9\n"
     assert printed.err.startswith("ktui: Set the offsets of audit")
@@ -124,14 +126,14 @@ async def test_no_group_is_set_when_one_has_members(
     groups: LittleGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
     changes = resets_of(["audit", "billing"], **{**NOWHERE, "to_offset": 9})
-    assert await reset_groups(Target(), changes, exports=False, executes=False) == 0
+    assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=False) == 0
     assert capsys.readouterr().out.splitlines()[:2] == ["audit:", "orders 0   3 → 9   lag 1 afterwards"]
     groups.members["billing"] = [MEMBER]
-    with pytest.raises(Refused, match="stop it first"):
-        await reset_groups(Target(), changes, exports=False, executes=True)
+    with pytest.raises(RequestError, match="stop it first"):
+        await reset_groups(ConnectionConfig(), changes, exports=False, executes=True)
     assert groups.offsets["audit"] == {("orders", 0): 3, ("orders", 1): 4}
     groups.members.clear()
-    assert await reset_groups(Target(), changes, exports=False, executes=True) == 0
+    assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=True) == 0
     assert groups.offsets["audit"] == groups.offsets["billing"] == {("orders", 0): 9, ("orders", 1): 9}
 
 
@@ -140,8 +142,8 @@ async def test_no_group_is_set_when_a_guard_refuses_one(
 ) -> None:
     groups.admin.granted[SubjectKind.GROUP, "billing"] = frozenset({AclOperation.DESCRIBE})
     changes = resets_of(["audit", "billing"], **{**NOWHERE, "to_offset": 9})
-    with pytest.raises(NotPermitted, match="billing"):
-        await reset_groups(Target(), changes, exports=False, executes=True)
+    with pytest.raises(AuthorizationError, match="billing"):
+        await reset_groups(ConnectionConfig(), changes, exports=False, executes=True)
     assert groups.offsets["audit"] == {("orders", 0): 3, ("orders", 1): 4}
     assert capsys.readouterr().err.endswith("ktui: not changed: audit\n")
 
@@ -149,10 +151,10 @@ async def test_no_group_is_set_when_a_guard_refuses_one(
 async def test_groups_that_are_left_when_one_fails_are_named(
     groups: LittleGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    groups.errors[Api.OFFSET_COMMIT] = [Code.GROUP_AUTHORIZATION_FAILED]
-    with pytest.raises(NotPermitted):
+    groups.errors[ApiKey.OFFSET_COMMIT] = [ErrorCode.GROUP_AUTHORIZATION_FAILED]
+    with pytest.raises(AuthorizationError):
         await reset_groups(
-            Target(),
+            ConnectionConfig(),
             resets_of(["audit", "billing"], **{**NOWHERE, "to_offset": 9}),
             exports=False,
             executes=True,
@@ -163,7 +165,7 @@ async def test_groups_that_are_left_when_one_fails_are_named(
 async def test_partitions_of_one_topic_may_be_named_one_by_one(
     groups: LittleGroups, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert await export_offsets(Target(), ["audit"], ["orders:0", "orders:1"]) == 0
+    assert await export_offsets(ConnectionConfig(), ["audit"], ["orders:0", "orders:1"]) == 0
     assert capsys.readouterr().out == "orders,0,3\norders,1,4\n"
 
 
@@ -176,6 +178,6 @@ async def test_the_offsets_that_are_set_are_those_that_were_printed(
 
     monkeypatch.setattr(changing, "print_lines", print_and_move_on)
     changes = resets_of(["audit"], **{**NOWHERE, "shift_by": -1})
-    assert await reset_groups(Target(), changes, exports=True, executes=True) == 0
+    assert await reset_groups(ConnectionConfig(), changes, exports=True, executes=True) == 0
     assert capsys.readouterr().out == "orders,0,2\norders,1,3\n"
     assert groups.offsets["audit"] == {("orders", 0): 2, ("orders", 1): 3}

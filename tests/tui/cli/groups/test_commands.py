@@ -8,10 +8,10 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import ClusterSnapshot, Fault
 from ktui.adapters.cluster.topics import TopicSettings
-from ktui.adapters.common.errors import NoAnswer
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.model import GroupDetail, GroupListed
 from ktui.tui.cli.groups import reading as group_reading
 from ktui.tui.cli.groups.reading import describe_groups, list_groups
@@ -54,7 +54,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> None:
             return ClusterSnapshot(is_loaded=True)
 
     @asynccontextmanager
-    async def open_cluster(target: Target) -> AsyncIterator[Cluster]:
+    async def open_cluster(target: ConnectionConfig) -> AsyncIterator[Cluster]:
         yield Cluster()
 
     monkeypatch.setattr(group_reading, "open_cluster", open_cluster)
@@ -66,14 +66,14 @@ def document(capsys: pytest.CaptureFixture[str]) -> Any:
 
 
 async def test_a_line_a_group(capsys: pytest.CaptureFixture[str]) -> None:
-    assert await list_groups(Target(), with_lag=False, as_json=False) == 0
+    assert await list_groups(ConnectionConfig(), with_lag=False, as_json=False) == 0
     assert capsys.readouterr().out.splitlines() == [
         "GROUP      TYPE     COORDINATOR  STATE",
         "archiver   classic            1  Empty",
         "billing    classic            1  Stable",
         "connect-x  connect            1  Stable",
     ]
-    await list_groups(Target(), with_lag=True, as_json=False)
+    await list_groups(ConnectionConfig(), with_lag=True, as_json=False)
     assert capsys.readouterr().out.splitlines()[1:3] == [
         "archiver   classic            1        0  5,000      2h  Empty",
         "billing    classic            1        2    100     40s  Stable",
@@ -82,7 +82,7 @@ async def test_a_line_a_group(capsys: pytest.CaptureFixture[str]) -> None:
 
 async def test_the_list_as_json(capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Reader, "faults", (FAULT,))
-    await list_groups(Target(), with_lag=True, as_json=True)
+    await list_groups(ConnectionConfig(), with_lag=True, as_json=True)
     told = document(capsys)
     assert told["groups"][1] == {
         "name": "billing", "type": "classic", "protocol": "consumer", "state": "Stable", "coordinator": 1,
@@ -95,7 +95,7 @@ async def test_the_list_as_json(capsys: pytest.CaptureFixture[str], monkeypatch:
 
 
 async def test_one_described_and_one_that_is_not_there(capsys: pytest.CaptureFixture[str]) -> None:
-    assert await describe_groups(Target(), ["billing", "nope"], over_s=None, as_json=False) == 1
+    assert await describe_groups(ConnectionConfig(), ["billing", "nope"], over_s=None, as_json=False) == 1
     told = capsys.readouterr()
     assert told.err == "ktui: There is no group nope, or this principal may not Describe it.\n"
     lines = told.out.splitlines()
@@ -108,7 +108,7 @@ async def test_one_described_and_one_that_is_not_there(capsys: pytest.CaptureFix
 
 
 async def test_described_as_json(capsys: pytest.CaptureFixture[str]) -> None:
-    assert await describe_groups(Target(), ["billing"], over_s=30.0, as_json=True) == 0
+    assert await describe_groups(ConnectionConfig(), ["billing"], over_s=30.0, as_json=True) == 0
     assert Reader.watched_s == 30.0
     (told,) = document(capsys)["groups"]
     assert told["partitions"][0] == {
@@ -129,16 +129,16 @@ async def test_committed_beyond_the_end(
 
     monkeypatch.setattr(Reader, "known", {"lost": listed("lost", "Empty")})
     monkeypatch.setattr(Reader, "details", details)
-    await describe_groups(Target(), ["lost"], over_s=None, as_json=True)
+    await describe_groups(ConnectionConfig(), ["lost"], over_s=None, as_json=True)
     (told,) = document(capsys)["groups"]
     assert (told["lag"], told["status"]) == (None, "BEYOND END")
     assert [(part["lag"], part["status"]) for part in told["partitions"]] == [(4, None), (None, "BEYOND END")]
-    await describe_groups(Target(), ["lost"], over_s=None, as_json=False)
+    await describe_groups(ConnectionConfig(), ["lost"], over_s=None, as_json=False)
     lines = capsys.readouterr().out.splitlines()
     assert lines[1].endswith("status BEYOND END")
     assert lines[2].startswith("  ▲ Committed beyond the end: orders-1.")
     assert lines[5].split()[:8] == ["orders", "1", "10", "3", "?", "?", "BEYOND", "END"]
-    await list_groups(Target(), with_lag=True, as_json=False)
+    await list_groups(ConnectionConfig(), with_lag=True, as_json=False)
     assert capsys.readouterr().out.splitlines()[1].split() == [
         "lost", "classic", "1", "0", "BEYOND", "END", "?", "Empty"
     ]  # fmt: skip
@@ -154,7 +154,7 @@ async def test_a_lag_that_may_not_be_told_is_null_and_refused(
         return {"billing": seen}
 
     monkeypatch.setattr(Reader, "details", details)
-    assert await describe_groups(Target(), ["billing"], over_s=None, as_json=True) == 1
+    assert await describe_groups(ConnectionConfig(), ["billing"], over_s=None, as_json=True) == 1
     (told,) = document(capsys)["groups"]
     assert (told["lag"], told["lost"], told["behind_s"], told["reason"]) == (
         None,
@@ -162,12 +162,12 @@ async def test_a_lag_that_may_not_be_told_is_null_and_refused(
         None,
         "needs Describe",
     )
-    assert await describe_groups(Target(), ["billing"], over_s=None, as_json=False) == 1
+    assert await describe_groups(ConnectionConfig(), ["billing"], over_s=None, as_json=False) == 1
     lines = capsys.readouterr().out.splitlines()
     assert lines[1].startswith("  behind ?   lag ?")
     assert "▲ needs Describe" in lines[2]
     assert lines[5].split()[:7] == ["secret", "0", "?", "?", "?", "?", "billing-1"]
-    assert await list_groups(Target(), with_lag=True, as_json=False) == 0
+    assert await list_groups(ConnectionConfig(), with_lag=True, as_json=False) == 0
     assert capsys.readouterr().out.splitlines()[2].split() == [
         "billing",
         "classic",
@@ -182,5 +182,5 @@ async def test_a_lag_that_may_not_be_told_is_null_and_refused(
 async def test_silence_is_no_empty_list(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Reader, "faults", (FAULT,))
     monkeypatch.setattr(Reader, "known", {})
-    with pytest.raises(NoAnswer, match="broker 2: no answer"):
-        await list_groups(Target(), with_lag=False, as_json=True)
+    with pytest.raises(NoResponseError, match="broker 2: no answer"):
+        await list_groups(ConnectionConfig(), with_lag=False, as_json=True)

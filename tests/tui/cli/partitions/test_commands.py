@@ -14,9 +14,9 @@ from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.reassignments.throttle import Throttled
 from ktui.adapters.changes.reassignments.wanted import WantedMoves, parse_moves, parse_partitions
 from ktui.adapters.changes.watch import Patience
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import NONE_TOLD, ClusterSnapshot, Fault
-from ktui.adapters.common.errors import BadSettings, Refused
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.tui.cli.partitions import changing as partition_changing
 from ktui.tui.cli.partitions.reading import document, throttle_notes
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -29,7 +29,7 @@ def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LittleCluster:
     admin = FakeAdmin()
     with_orders(admin)
     operator = Operator(
-        admin, Target(), paths=Paths(tmp_path / "audit", tmp_path), patience=Patience(0.05, 0.005)
+        admin, ConnectionConfig(), paths=Paths(tmp_path / "audit", tmp_path), patience=Patience(0.05, 0.005)
     )
     rows = [partition(index, (1, 2), (1, 2)) for index in range(2)]
 
@@ -37,7 +37,7 @@ def cluster(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> LittleCluster:
         return kraft([topic("orders", rows), topic("others", rows[:1])])
 
     @asynccontextmanager
-    async def open_cluster(_target: Target, **_: bool) -> AsyncIterator[SimpleNamespace]:
+    async def open_cluster(_target: ConnectionConfig, **_: bool) -> AsyncIterator[SimpleNamespace]:
         yield SimpleNamespace(operator=operator, snapshot=snapshot, reached=snapshot)
 
     monkeypatch.setattr(partition_changing, "open_cluster", open_cluster)
@@ -49,7 +49,7 @@ async def test_a_partition_that_has_arrived_is_left_out(
     cluster: LittleCluster, named: tuple[str, ...], capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,))}
-    assert await partition_changing.cancel(Target(), named) == 0
+    assert await partition_changing.cancel(ConnectionConfig(), named) == 0
     assert cluster.moving == {}
     assert "Cancelled the move of 1 partition." in "".join(capsys.readouterr())
 
@@ -59,7 +59,7 @@ async def test_a_topic_that_is_named_as_a_whole_is_meant_as_a_whole(
     cluster: LittleCluster, named: tuple[str, ...]
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,)), ("orders", 1): ((3,), (1,))}
-    assert await partition_changing.cancel(Target(), named) == 0
+    assert await partition_changing.cancel(ConnectionConfig(), named) == 0
     assert cluster.moving == {}
 
 
@@ -67,10 +67,10 @@ async def test_a_topic_that_stands_still_and_one_that_is_not_there(
     cluster: LittleCluster, capsys: pytest.CaptureFixture[str]
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,))}
-    assert await partition_changing.cancel(Target(), ("others",)) == 0
+    assert await partition_changing.cancel(ConnectionConfig(), ("others",)) == 0
     assert "No partition is being moved." in "".join(capsys.readouterr())
-    with pytest.raises(Refused, match="no topic nobody"):
-        await partition_changing.cancel(Target(), ("nobody",))
+    with pytest.raises(RequestError, match="no topic nobody"):
+        await partition_changing.cancel(ConnectionConfig(), ("nobody",))
     assert cluster.moving
 
 
@@ -81,11 +81,11 @@ async def test_leaders_that_may_not_be_seen_are_not_said_to_be_preferred(
         return kraft([], faults=(Fault(*NONE_TOLD, "needs Describe on Topic", NOW),))
 
     @asynccontextmanager
-    async def open_cluster(_target: Target, **_: bool) -> AsyncIterator[SimpleNamespace]:
+    async def open_cluster(_target: ConnectionConfig, **_: bool) -> AsyncIterator[SimpleNamespace]:
         yield SimpleNamespace(snapshot=snapshot)
 
     monkeypatch.setattr(partition_changing, "open_cluster", open_cluster)
-    assert await partition_changing.elect(Target(), ()) == 1
+    assert await partition_changing.elect(ConnectionConfig(), ()) == 1
     assert capsys.readouterr() == ("", "ktui: needs Describe on Topic\n")
 
 
@@ -101,7 +101,7 @@ async def test_of_told_moves_only_those_of_the_topic_are_made(
         if is_in_a_file
         else WantedMoves(("orders",), moves=("orders:0=3:1", "others:0=3:1"))
     )
-    await partition_changing.reassign(Target(), wanted, throttle=None, is_real=True, waits=False)
+    await partition_changing.reassign(ConnectionConfig(), wanted, throttle=None, is_real=True, waits=False)
     assert "1 partition is being moved." in capsys.readouterr().out
 
 
@@ -113,19 +113,21 @@ async def test_of_told_moves_only_those_of_the_topic_are_made(
     ],
 )
 async def test_a_topic_that_no_move_is_about(wanted: WantedMoves) -> None:
-    with pytest.raises(BadSettings, match=r"No move is about topic Orders.*about: orders\."):
-        await partition_changing.reassign(Target(), wanted, throttle=None, is_real=True, waits=False)
+    with pytest.raises(ConfigError, match=r"No move is about topic Orders.*about: orders\."):
+        await partition_changing.reassign(
+            ConnectionConfig(), wanted, throttle=None, is_real=True, waits=False
+        )
 
 
 @pytest.mark.parametrize("word", ["", " ", ":0"])
 def test_an_empty_word_names_no_topic(word: str) -> None:
     """A variable of the shell that is not set."""
-    with pytest.raises(BadSettings, match="names no topic"):
+    with pytest.raises(ConfigError, match="names no topic"):
         parse_partitions((word,))
 
 
 def test_a_partition_is_moved_once() -> None:
-    with pytest.raises(BadSettings, match="orders-0 is moved twice"):
+    with pytest.raises(ConfigError, match="orders-0 is moved twice"):
         parse_moves(("orders:0=1", "orders:1=1", "orders:0=2"))
 
 
@@ -135,7 +137,12 @@ async def test_moves_that_are_not_waited_for_and_refused_in_part_do_not_end_as_d
     slow = SlowCluster(cluster.admin, kept={("others", 0)})
     slow.moving = {("others", 0): ((3,), (1,))}
     wanted = WantedMoves(moves=("orders:0=3:1", "others:0=3:1"))
-    assert await partition_changing.reassign(Target(), wanted, throttle=None, is_real=True, waits=False) == 4
+    assert (
+        await partition_changing.reassign(
+            ConnectionConfig(), wanted, throttle=None, is_real=True, waits=False
+        )
+        == 4
+    )
     said = "".join(capsys.readouterr())
     assert "1 partition is being moved." in said
     assert "Not moved: others-0" in said
@@ -147,7 +154,12 @@ async def test_a_file_without_moves_moves_nothing(
     file = tmp_path / "moves.json"
     file.write_text('{"version": 1, "partitions": []}')
     wanted = WantedMoves(file=str(file))
-    assert await partition_changing.reassign(Target(), wanted, throttle=None, is_real=True, waits=False) == 0
+    assert (
+        await partition_changing.reassign(
+            ConnectionConfig(), wanted, throttle=None, is_real=True, waits=False
+        )
+        == 0
+    )
     assert "Nothing is to be moved" in capsys.readouterr().out
 
 

@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.cluster.events import ClusterIdentified, SourceName, Stamp
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.recordings.folders.writer import Keeping, RecordingFolder
 from ktui.adapters.recordings.player import Player
 from ktui.adapters.recordings.recording import Recording
@@ -67,5 +67,5 @@ def test_the_past_of_another_cluster_at_the_same_address_is_not_shown_as_ours(tm
         cluster.second()
         cluster.close()
     assert past_at(tmp_path, "ours", BEGAN + 601, BEGAN + 700, Times()).player.at == BEGAN + 601
-    with pytest.raises(BadSettings, match="cluster theirs was recorded, and this is ours"):
+    with pytest.raises(ConfigError, match="cluster theirs was recorded, and this is ours"):
         past_at(tmp_path, "ours", BEGAN + 1, BEGAN + 700, Times())

@@ -9,7 +9,7 @@ from collections.abc import Iterable
 import pytest
 
 from ktui.adapters.changes.operations.produce import Tally
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.writing.lines import JsonLines, TextLines
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.records.writing.record_sizes import RecordTooLarge, limit_of
@@ -52,7 +52,7 @@ def test_options_become_a_way_to_read_lines() -> None:
     ],
 )
 def test_options_that_exclude_each_other(given: dict[str, object]) -> None:
-    with pytest.raises(BadSettings):
+    with pytest.raises(ConfigError):
         lines_of(**{**DEFAULTS, **given})  # type: ignore[arg-type]
 
 
@@ -139,7 +139,7 @@ async def test_a_stream_that_cannot_be_read() -> None:
     def read(most: int) -> bytes:
         raise OSError(5, "Input/output error")
 
-    with pytest.raises(BadSettings, match="standard input cannot be read"):
+    with pytest.raises(ConfigError, match="standard input cannot be read"):
         await values(InputRecords(TextLines(), read))
 
 

@@ -12,7 +12,7 @@ from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.alter_config import AlterConfig
 from ktui.adapters.changes.operations.alter_configs import AlterConfigs
 from ktui.adapters.changes.topics.configs import ConfigOwner
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes import change_command, run_change
 from ktui.tui.cli.settings import commands
 from ktui.tui.cli.settings import reading as config_reading
@@ -32,12 +32,17 @@ async def test_the_document_holds_a_value_as_it_is(
         return
 
     @asynccontextmanager
-    async def open_cluster(_: Target) -> AsyncIterator[SimpleNamespace]:
+    async def open_cluster(_: ConnectionConfig) -> AsyncIterator[SimpleNamespace]:
         yield SimpleNamespace(operator=SimpleNamespace(admin=admin), snapshot=snapshot)
 
     monkeypatch.setattr(config_reading, "open_cluster", open_cluster)
     await config_reading.get(
-        Target(), ConfigOwner.topic("orders"), ("note",), is_all=False, is_documented=False, as_json=True
+        ConnectionConfig(),
+        ConfigOwner.topic("orders"),
+        ("note",),
+        is_all=False,
+        is_documented=False,
+        as_json=True,
     )
     (entry,) = json.loads(capsys.readouterr().out)["configs"]
     assert entry["value"] == value

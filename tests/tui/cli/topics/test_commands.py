@@ -18,14 +18,14 @@ from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.watch import Patience
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.cluster.model import ClusterSnapshot, Fault, Mode, Sizes
 from ktui.adapters.cluster.partitions import Partition, table_of
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
-from ktui.adapters.common.errors import BadSettings, GuardRefused, NoAnswer, Refused
-from ktui.adapters.connections.target import Target
+from ktui.adapters.common.errors import ConfigError, GuardRefused, NoResponseError, RequestError
 from ktui.adapters.polling.topic_details import TopicDetails
-from ktui.adapters.requests.change_result import ChangeResult
-from ktui.adapters.requests.config_values import ConfigSource, ConfigValue
 from ktui.tui.cli.changes import run_change
 from ktui.tui.cli.changes.change_command import values_given
 from ktui.tui.cli.topics import changing as topic_changing
@@ -80,7 +80,7 @@ class FakeCluster:
 @dataclass
 class Stage:
     admin: FakeAdmin = field(default_factory=FakeAdmin)
-    target: Target = field(default_factory=Target)
+    target: ConnectionConfig = field(default_factory=ConnectionConfig)
 
 
 @pytest.fixture
@@ -88,7 +88,7 @@ def stage(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Stage:
     made = Stage()
 
     @asynccontextmanager
-    async def open_cluster(target: Target, **_: bool) -> AsyncIterator[FakeCluster]:
+    async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[FakeCluster]:
         paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
         patience = Patience(0.05, 0.005)
         yield FakeCluster(
@@ -245,7 +245,7 @@ async def test_create_validate_only(stage: Stage, capsys: pytest.CaptureFixture[
 
 
 async def test_create_checks_collisions_with_the_topics_there_are(stage: Stage) -> None:
-    with pytest.raises(Refused, match="collides"):
+    with pytest.raises(RequestError, match="collides"):
         await create(stage, "..consumer.offsets")
 
 
@@ -261,9 +261,9 @@ async def test_create_with_leaders_missing_is_not_done(
 
 
 async def test_bad_options_are_one_sentence(stage: Stage) -> None:
-    with pytest.raises(BadSettings, match="NAME=VALUE"):
+    with pytest.raises(ConfigError, match="NAME=VALUE"):
         await create(stage, "new --config a")
-    with pytest.raises(BadSettings, match="no numbers besides"):
+    with pytest.raises(ConfigError, match="no numbers besides"):
         await create(stage, "new --partitions 1 --replica-assignment 1:2")
     with pytest.raises(click.UsageError, match="--partitions: must be at least 1"):
         await create(stage, "new --partitions 0")
@@ -289,10 +289,10 @@ async def test_topics_that_were_not_come_to_are_named(two: Stage, capsys: pytest
     async def only_a(spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
         if spec.name == "a":
             return await delete(spec, timeout_s=timeout_s)
-        raise NoAnswer("no controller")
+        raise NoResponseError("no controller")
 
     two.admin.delete = only_a  # type: ignore[method-assign]
-    with pytest.raises(NoAnswer, match="b was not deleted: no controller"):
+    with pytest.raises(NoResponseError, match="b was not deleted: no controller"):
         await delete_topics(two.target, ["a", "b", "c"], ["a", "b", "c"])
     told = capsys.readouterr()
     assert told.out == "Deleted a.\n"
@@ -332,12 +332,12 @@ async def test_one_wrong_name_refuses_all(two: Stage, typed: str, monkeypatch: p
 
 async def test_one_protected_topic_refuses_all(two: Stage) -> None:
     with pytest.raises(GuardRefused, match="b is protected"):
-        await delete_topics(Target(protected_topics=("b",)), ["a", "b"], ["a", "b"])
+        await delete_topics(ConnectionConfig(protected_topics=("b",)), ["a", "b"], ["a", "b"])
     assert two.admin.sent == []
 
 
 async def test_one_topic_that_is_not_there_refuses_all(two: Stage) -> None:
-    with pytest.raises(Refused, match="no topic c"):
+    with pytest.raises(RequestError, match="no topic c"):
         await delete_topics(two.target, ["a", "c"], ["a", "c"])
     assert two.admin.sent == []
 

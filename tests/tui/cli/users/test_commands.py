@@ -16,8 +16,8 @@ import pytest
 
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.watch import Patience
-from ktui.adapters.common.errors import BadSettings
-from ktui.adapters.connections.target import Target
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.changes import change_command, run_change
 from ktui.tui.cli.users.commands import user
 from tests.adapters.changes.fake_admin import FakeAdmin
@@ -32,13 +32,13 @@ def users(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> LittleUsers:
     admin = FakeAdmin()
     made = with_users(admin)
     paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
-    operator = Operator(admin, Target(), paths=paths, patience=Patience(0.02, 0.005))
+    operator = Operator(admin, ConnectionConfig(), paths=paths, patience=Patience(0.02, 0.005))
 
     async def reached() -> None:
         return None
 
     @asynccontextmanager
-    async def open_cluster(target: Target, **_: bool) -> AsyncIterator[Any]:
+    async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[Any]:
         yield SimpleNamespace(operator=operator, reached=reached)
 
     monkeypatch.setattr(run_change, "open_cluster", open_cluster)
@@ -78,7 +78,7 @@ def test_a_password_from_a_file_or_a_command(users: LittleUsers, tmp_path: Path)
     run("set", "ann", "--password-command", f"cat '{file}'")
     assert users.users["ann"] == {"SCRAM-SHA-256": (8192, NEW)}
     file.chmod(0o644)
-    with pytest.raises(BadSettings, match=r"--password-file: .* may be read by others; chmod 600 it"):
+    with pytest.raises(ConfigError, match=r"--password-file: .* may be read by others; chmod 600 it"):
         run("set", "bob", "--password-file", str(file))
 
 
@@ -88,10 +88,10 @@ def test_a_password_is_typed_twice(users: LittleUsers, typing: Callable[..., lis
     assert asked == ["Password: ", "Password again: "]
     assert users.users["bob"] == {"SCRAM-SHA-512": (4096, NEW)}
     typing(NEW, "another")
-    with pytest.raises(BadSettings, match="Nothing was changed: the two were not the same"):
+    with pytest.raises(ConfigError, match="Nothing was changed: the two were not the same"):
         run("set", "ann")
     typing("")
-    with pytest.raises(BadSettings, match="Password: nothing was typed"):
+    with pytest.raises(ConfigError, match="Password: nothing was typed"):
         run("set", "ann")
     assert len(users.admin.link.changes) == 1
 

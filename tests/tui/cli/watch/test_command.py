@@ -12,7 +12,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Severity
 from ktui.tui.cli.root import command_line
 from ktui.tui.cli.watch import command, running
@@ -94,7 +94,7 @@ def test_the_environment_does_not_count_for_profiles_that_are_named(
     ],
 )
 def test_what_cannot_be_used_is_refused_at_once(chosen: Choose, words: list[str], complaint: str) -> None:
-    with pytest.raises(BadSettings, match=complaint):
+    with pytest.raises(ConfigError, match=complaint):
         chosen("watch", *words)
 
 
@@ -112,7 +112,7 @@ def test_the_receivers_of_a_profile_are_its_own(chosen: Choose) -> None:
 )
 def test_no_token_stands_in_the_configuration(value: str, tmp_path: Path) -> None:
     (tmp_path / "config.toml").write_text(f'[profiles.a]\nzookeeper = "z:1"\nalerts = {value}')
-    with pytest.raises(BadSettings, match=r"line 3: profiles\.a\.alerts: ") as raised:
+    with pytest.raises(ConfigError, match=r"line 3: profiles\.a\.alerts: ") as raised:
         read_config(tmp_path / "config.toml")
     assert "s3cret" not in str(raised.value)
 

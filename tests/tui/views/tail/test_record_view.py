@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.common.decoded_text import RecordPart
-from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.records.decoding.decoder import Decoder
@@ -61,7 +61,7 @@ async def test_neighbours_whatever_the_filter_says(tails: Tails) -> None:
         tails.last.neighbours = (record(16, b"other"),)
         await ui.press("left")
         await ui.until(lambda: "There is none before it." in ui.lines[2])
-        tails.last.neighbours = NoAnswer("broker 2: no answer")
+        tails.last.neighbours = NoResponseError("broker 2: no answer")
         await ui.press("right")
         await ui.until(lambda: "broker 2: no answer" in ui.lines[2])
         assert tails.last.asked == [(0, 17, 1, 0), (0, 16, 1, 0), (0, 16, 0, 1)]
@@ -94,7 +94,7 @@ async def test_a_long_record_that_cannot_be_read_whole_is_not_written_and_that_i
         tails.last.neighbours = (record(17, value=b"long" * 10),)
         await open_record(ui, tails.last, record(17, value=b"long", cut=36))
         await ui.until(lambda: tails.last.asked == [(0, 17, 0, 0)])
-        tails.last.neighbours = NoAnswer("broker 2: no answer")
+        tails.last.neighbours = NoResponseError("broker 2: no answer")
         ui.app.screen.record = record(17, value=b"long", cut=36)  # type: ignore[attr-defined]
         await ui.press("ctrl+e")
         await ui.until(lambda: "broker 2: no answer" in ui.lines[2])

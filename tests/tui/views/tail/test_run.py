@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable
 from concurrent.futures import Future
 from typing import Any, cast
 
-from ktui.adapters.common.errors import NoAnswer
+from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.live.connect import Cluster
 from ktui.adapters.records.filters.filter import EVERYTHING
 from ktui.adapters.records.tail_spec import TailSpec
@@ -20,7 +20,7 @@ class AtOnce:
 
     def submit(self, work: Callable[[Cluster], Awaitable[Any]]) -> Future[Any]:
         answer: Future[Any] = Future()
-        answer.set_exception(NoAnswer("there is no connection yet"))
+        answer.set_exception(NoResponseError("there is no connection yet"))
         return answer
 
 

@@ -3,9 +3,9 @@ from __future__ import annotations
 from types import SimpleNamespace
 from typing import Any
 
+from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.polling.topic_details import TopicDetails
-from ktui.adapters.requests.config_values import ConfigSource, ConfigValue
 from ktui.tui.text import setting_rows as configuration
 from ktui.tui.views.partitions.rows import PartitionLook
 from ktui.tui.views.topic.facts import facts, title

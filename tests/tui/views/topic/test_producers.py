@@ -8,12 +8,12 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.requests.describe_producers import ActiveProducer
+from ktui.adapters.client.requests.transactions import Transaction
 from ktui.adapters.common.errors import AdapterError, NotSupported
 from ktui.adapters.polling import topic_details, topic_producers
 from ktui.adapters.polling.topic_details import TopicDetails
 from ktui.adapters.polling.topic_producers import TopicProducer, TopicProducers
-from ktui.adapters.requests.describe_producers import ActiveProducer
-from ktui.adapters.requests.transactions import Transaction
 from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from ktui.tui.actions.page_stack import Place, ScreenName
 from tests.tui.builders import NOW, small

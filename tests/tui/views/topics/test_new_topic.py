@@ -6,7 +6,7 @@ import pytest
 
 from ktui.adapters.changes.admin_client import Defaults
 from ktui.adapters.changes.topics.create_fields import BROKERS_DEFAULT, parse_duration
-from ktui.adapters.common.errors import BadSettings
+from ktui.adapters.common.errors import ConfigError
 from ktui.tui.views.topics import create_topic
 from ktui.tui.views.topics.new_topic import check, spec_of
 from tests.tui.builders import kraft, small, topic, without_broker_2
@@ -109,7 +109,7 @@ def test_a_retention_in_months_is_not_one_in_minutes() -> None:
 
 
 def test_bad_lines_are_refused_when_sent_all_the_same() -> None:
-    with pytest.raises(BadSettings):
+    with pytest.raises(ConfigError):
         spec_of({**GOOD, "configs": "nonsense"})
 
 

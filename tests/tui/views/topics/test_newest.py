@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.errors import NotPermitted
+from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.records.reading import newest
 from ktui.tui.views.topics import last_writes
@@ -25,7 +25,7 @@ def asked(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     async def read(_: object, topic: Topic, before: object) -> newest.Newest:
         names.append(topic.name)
         if topic.name == "payments":
-            raise NotPermitted(29, "TOPIC_AUTHORIZATION_FAILED", "needs Read on topic payments")
+            raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Read on topic payments")
         return newest.Newest((record(7, b"c42", b'{"card":"4711-0815","status":"paid"}'),), left_out=2)
 
     monkeypatch.setattr(newest, "newest_records", read)

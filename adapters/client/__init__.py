@@ -1,0 +1,1 @@
+"""The Kafka client: connections, the wire protocol, requests and record batches."""

@@ -1,0 +1,53 @@
+"""Messages of format 0 that are compressed by lz4: their frames have a checksum that no reader of lz4 takes.
+
+It counts the frame's magic number in (KAFKA-3160, `KafkaLZ4BlockInputStream`). Put right, such a frame is as any other.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui.adapters.client.protocol.compression import decompress
+from ktui.adapters.common.errors import ProtocolError
+
+LZ4: Final = 3
+_FLAGS_AT: Final = 4
+_HAS_SIZE: Final = 0x08
+_HAS_DICTIONARY: Final = 0x01
+_MASK: Final = 0xFFFFFFFF
+_PRIMES: Final = (2654435761, 2246822519, 3266489917, 668265263, 374761393)
+
+
+def inflated(frame: memoryview) -> bytes:
+    """The messages in it. ProtocolError, TooLarge."""
+    data = bytearray(frame)
+    if len(data) <= _FLAGS_AT:
+        raise ProtocolError("a frame of lz4 is cut off")
+    flags = data[_FLAGS_AT]
+    end = _FLAGS_AT + 2 + 8 * bool(flags & _HAS_SIZE) + 4 * bool(flags & _HAS_DICTIONARY)
+    if len(data) <= end:
+        raise ProtocolError("a frame of lz4 is cut off")
+    data[end] = xxh32(data[_FLAGS_AT:end]) >> 8 & 0xFF
+    return decompress(LZ4, memoryview(data))
+
+
+def xxh32(data: bytes | bytearray) -> int:
+    """Of less than 16 bytes, without a seed.
+
+    >>> hex(xxh32(b"")), hex(xxh32(b"a")), hex(xxh32(b"abcde"))
+    ('0x2cc5d05', '0x550d7456', '0x9738f19b')
+    """
+    one, two, three, four, five = _PRIMES
+    state, whole = five + len(data), len(data) & ~3
+    for at in range(0, whole, 4):
+        state = _turned(state + int.from_bytes(data[at : at + 4], "little") * three, 17) * four & _MASK
+    for byte in data[whole:]:
+        state = _turned(state + byte * five, 11) * one & _MASK
+    state = (state ^ state >> 15) * two & _MASK
+    state = (state ^ state >> 13) * three & _MASK
+    return state ^ state >> 16
+
+
+def _turned(value: int, bits: int) -> int:
+    value &= _MASK
+    return value << bits | value >> 32 - bits

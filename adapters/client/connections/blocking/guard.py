@@ -1,0 +1,335 @@
+"""Decides whether a blocking request may be sent, and waits for its response after the caller has given up."""
+
+from __future__ import annotations
+
+import asyncio
+import random
+import time
+from collections.abc import Awaitable, Callable, Collection, Iterable
+from contextlib import suppress
+from functools import partial
+from typing import Final, NamedTuple, TypeVar
+
+from ktui.adapters.client.connections.blocking.broker_view import BrokerView, fetch_view, is_migrating
+from ktui.adapters.client.connections.blocking.classify import (
+    may_block,
+    topic_created_by,
+    was_read_from_zookeeper,
+)
+from ktui.adapters.client.connections.blocking.slots import DRAIN_S, ClusterSlots, Slot, Unanswered
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConnectionBroke,
+    NoResponseError,
+    ProtocolError,
+    RequestWithheld,
+)
+
+T = TypeVar("T")
+
+SESSION_S: Final = 20.0
+"""A broker that loses ZooKeeper stays registered until its session expires, by default after 18 s."""
+OVERDUE_S: Final = 10.0
+"""Other senders queue behind a request for this long, or for its own timeout if that is longer."""
+_LATE_RESPONSE_S: Final = 600.0
+"""By default, brokers close a connection that has been idle for this long."""
+_ABORT_S: Final = 0.2
+_BRIEF_WAIT_S: Final = 0.05
+_POLL_S: Final = 0.01
+
+
+class Registrations(NamedTuple):
+    """A fresh response from ZooKeeper. A field is None if ktui may not read it."""
+
+    cluster_id: str | None
+    brokers: frozenset[int] | None
+
+
+ReadRegistrations = Callable[[], Awaitable[Registrations]]
+"""Raises AdapterError if ZooKeeper is not responding."""
+
+
+class WithheldFromBroker(RequestWithheld):
+    """The request was withheld from one broker. Another broker may accept it."""
+
+    def __init__(self, message: str, address: Address, *, is_temporary: bool = False) -> None:
+        super().__init__(message)
+        self.address = address
+        self.is_temporary = is_temporary
+        """Whether waiting for this broker may help."""
+
+
+class Permit(NamedTuple):
+    """A locked slot in which the request is already recorded. It must be passed to `send` at once."""
+
+    slot: Slot
+    request: Unanswered
+    view: BrokerView
+
+
+class BlockingGuard:
+    """Guards the blocking requests of one pool."""
+
+    def __init__(self, read_registrations: ReadRegistrations | None = None) -> None:
+        self.read_registrations = read_registrations
+        """Set if the user gave ZooKeeper's address."""
+        self._pending: dict[asyncio.Task[bytes], tuple[Permit, Connection]] = {}
+        self._lost: dict[int, Permit] = {}
+        """The last request of each API that ended without a response."""
+        self._is_closed = False
+
+    async def admit(
+        self, connection: Connection, request: RawRequest, deadline: float, *, has_alternatives: bool
+    ) -> Permit | None:
+        """Wait for the broker's slot, or return None at once if the request cannot block.
+
+        With `has_alternatives`, give up early so that the caller can try another broker.
+        Raises RequestWithheld. After any other error the connection must be closed.
+        """
+        if not may_block(connection.versions, request):
+            return None
+        admission = _Admission(connection, request, deadline, self.read_registrations)
+        permit = await admission.run(has_alternatives=has_alternatives)
+        if permit is not None and self._is_closed:  # nobody would wait for the response
+            permit.slot.write(None)
+            permit.slot.lock.release()
+            raise NoResponseError(f"{connection.address}: the connections were closed")
+        return permit
+
+    def send(self, permit: Permit, connection: Connection, request: RawRequest) -> asyncio.Task[bytes]:
+        """Send the request in a task that outlives its caller, because a late response frees the slot."""
+        task = asyncio.create_task(_exchange(permit, connection, request))
+        self._pending[task] = permit, connection
+        task.add_done_callback(partial(self._release, request.api_key))
+        return task
+
+    def _release(self, api_key: int, task: asyncio.Task[bytes]) -> None:
+        permit, _ = self._pending.pop(task)
+        permit.slot.lock.release()
+        if task.cancelled() or task.exception() is not None:
+            self._lost[api_key] = permit
+
+    def confirm(self, api: ApiKey) -> None:
+        """Free the slot of a change whose response was lost. The change must have visibly taken effect."""
+        if (permit := self._lost.pop(api, None)) is None:
+            return
+        for slot, request in ClusterSlots(permit.view.cluster_id).abandoned():
+            if slot is permit.slot and request == permit.request:
+                slot.write(None)
+
+    async def close(self) -> None:
+        """Wait briefly for responses that are not overdue, then abandon the remaining requests."""
+        self._is_closed, now = True, time.time()
+        if expected := [
+            task for task, (permit, _) in self._pending.items() if now < permit.request.overdue_at
+        ]:
+            await asyncio.wait(expected, timeout=DRAIN_S)
+        for _, connection in self._pending.values():
+            connection.abort()
+        if self._pending:
+            await asyncio.wait(list(self._pending), timeout=_ABORT_S)
+
+
+async def _exchange(permit: Permit, connection: Connection, request: RawRequest) -> bytes:
+    try:
+        async with asyncio.timeout(max(_LATE_RESPONSE_S, permit.request.overdue_at - permit.request.sent_at)):
+            response = await connection.exchange(request)
+    except TimeoutError:
+        raise ConnectionBroke(f"{connection.address}: no response") from None
+    permit.slot.write(None)
+    with suppress(ProtocolError):  # the caller reports it
+        if was_read_from_zookeeper(request, response):
+            _clear_reconnected(
+                ClusterSlots(permit.view.cluster_id), permit.view.brokers, permit.request.sent_at
+            )
+    return response
+
+
+def _clear_reconnected(slots: ClusterSlots, registered: Collection[int], at: float) -> None:
+    """Clear the abandoned requests of brokers that were registered in a working ZooKeeper at the given time."""
+    for slot, request in slots.abandoned():
+        suspects = request.brokers if slot.broker is None else (slot.broker,)
+        if at - request.sent_at >= SESSION_S and all(broker in registered for broker in suspects):
+            slot.write(None)
+
+
+class _Admission:
+    """The checks before one request."""
+
+    def __init__(
+        self,
+        connection: Connection,
+        request: RawRequest,
+        deadline: float,
+        read_registrations: ReadRegistrations | None,
+    ) -> None:
+        self._connection = connection
+        self._deadline = deadline
+        self._read_registrations = read_registrations
+        self._loop = asyncio.get_running_loop()
+        self._not_sent = f"{ApiKey(request.api_key).title} not sent"
+        self._topic = topic_created_by(request)
+
+    async def run(self, *, has_alternatives: bool) -> Permit | None:
+        view = await self._from_broker(partial(fetch_view, topic=self._topic))
+        if view.has_topic:
+            return None
+        if view.broker is None and has_alternatives:
+            raise self._withheld("the broker at this address is unknown", is_temporary=True)
+        slots = ClusterSlots(view.cluster_id)
+        await self._check_zookeeper(view, slots)
+        await self._clear_after_election(view, slots)
+        until = min(self._deadline, self._loop.time() + _BRIEF_WAIT_S) if has_alternatives else self._deadline
+        queue = slots.of(view.broker).queue
+        has_waited = False
+        while not queue.try_acquire():
+            await self._pause(view, slots, until)
+            has_waited = True
+        try:
+            return await self._claim_when_free(view, slots, until, is_stale=has_waited)
+        finally:
+            queue.release()
+
+    async def _claim_when_free(
+        self, view: BrokerView, slots: ClusterSlots, until: float, *, is_stale: bool
+    ) -> Permit:
+        while True:
+            if not slots.occupied(_rivals(view)):
+                if is_stale:  # an outdated controller in the record would later pass for a new election
+                    view = await self._from_broker(partial(fetch_view, topic=None))
+                    await self._check_zookeeper(view, slots)
+                if (permit := self._try_claim(view, slots)) is not None:
+                    return permit
+            await self._pause(view, slots, until)
+            is_stale = True
+
+    def _try_claim(self, view: BrokerView, slots: ClusterSlots) -> Permit | None:
+        slot, now = slots.of(view.broker), time.time()
+        if not slot.lock.try_acquire():
+            return None
+        if slot.read() is None:
+            overdue_at = now + max(OVERDUE_S, self._deadline - self._loop.time())
+            request = Unanswered(now, overdue_at, view.controller, view.brokers)
+            # Write before checking the other slots: of two racing senders, at least one then sees the other.
+            slot.write(request)
+            if slots.occupied(_rivals(view)) == [slot]:
+                return Permit(slot, request, view)
+            slot.write(None)
+        slot.lock.release()
+        return None
+
+    async def _pause(self, view: BrokerView, slots: ClusterSlots, until: float) -> None:
+        """Sleep briefly. Raises WithheldFromBroker if further waiting is pointless."""
+        if slots.stuck(_rivals(view)):
+            brokers = (slot.broker for slot in slots.stuck((view.broker, *view.brokers)))
+            raise self._withheld(
+                f"ZooKeeper may be down (no response from {name_brokers(brokers)}). "
+                "When it is up, run ktui doctor --retry-zookeeper (console: :retry-zookeeper)"
+            )
+        if self._loop.time() + _POLL_S >= until:
+            reason = (
+                f"{name_brokers([view.broker])} is still working on an earlier request, so ZooKeeper may be slow "
+                "or down. Try again"
+            )
+            raise self._withheld(reason, is_temporary=True)
+        await asyncio.sleep(_POLL_S * random.uniform(0.5, 1))
+
+    async def _check_zookeeper(self, view: BrokerView, slots: ClusterSlots) -> None:
+        if self._read_registrations is None:
+            return
+        try:
+            async with asyncio.timeout_at(self._deadline):
+                cluster_id, registered = await self._read_registrations()
+        except (AdapterError, TimeoutError):
+            reason = "ZooKeeper is not responding, and the request would block a broker thread"
+            raise RequestWithheld(f"{self._not_sent}: {reason}") from None
+        if None not in (cluster_id, view.cluster_id) and cluster_id != view.cluster_id:
+            reason = f"the ZooKeeper given with -z belongs to cluster {cluster_id}, not {view.cluster_id}"
+            raise RequestWithheld(f"{self._not_sent}: {reason}")
+        if registered is None:
+            return
+        if view.broker is not None and view.broker not in registered:
+            raise self._withheld(
+                f"broker {view.broker} is not registered in ZooKeeper, and the request would block one of its threads"
+            )
+        _clear_reconnected(slots, registered, time.time())
+
+    async def _clear_after_election(self, view: BrokerView, slots: ClusterSlots) -> None:
+        """Clear the broker's abandoned request if its controller or live brokers changed: both need ZooKeeper.
+
+        Metadata has no controller epoch, so the ids stand in for it. Brokers can disagree during an outage, so only
+        two views of the same broker are compared.
+        """
+        if view.broker is None:
+            return
+
+        def has_changed(slot: Slot, request: Unanswered) -> bool:
+            if not request.brokers or slot.broker != view.broker:
+                return False
+            return (request.controller, request.brokers) != (view.controller, view.brokers)
+
+        own = (view.broker,)
+        before = {slot: request for slot, request in slots.abandoned(own) if has_changed(slot, request)}
+        if not before:
+            return
+        view = await self._from_broker(partial(fetch_view, topic=None))  # the first may predate the record
+        # While migrating, a broker names a random controller, and brokers register with the KRaft quorum.
+        if view.controller is None or await self._from_broker(is_migrating):
+            return
+        for slot, request in slots.abandoned(own):
+            if before.get(slot) == request and has_changed(slot, request):
+                slot.write(None)
+
+    async def _from_broker(self, fetch: Callable[[Connection], Awaitable[T]]) -> T:
+        allowed_s = self._deadline - self._loop.time()
+        try:
+            async with asyncio.timeout_at(self._deadline):
+                return await fetch(self._connection)
+        except TimeoutError:
+            raise ConnectionBroke(f"{self._connection.address}: no answer within {allowed_s:.3g} s") from None
+
+    def _withheld(self, reason: str, *, is_temporary: bool = False) -> WithheldFromBroker:
+        message = f"{self._not_sent}: {reason}"
+        return WithheldFromBroker(message, self._connection.address, is_temporary=is_temporary)
+
+
+def _rivals(view: BrokerView) -> tuple[int | None, ...]:
+    """Return the ids of the slots whose request may be on this broker."""
+    return (None, *view.brokers) if view.broker is None else (None, view.broker)
+
+
+def name_brokers(brokers: Iterable[int | None]) -> str:
+    """Return "broker 1" or "brokers 1, 2" for a message, or "a broker" if no id is known."""
+    ids = sorted({broker for broker in brokers if broker is not None})
+    if not ids:
+        return "a broker"
+    return f"broker{'s' if len(ids) > 1 else ''} {', '.join(map(str, ids))}"
+
+
+def unanswered_brokers(cluster_id: str | None) -> list[int | None]:
+    """Return the brokers from which requests are being withheld. None stands for an unknown broker."""
+    return [slot.broker for slot in ClusterSlots(cluster_id).stuck()]
+
+
+def allow_retry(cluster_id: str | None) -> str:
+    """Forget the abandoned requests at the user's wish, and return a message that reports the result.
+
+    A request that a running process still waits for is kept: that broker's thread is known to be blocked.
+    """
+    slots, cleared = ClusterSlots(cluster_id), []
+    for slot, _ in slots.abandoned():
+        slot.write(None)
+        cleared.append(slot.broker)
+    waiting = unanswered_brokers(cluster_id)
+    parts = []
+    if cleared:
+        parts.append(f"Requests that need ZooKeeper are allowed again on {name_brokers(cleared)}.")
+    if waiting:
+        parts.append(
+            f"A running ktui still waits for {name_brokers(waiting)}. Requests resume with the response."
+        )
+    return " ".join(parts) or "No broker has an unanswered request."

@@ -1,0 +1,231 @@
+"""Any request that kio knows, over a link: agree on a version, write, send, read.
+
+kio has one module for each API and version; they are imported when first needed. What every start asks for does
+without them.
+"""
+
+from __future__ import annotations
+
+import io
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import fields
+from enum import IntEnum
+from functools import lru_cache, partial
+from types import MappingProxyType
+from typing import Any, Final, NamedTuple, get_args
+
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.plain_messages import WireMessage
+from ktui.adapters.client.protocol.polled_messages import BY_KEY
+from ktui.adapters.client.protocol.primitive_types import decoding
+from ktui.adapters.client.protocol.response_check import check_lengths
+from ktui.adapters.common.errors import NotSupported, ProtocolError
+
+Fields = Mapping[str, object]
+"""A request's fields by kio's names; entries of arrays are such mappings again. A version takes those that it has."""
+
+
+class ApiKey(IntEnum):
+    """Requests by api key."""
+
+    PRODUCE = 0
+    FETCH = 1
+    LIST_OFFSETS = 2
+    METADATA = 3
+    LEADER_AND_ISR = 4
+    STOP_REPLICA = 5
+    UPDATE_METADATA = 6
+    CONTROLLED_SHUTDOWN = 7
+    OFFSET_COMMIT = 8
+    OFFSET_FETCH = 9
+    FIND_COORDINATOR = 10
+    DESCRIBE_GROUPS = 15
+    LIST_GROUPS = 16
+    SASL_HANDSHAKE = 17
+    API_VERSIONS = 18
+    CREATE_TOPICS = 19
+    DELETE_TOPICS = 20
+    DELETE_RECORDS = 21
+    INIT_PRODUCER_ID = 22
+    ADD_PARTITIONS_TO_TXN = 24
+    END_TXN = 26
+    DESCRIBE_ACLS = 29
+    CREATE_ACLS = 30
+    DELETE_ACLS = 31
+    DESCRIBE_CONFIGS = 32
+    DESCRIBE_LOG_DIRS = 35
+    CREATE_PARTITIONS = 37
+    DELETE_GROUPS = 42
+    ELECT_LEADERS = 43
+    INCREMENTAL_ALTER_CONFIGS = 44
+    ALTER_PARTITION_REASSIGNMENTS = 45
+    LIST_PARTITION_REASSIGNMENTS = 46
+    OFFSET_DELETE = 47
+    DESCRIBE_CLIENT_QUOTAS = 48
+    ALTER_CLIENT_QUOTAS = 49
+    DESCRIBE_USER_SCRAM_CREDENTIALS = 50
+    ALTER_USER_SCRAM_CREDENTIALS = 51
+    DESCRIBE_QUORUM = 55
+    FETCH_SNAPSHOT = 59
+    DESCRIBE_CLUSTER = 60
+    DESCRIBE_PRODUCERS = 61
+    UNREGISTER_BROKER = 64
+    DESCRIBE_TRANSACTIONS = 65
+    LIST_TRANSACTIONS = 66
+    CONSUMER_GROUP_DESCRIBE = 69
+    DESCRIBE_TOPIC_PARTITIONS = 75
+    SHARE_GROUP_DESCRIBE = 77
+    STREAMS_GROUP_DESCRIBE = 89
+    DESCRIBE_SHARE_GROUP_OFFSETS = 90
+
+    @property
+    def title(self) -> str:
+        """Kafka's name of the request."""
+        return self.name.title().replace("_", "")
+
+
+class RequestCodec(NamedTuple):
+    """How one version of a request is written and its answer read."""
+
+    is_flexible: bool
+    encode: Callable[[Fields], bytes]
+    decode: Callable[[bytes], Any]
+
+
+async def exchange(
+    link: Link, api: ApiKey, values: Fields, *, lowest: int = 0, highest: int | None = None
+) -> Any:
+    """Send at the highest version that both sides know within these bounds.
+
+    The answer has kio's fields of that version; one that only newer versions have is missing: use `getattr`.
+    ProtocolError; NotSupported.
+    """
+    version = await agreed_version(link, api, lowest=lowest, highest=highest)
+    codec = codec_of(api, version)
+    body = codec.encode(values)
+    return codec.decode(await link.request(api, version, body, is_flexible=codec.is_flexible))
+
+
+async def agreed_version(link: Link, api: ApiKey, *, lowest: int = 0, highest: int | None = None) -> int:
+    """The highest version that the node and we know; NotSupported when there is none."""
+    offered = (await link.versions()).get(api)
+    if offered is None:
+        raise NotSupported(f"the server does not know {api.title}")
+    known = _known_versions(api)
+    top = known[-1] if highest is None else highest
+    common = [v for v in known if max(lowest, offered.lowest) <= v <= min(top, offered.highest)]
+    if not common:
+        raise NotSupported(
+            f"{api.title}: the server takes versions {offered.lowest} to {offered.highest}, "
+            f"needed is one of {max(lowest, known[0])} to {top}"
+        )
+    return common[-1]
+
+
+async def supports(link: Link, api: ApiKey, version: int = 0) -> bool:
+    """Whether the node takes this version or a newer one."""
+    offered = (await link.versions()).get(api)
+    return offered is not None and offered.highest >= version
+
+
+@lru_cache(maxsize=256)
+def codec_of(api: ApiKey, version: int) -> RequestCodec:
+    """The writer and reader for a version that is known."""
+    plain = BY_KEY.get(api)
+    return _codec_of_kio(api, version) if plain is None else _plain_codec(api, plain, version)
+
+
+def _plain_codec(api: ApiKey, message: WireMessage, version: int) -> RequestCodec:
+    def decode(data: bytes) -> Any:
+        with decoding(api.title):
+            return message.decode(version, data)
+
+    return RequestCodec(version >= message.flexible_from, partial(message.encode, version), decode)
+
+
+def _codec_of_kio(api: ApiKey, version: int) -> RequestCodec:
+    from kio.index import load_request_schema, load_response_schema
+    from kio.serial import entity_reader, entity_writer
+    from kio.serial.errors import SerialError
+
+    request, response = load_request_schema(api, version), load_response_schema(api, version)
+    _take_any_code(response)
+    write, read = entity_writer(request), entity_reader(response)
+
+    def encode(values: Fields) -> bytes:
+        stream = io.BytesIO()
+        write(stream, _made(request, values))
+        return stream.getvalue()
+
+    def decode(data: bytes) -> Any:
+        try:
+            check_lengths(response, data)
+            entity, _ = read(data, 0)
+        except (SerialError, ValueError, LookupError, OverflowError, TypeError) as error:
+            raise ProtocolError(f"{api.title}: the answer is not what the protocol says ({error})") from error
+        return entity
+
+    return RequestCodec(bool(request.__flexible__), encode, decode)
+
+
+def _take_any_code(answer: type[Any]) -> None:
+    """Let kio read error codes as numbers: one that is not in its list, newer or a vendor's, would spoil the answer."""
+    for field in fields(answer):
+        entry = _entity_in(field.type)
+        if entry is not None:
+            _take_any_code(entry)
+        elif field.metadata["kafka_type"] == "error_code":
+            field.metadata = MappingProxyType({**field.metadata, "kafka_type": "int16"})
+
+
+@lru_cache(maxsize=64)
+def _known_versions(api: ApiKey) -> Sequence[int]:
+    if (plain := BY_KEY.get(api)) is not None:
+        return plain.versions
+    from kio.schema.index import api_key_map, schema_name_map
+
+    return tuple(sorted(schema_name_map[api_key_map[api]]))
+
+
+def _made(cls: type[Any], values: Fields) -> Any:
+    """An entity of this class from the values that it has fields for."""
+    entries = _entry_classes(cls)
+    return cls(**{name: _value(values[name], entry) for name, entry in entries.items() if name in values})
+
+
+def _value(value: object, entry: type[Any] | None) -> object:
+    if entry is None or value is None:
+        return value
+    if isinstance(value, Mapping):
+        return _made(entry, value)
+    assert isinstance(value, Sequence)
+    return tuple(_made(entry, one) for one in value)
+
+
+def _entry_classes(cls: type[Any]) -> Mapping[str, type[Any] | None]:
+    """By field: the class of its entries or of itself, when that is not a primitive type."""
+    known = _entries.get(cls)
+    if known is None:
+        known = _entries[cls] = {field.name: _entity_in(field.type) for field in fields(cls)}
+    return known
+
+
+_entries: Final[dict[type[Any], Mapping[str, type[Any] | None]]] = {}
+
+
+def _entity_in(annotation: object) -> type[Any] | None:
+    for part in (annotation, *get_args(annotation)):
+        if isinstance(part, type) and hasattr(part, "__version__"):
+            return part
+        nested = _entity_in(part) if part is not annotation else None
+        if nested is not None:
+            return nested
+    return None
+
+
+_NO_UUID: Final = 0
+
+
+def id_of(uuid: Any) -> bytes | None:
+    """16 bytes of a topic id; None for the absent and for the zero one, which stands for it."""
+    return uuid.bytes if uuid is not None and uuid.int != _NO_UUID else None

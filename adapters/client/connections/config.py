@@ -1,0 +1,121 @@
+"""Which cluster, and how to reach it: what the command line and a profile come down to."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import field, replace
+from typing import Final
+
+from ktui.adapters.authentication.client_properties import security_for
+from ktui.adapters.authentication.security import Security, TlsSettings
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.common.schema_file import SchemaFile
+from ktui.adapters.common.web_address import WebAddress
+from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
+from ktui.adapters.routes.route import Route
+from ktui.frozen import frozen
+
+_PRODUCTION_BEGINS: Final = ("prod", "prd", "live")
+_PRODUCTION_ENDS: Final = re.compile(r"(.+?)(?:prod|prd|production)")
+_BEFORE_PRODUCTION: Final = frozenset({"non", "not", "no", "pre"})
+_BEFORE_IN_ONE_WORD: Final = _BEFORE_PRODUCTION | {"re"}
+_WORD: Final = re.compile(r"[^\W\d_]+")
+COLORS: Final = ("red", "yellow", "green", "blue", "magenta", "cyan", "grey")
+"""The colours that a badge can have."""
+
+
+def is_production(environment: str | None) -> bool:
+    """Whether one of its words is, in any case: `Prod`, `live2`, `euprod`; `pre-prod` and `nonprod` are others."""
+    words = _WORD.findall((environment or "").casefold())
+    return not _BEFORE_PRODUCTION.intersection(words) and any(map(_means_production, words))
+
+
+def _means_production(word: str) -> bool:
+    ends = _PRODUCTION_ENDS.fullmatch(word)
+    return word.startswith(_PRODUCTION_BEGINS) or (ends is not None and ends[1] not in _BEFORE_IN_ONE_WORD)
+
+
+@frozen
+class ConnectionConfig:
+    """Addresses and credentials of one cluster. At least one of the three addresses is given."""
+
+    bootstrap_servers: tuple[Address, ...] = ()
+    bootstrap_controllers: tuple[Address, ...] = ()
+    zookeeper: str | None = None
+    """host:port[,host:port][/chroot]"""
+    command_config: str | None = None
+    """Path of a Java client.properties file."""
+    controller_command_config: str | None = None
+    zk_config: str | None = None
+    security: Security | None = None
+    """What a profile says of encryption and login, in place of `command_config`."""
+    controller_security: Security | None = None
+    """The same in place of `controller_command_config`."""
+    rack: str | None = None
+    """Where a profile says that this client stands (`client.rack`), in place of `command_config`."""
+    expect_cluster_id: str | None = None
+    name: str | None = None
+    """The profile's name, or None."""
+    environment: str | None = None
+    color: str | None = None
+    """The colour of its badge, one of `COLORS`."""
+    live_log: bool = False
+    """Whether to follow the metadata log of the controllers."""
+    is_read_only: bool = False
+    allows_writes: bool = False
+    """Whether a cluster in production starts unlocked."""
+    protected_topics: tuple[str, ...] = field(default=())
+    """Patterns of topics that are not changed, with * and ?."""
+    via: Route | None = None
+    """The route to addresses that cannot be reached directly."""
+    typed_words: tuple[str, ...] = ()
+    """Options that a copied command must repeat, without secrets: `--via`, and what overrides the profile."""
+    places: Mapping[str, tuple[str, int | None]] = field(default_factory=dict, hash=False)
+    """As in `Security`."""
+    timeout_s: float = 10.0
+    """How long a sub-command waits for each answer."""
+    rates_bytes_per_s: int = 250_000
+    """The traffic that measuring throughput may cause, both directions together."""
+    traffic_bytes_per_s: int | None = None
+    """The mean traffic that all polling may cause, both directions together; None: only its periods limit it."""
+    schema_registry: str | None = field(default=None, repr=False)
+    """Address of a Confluent-compatible schema registry."""
+    schema_files: tuple[SchemaFile, ...] = ()
+    """The same for topics without a registry."""
+    connect: tuple[WebAddress, ...] = ()
+    """One worker for each Kafka Connect cluster."""
+    connect_is_typed: bool = False
+    """Whether the workers come from an option rather than from the profile."""
+    mask_rules: tuple[MaskRule, ...] = ()
+    """The parts of records that must not be shown, copied or exported."""
+    limits: OwnLimits = NO_LIMITS
+    """What is not a problem here."""
+    metrics_urls: Mapping[int, str] = field(default_factory=dict, hash=False, repr=False)
+    """Where brokers tell their counters, by id: Prometheus text (`http…/metrics`) or Jolokia (`http…/jolokia`)."""
+
+    def security_for_brokers(self) -> Security:
+        """ConfigError."""
+        return self._reached(security_for(self.security, self.command_config))
+
+    def security_for_controllers(self) -> Security | None:
+        """None: the same. ConfigError."""
+        if self.controller_security is None and self.controller_command_config is None:
+            return None
+        return self._reached(security_for(self.controller_security, self.controller_command_config))
+
+    def trust(self, *urls: str | None) -> TlsSettings | None:
+        """Which authorities are trusted, also where brokers listen without TLS; None: no URL needs any. ConfigError."""
+        if not any((url or "").lower().startswith("https:") for url in urls):
+            return None
+        tls = security_for(self.security, self.command_config).tls
+        return tls if tls.reread is None else tls.reread()
+
+    def _reached(self, security: Security) -> Security:
+        return replace(security, via=self.via, places=self.places)
+
+    @property
+    def is_locked(self) -> bool:
+        """Whether changes are locked at the start; somebody may unlock them."""
+        return is_production(self.environment) and not self.allows_writes

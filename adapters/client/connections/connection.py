@@ -1,0 +1,277 @@
+"""One authenticated connection to one node, by aiokafka's connection class.
+
+aiokafka gives requests, their numbers and SASL. Its `connect` and its reader are replaced: names are resolved in
+threads of our own, TLS checks the name and not the resolved address, and answers come by a `FrameReader`.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+import time
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import replace
+from functools import partial
+from typing import TYPE_CHECKING, Final
+
+from ktui.adapters.authentication.certificate_times import Lifetime, lifetime_of_identity
+from ktui.adapters.authentication.cluster_logins import ClusterLogins
+from ktui.adapters.authentication.login_readings import LoginReadings
+from ktui.adapters.authentication.login_rereading import LoginRereading
+from ktui.adapters.authentication.oauth import TokenRefused
+from ktui.adapters.authentication.security import Security
+from ktui.adapters.authentication.tls import context_of
+from ktui.adapters.authentication.token_source import tokens_of
+from ktui.adapters.client.connections import response_times as timing
+from ktui.adapters.client.connections.dial import DialProgress
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.openings import Opening, Openings
+from ktui.adapters.client.connections.race import first_success
+from ktui.adapters.client.connections.reasons import REFUSED_LOGIN, StrayBytes, login_reason, reason_of
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.connections.transport import FOREIGN, LARGEST_ANSWER, Transport, root_of
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
+    ConfigError,
+    ConnectFailed,
+    ConnectionBroke,
+    ConnectStep,
+    LoginRefused,
+    ProtocolError,
+)
+from ktui.adapters.common.login_tries import Clock
+
+if TYPE_CHECKING:
+    from ktui.adapters.client.connections.lean_aiokafka import AIOKafkaConnection
+
+__all__ = ["LARGEST_ANSWER", "Connection", "ConnectionOpener"]
+
+_CLOSED: Final = (EOFError, ConnectionResetError, BrokenPipeError, ssl.SSLEOFError)
+_SILENT_S: Final = 1.0
+"""How long an address may be silent before the next one of the same name is tried beside it."""
+
+
+class ConnectionOpener:
+    """Opens connections of one cluster. Raises ConfigError when keys or certificates cannot be used."""
+
+    def __init__(
+        self,
+        security: Security,
+        *,
+        client_id: str = "ktui",
+        clock: Clock = time.monotonic,
+        logins: ClusterLogins | None = None,
+    ) -> None:
+        """`clock`: by which refused logins wait. `logins`: of the same account at other listeners of the cluster."""
+        self.client_id = client_id
+        self.openings = Openings(security)
+        self.logins = logins or ClusterLogins(clock)
+        self._beside = ClusterLogins(clock)
+        """Those to controllers: many have users of their own, and what they refuse says nothing of the brokers."""
+        self._rereading = LoginRereading(clock)
+        self._take(security)
+        self.answered: set[Address] = set()
+        """Addresses that have answered more than a greeting: the settings are right there."""
+        self.certificates: dict[Address, Lifetime] = {}
+        """The lifetime of the certificate that each node showed on its last connection."""
+
+    def _take(self, security: Security) -> None:
+        self.tls = context_of(security.tls) if security.protocol.has_tls else None
+        self.security = security
+        self.tokens = tokens_of(security)
+        self.own_certificate = lifetime_of_identity(security.tls)
+        self._readings = LoginReadings(self)
+
+    def renew_certificate(self) -> None:
+        """When the client's certificate is about to end, or not valid yet, show the one that is in its file by now."""
+        before, life = self.security.tls, self.own_certificate
+        if before.reread is None or life is None:
+            return
+        if life.is_good(now := time.time()) and not life.is_nearly_over(now):
+            return
+        with suppress(ConfigError):  # it may just be being written
+            renewed = before.reread()
+            if renewed.identity != before.identity:
+                self.tls = context_of(renewed)
+                self.security = replace(self.security, tls=renewed)
+                self.own_certificate = lifetime_of_identity(renewed)
+
+    def wish(self) -> None:
+        """Allow a connection now, even with a login or over a route that was refused."""
+        self.logins.wish()
+        self._beside.wish()
+        self._rereading.wish()
+        if self.tokens is not None:
+            self.tokens.wish()
+        if self.security.via is not None:
+            self.security.via.wish()
+
+    @property
+    def login_wait_s(self) -> float:
+        """Seconds until we retry a login that the brokers, or a hop on the way, refused."""
+        via = self.security.via
+        beside_s = 0.0 if self.logins.is_proven else self._beside.wait_s
+        return max(self.logins.wait_s, beside_s, 0.0 if via is None else via.login_wait_s)
+
+    def try_other_reading(self) -> None:
+        """For `LoginReadings`."""
+        self.logins.wish()
+        self._beside.wish()
+
+    async def open(self, address: Address, *, timeout_s: float, is_broker: bool = True) -> Connection:
+        """Connect, shake hands, ask for the versions, log in. Raises ConnectFailed with the step."""
+        logins = self.logins if is_broker else self._beside
+        if logins.is_in_doubt or self.logins.is_in_doubt:
+            await self._renew_login(address, timeout_s)
+        if not is_broker:
+            self.logins.check_all()
+        logins.check(address)
+        return await self._readings.accepted(partial(self._open, address, logins, timeout_s=timeout_s))
+
+    async def _renew_login(self, address: Address, timeout_s: float) -> None:
+        """After a refusal: take the one that is in its file by now. Raises ConnectFailed when that takes too long."""
+        before = self.security
+        try:
+            async with asyncio.timeout(timeout_s):
+                renewed = await self._rereading.renewed(before)
+        except TimeoutError:
+            reason = "the login was refused, and is still being read again"
+            raise ConnectFailed(str(address), ConnectStep.SASL, reason) from None
+        if renewed is not None and self.security is before:
+            with suppress(ConfigError):
+                self._take(renewed)
+                self.logins.forget()
+                self._beside.forget()
+
+    async def _open(self, address: Address, logins: ClusterLogins, *, timeout_s: float) -> Connection:
+        self.renew_certificate()
+        progress = DialProgress()
+        transport: Transport | None = None
+        try:
+            async with asyncio.timeout(timeout_s) as limit:
+                transport = await self._greeted(address, progress, timeout_s)
+                if self.security.protocol.has_sasl:
+                    progress.step = ConnectStep.SASL
+                    await self._log_in(address, transport, logins)
+                transport.take_large_answers()
+        except BaseException as error:
+            if transport is not None:
+                transport.abort()
+            if isinstance(error, TimeoutError) and limit.expired():
+                if transport is not None and transport.waits_for_token and self.tokens is not None:
+                    reason = f"no token from {self.tokens.where}: no answer within {timeout_s:.3g} s"
+                    raise ConnectFailed(str(address), ConnectStep.SASL, reason) from None
+                raise self.openings.silence(address, progress.step, timeout_s) from None
+            if isinstance(error, FOREIGN):
+                raise self._failure(address, error, progress.step, transport) from None
+            raise
+        if transport.certificate is not None:
+            self.certificates[address] = transport.certificate
+        return Connection(address, transport)
+
+    async def _log_in(self, address: Address, transport: Transport, logins: ClusterLogins) -> None:
+        async def log_in() -> None:
+            try:
+                await transport.log_in()
+            except FOREIGN as error:
+                raise self._failure(address, error, ConnectStep.SASL, transport) from None
+
+        def may_be_wrong() -> bool:
+            return transport.is_password_sent and not self.logins.is_proven
+
+        await logins.tried(address, log_in, may_be_wrong=may_be_wrong)
+
+    async def _greeted(self, address: Address, progress: DialProgress, timeout_s: float) -> Transport:
+        """Up to the login. A name may stand for several brokers: one that is silent or closes is not the last word."""
+
+        async def greet(opening: Opening) -> Transport:
+            try:
+                sock = await opening(progress)
+            except OSError as error:  # of all addresses: no other attempt comes farther
+                raise self._failure(address, error, ConnectStep.CONNECT, None) from None
+            transport = Transport(address, self)
+            try:
+                await transport.greet(sock, progress)
+            except BaseException:
+                transport.abort()
+                raise
+            return transport
+
+        attempts = [partial(greet, opening) for opening in await self.openings.to(address, timeout_s)]
+        try:
+            return await first_success(attempts, FOREIGN, stagger_s=_SILENT_S, discard=Transport.abort)
+        except ExceptionGroup as group:
+            error = group.exceptions[0]
+            raise error from error.__cause__
+
+    def _failure(
+        self, address: Address, error: Exception, step: ConnectStep, transport: Transport | None
+    ) -> ConnectFailed:
+        cause = root_of(error)
+        if step is ConnectStep.SASL and not isinstance(cause, ssl.SSLError):
+            if self.tokens is not None:
+                self.tokens.forget()
+            offered = transport.offered_mechanisms if transport is not None else ()
+            reason = login_reason(cause, self.security, offered)
+            if reason is not None:
+                is_refused = getattr(cause, "errno", None) == REFUSED_LOGIN or isinstance(cause, TokenRefused)
+                return (LoginRefused if is_refused else ConnectFailed)(str(address), step, reason)
+        if address in self.answered and isinstance(cause, _CLOSED):
+            return ConnectFailed(str(address), step, "the connection was closed")
+        return ConnectFailed(str(address), *reason_of(cause, step, self.security))
+
+
+class Connection:
+    """Ready for requests, one at a time. The typed surface of the transport."""
+
+    def __init__(self, address: Address, transport: Transport) -> None:
+        self.address = address
+        self._transport = transport
+        self.versions: Mapping[int, VersionRange] = transport.ranges
+        self.renew_at: float | None = transport.renew_at
+        """Loop time after which the login is about to expire (KIP-368); None: it does not."""
+        self.accepts_changes = True
+        """False for a controller whose cluster id could not be verified."""
+
+    def require_changes(self) -> None:
+        """Close the connection and raise ConnectFailed if no change may be sent over it."""
+        if not self.accepts_changes:
+            self.abort()
+            reason = "this is a controller whose cluster id cannot be verified, so no change is sent to it"
+            raise ConnectFailed(str(self.address), ConnectStep.PROTOCOL, reason)
+
+    @property
+    def is_open(self) -> bool:
+        return bool(self._transport.connected())
+
+    async def exchange(self, request: RawRequest) -> bytes:
+        """Send, and wait for the answer without a time-out. Raises ConnectionBroke, or ProtocolError for stray bytes.
+
+        A caller that gives up must `abort` the connection: the answer would come before that of the next request.
+        """
+        sent_at = time.monotonic()
+        try:
+            answer: bytes = await self._transport.send(request)
+        except FOREIGN as error:
+            cause = root_of(error)
+            if isinstance(cause, StrayBytes | ProtocolError):
+                raise ProtocolError(f"{self.address}: {cause}") from None
+            if not isinstance(cause, OSError | EOFError):
+                raise ProtocolError(f"{self.address}: the answer is not what the protocol says") from None
+            raise ConnectionBroke(f"{self.address}: {self._transport.closing_reason(cause)}") from None
+        timing.note(sent_at, self._transport.came_at)
+        return answer
+
+    @property
+    def transport(self) -> AIOKafkaConnection:
+        """For aiokafka's own producer, which sends its requests by itself."""
+        return self._transport
+
+    def abort(self) -> None:
+        """Close now, without waiting for the peer."""
+        self._transport.abort()
+
+    async def closed(self) -> None:
+        """Until the socket is closed; to be used after `abort`."""
+        await self._transport.closed()

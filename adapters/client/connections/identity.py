@@ -1,0 +1,106 @@
+"""Verifies that each new connection leads to the same cluster, before anything else is sent over it.
+
+An address proves nothing. A broker that advertises `localhost:9092` sends its clients to whatever listens there on
+their own machine, and a port forward or a reused IP address can lead to another cluster after a reconnection.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Mapping
+from weakref import WeakKeyDictionary
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.connection import Connection
+from ktui.adapters.client.connections.link import Link, VersionRange
+from ktui.adapters.client.connections.reasons import first_request_failed
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, ClusterMismatch
+
+ReadClusterId = Callable[[Link], Awaitable[str | None]]
+
+
+class ClusterIdentity:
+    """The id that all connections to one cluster must report. Pools of the same cluster share one instance.
+
+    Unless the user expects an id, the first broker that reports one decides it.
+    """
+
+    def __init__(self, read_id: ReadClusterId, expected: str | None = None) -> None:
+        self._read_id = read_id
+        self.is_expected = expected is not None
+        """Whether the user named the id."""
+        self.cluster_id = expected
+        self.mismatches: dict[Address, ClusterMismatch] = {}
+        """The addresses that led to another cluster. They stay here until `BrokerPool.recheck` removes them."""
+        self.verified: set[Address] = set()
+        """The addresses that have led to this cluster at least once."""
+        self._early_controllers: WeakKeyDictionary[Connection, str] = WeakKeyDictionary()
+        """Connections to controllers that were opened before any broker had reported an id."""
+
+    def pin(self, cluster_id: str) -> None:
+        """Require this id from now on, unless one is required already."""
+        if self.cluster_id is not None:
+            return
+        self.cluster_id = cluster_id
+        for connection, found in self._early_controllers.items():
+            if found != cluster_id:
+                connection.abort()
+        self._early_controllers.clear()
+
+    def replaced_by(self, cluster_id: str) -> ClusterIdentity:
+        """Return a new identity. Pools that keep this one, as running tails do, stay with the old cluster."""
+        successor = ClusterIdentity(self._read_id)
+        successor.pin(cluster_id)
+        return successor
+
+    def mismatch(self, address: Address, found: str | None) -> ClusterMismatch | None:
+        """Return the error for an address that reported this id, or None unless the ids are known to differ."""
+        if found is None or self.cluster_id is None or found == self.cluster_id:
+            return None
+        return ClusterMismatch(str(address), found, self.cluster_id, is_expected=self.is_expected)
+
+    async def verify(self, connection: Connection, deadline: float) -> None:
+        """Request the cluster id over a new connection. Raises ClusterMismatch, or ConnectFailed without a response."""
+        address, is_broker = connection.address, ApiKey.METADATA in connection.versions
+        found = await self._reported_id(connection, deadline)
+        if found is None:
+            # A controller accepts CreateTopics and the like, even where it does not report its cluster.
+            connection.accepts_changes = is_broker
+            return
+        if is_broker:
+            self.pin(found)
+        if self.cluster_id is None:
+            connection.accepts_changes = False
+            self._early_controllers[connection] = found
+        elif (mismatch := self.mismatch(address, found)) is None:
+            self.verified.add(address)
+        else:
+            self.mismatches[address] = mismatch
+            raise mismatch
+
+    async def _reported_id(self, connection: Connection, deadline: float) -> str | None:
+        left_s = deadline - asyncio.get_running_loop().time()
+        try:
+            async with asyncio.timeout_at(deadline):
+                return await self._read_id(_DirectLink(connection))
+        except TimeoutError:
+            reason = f"no answer within {max(left_s, 0):.3g} s"
+        except AdapterError as error:
+            reason = str(error)
+        # Never ConnectionBroke: callers take that to mean that their own request was sent.
+        raise first_request_failed(str(connection.address), reason)
+
+
+class _DirectLink:
+    """A `Link` over a connection that belongs to no lane yet."""
+
+    def __init__(self, connection: Connection) -> None:
+        self._connection = connection
+
+    async def versions(self) -> Mapping[int, VersionRange]:
+        return self._connection.versions
+
+    async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
+        return await self._connection.exchange(RawRequest(api_key, version, body, is_flexible=is_flexible))

@@ -1,0 +1,425 @@
+"""Connections to all nodes of a cluster: lanes per address, back-off per address, and any broker that answers."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
+from dataclasses import replace
+from types import MappingProxyType
+from typing import Final, TypeVar
+
+from ktui.adapters.authentication.certificate_times import Lifetime
+from ktui.adapters.authentication.security import PLAINTEXT, Security
+from ktui.adapters.client.connections.any_broker import PreferredEndpoints
+from ktui.adapters.client.connections.blocking.guard import BlockingGuard, WithheldFromBroker
+from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
+from ktui.adapters.client.connections.endpoint import Endpoint
+from ktui.adapters.client.connections.identity import ClusterIdentity
+from ktui.adapters.client.connections.lane import Call, LaneTraffic
+from ktui.adapters.client.connections.link import Lane, VersionRange
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AdvertisedNameFailed,
+    ClusterMismatch,
+    ConnectFailed,
+    ConnectStep,
+    NoResponseError,
+    NotSupported,
+)
+
+T = TypeVar("T")
+
+_CLOSING_S: Final = 0.2
+_MOST_BROKERS_TRIED: Final = 3
+"""For a request that any broker can serve, and that is withheld from some."""
+_ALTERNATIVE_CONNECT_S: Final = 2.0
+
+
+class BrokerPool:
+    """Links to any node; no I/O before a link is used, and then from one event loop only.
+
+    With an `identity`, every connection is verified to lead to that cluster before it is used.
+    Raises ConfigError when the keys or certificates of `security` cannot be used.
+    """
+
+    def __init__(
+        self,
+        bootstrap: Sequence[Address],
+        security: Security = PLAINTEXT,
+        *,
+        client_id: str = "ktui",
+        idle_s: float = 60.0,
+        connector: ConnectionOpener | None = None,
+        identity: ClusterIdentity | None = None,
+    ) -> None:
+        self.identity = identity
+        self._tried: set[Address] = set()
+        self._bootstrap = tuple(dict.fromkeys(bootstrap))
+        self._connector = connector or ConnectionOpener(security, client_id=client_id)
+        self._idle_s = idle_s
+        self._known: Mapping[int, Address] = MappingProxyType({})
+        self._last_addresses: dict[int, Address] = {}
+        self._endpoints: dict[Address, Endpoint] = {}
+        self._traffic = {lane: LaneTraffic() for lane in Lane}
+        self._dials: set[asyncio.Task[Connection]] = set()
+        self._is_closed = False
+        self.guard = BlockingGuard()
+        self.choice = PreferredEndpoints(
+            known=lambda: self._all(self._known.values()), bootstrap=lambda: self._all(self._bootstrap)
+        )
+
+    def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> NodeLink:
+        """To a broker by its id (its address is looked up at each use), or to an address.
+
+        `timeout_s` is the whole time of one call; `is_urgent` tries even where back-off says to wait.
+        """
+        return NodeLink(self, node, lane, timeout_s=timeout_s, is_urgent=is_urgent)
+
+    def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> AnyLink:
+        """To any broker: the one that answered last, else the first of the known and bootstrap addresses to answer."""
+        return AnyLink(self, lane, timeout_s=timeout_s, is_urgent=is_urgent)
+
+    async def open(self, broker: int, *, timeout_s: float) -> Connection:
+        """A connection of the caller's own to a broker that was learned, beside the lanes. Raises ConnectFailed."""
+        address = self.address_of(broker)
+        if address is None:
+            raise ConnectFailed(f"broker {broker}", ConnectStep.NAME, "its address is not known")
+        try:
+            connection = await self._open(address, timeout_s)
+        except ConnectFailed as failure:
+            raise self.explain(failure, broker) from None
+        connection.require_changes()
+        return connection
+
+    def sibling(self) -> BrokerPool:
+        """The same cluster, known as far as it is here, over connections of its own; whoever asks for it closes it."""
+        other = BrokerPool(
+            self._bootstrap, idle_s=self._idle_s, connector=self._connector, identity=self.identity
+        )
+        other.learn(self._known)
+        other.guard.read_registrations = self.guard.read_registrations
+        return other
+
+    async def verify_addresses(self, *, with_brokers: Iterable[int] = (), timeout_s: float) -> None:
+        """Connect to each of these brokers and each other bootstrap address, unless that was tried before.
+
+        The result is in `mismatches`. The connections are separate, so that a silent address blocks no lane.
+        """
+
+        async def connect(address: Address) -> None:
+            with suppress(AdapterError):
+                (await self._open(address, timeout_s)).abort()
+
+        addresses = {*self._bootstrap} - {*self._known.values()}
+        addresses.update(filter(None, map(self.address_of, with_brokers)))
+        await asyncio.gather(*map(connect, addresses - self._tried))
+
+    def mismatches(self, brokers: Iterable[int]) -> Mapping[Address, ClusterMismatch]:
+        """Return the bootstrap addresses, and the addresses of these brokers, that led to another cluster."""
+        if self.identity is None or not (found := self.identity.mismatches):
+            return {}
+        mismatches = {address: found[address] for address in self._bootstrap if address in found}
+        for broker in brokers:
+            if (address := self.address_of(broker)) is not None and address in found:
+                mismatches.setdefault(address, found[address].advertised_by(broker))
+        return mismatches
+
+    async def recheck(self, address: Address, *, timeout_s: float) -> None:
+        """Open a new connection to an address with a mismatch, and clear the mismatch unless it is confirmed."""
+        identity = self.identity
+        try:
+            (await self._open(address, timeout_s)).abort()
+        except ClusterMismatch:
+            return
+        except AdapterError:
+            pass  # Whatever listened there is gone. If it comes back, the next connection detects it.
+        if identity is not None:
+            identity.mismatches.pop(address, None)
+
+    def switch_cluster(self, identity: ClusterIdentity) -> None:
+        """Close all connections, forget the brokers, and accept only this cluster from now on."""
+        self.identity = identity
+        for address in list(self._endpoints):
+            self._drop(address)
+        self._known = MappingProxyType({})
+        self._last_addresses.clear()
+        self._tried.clear()
+
+    def opener_for(self, security: Security) -> ConnectionOpener:
+        """To other listeners of the same cluster, where the same account is locked with this one."""
+        is_same = security.login == self.security.login
+        return ConnectionOpener(security, logins=self._connector.logins if is_same else None)
+
+    @property
+    def security(self) -> Security:
+        return self._connector.security
+
+    @property
+    def own_certificate(self) -> Lifetime | None:
+        """The lifetime of the certificate that this client shows."""
+        return self._connector.own_certificate
+
+    def renew_certificate(self) -> None:
+        """Reload the client's certificate from its file if it is about to expire."""
+        self._connector.renew_certificate()
+
+    def certificates(self) -> Mapping[Address, Lifetime]:
+        """The lifetimes of the certificates that nodes showed on their last connection."""
+        return MappingProxyType(self._connector.certificates)
+
+    def set_bootstrap(self, addresses: Sequence[Address]) -> None:
+        """Other addresses to begin with, or to go back to when no known broker answers."""
+        self._bootstrap = tuple(dict.fromkeys(addresses))
+
+    def learn(self, brokers: Mapping[int, Address]) -> None:
+        """The brokers that the cluster has now. A broker that is new, back or moved is tried without waiting."""
+        now = set(brokers.values())
+        for broker, address in brokers.items():
+            if self._known.get(broker) != address:
+                self.retry_now(address)
+            before = self._last_addresses.get(broker, address)
+            if before != address and before not in now and before not in self._bootstrap:
+                self._drop(before)
+        for gone in {*self._known.values()} - now - {*self._bootstrap}:
+            self._connector.certificates.pop(gone, None)
+        self._known = MappingProxyType(dict(brokers))
+        self._last_addresses.update(brokers)
+
+    def known(self) -> Mapping[int, Address]:
+        return self._known
+
+    def retry_now(self, node: int | Address) -> None:
+        """End its back-off: something says that it is there again."""
+        address = self.address_of(node)
+        if address is not None and address in self._endpoints:
+            self._endpoints[address].back_off.reset()
+
+    def wish(self) -> None:
+        """Retry every node now, even with a login that was refused."""
+        self._connector.wish()
+        for endpoint in self._endpoints.values():
+            endpoint.back_off.reset()
+
+    @property
+    def login_wait_s(self) -> float:
+        """Seconds until a refused login is tried again; 0: none was refused, inf: not before `wish`."""
+        return self._connector.login_wait_s
+
+    def traffic(self) -> Mapping[Lane, LaneTraffic]:
+        """Counters since the start; they go on counting."""
+        return MappingProxyType(self._traffic)
+
+    async def close(self) -> None:
+        """Close everything within half a second, whatever the peers do; open calls fail with NoResponseError.
+
+        Before that, the guard waits briefly for any response that a ZooKeeper-mode broker still owes.
+        """
+        self._is_closed = True
+        for dial in self._dials:
+            dial.cancel()
+        await self.guard.close()
+        open_ = [connection for endpoint in self._endpoints.values() for connection in endpoint.close()]
+        waiting = [*self._dials, *(asyncio.ensure_future(connection.closed()) for connection in open_)]
+        if waiting:
+            _, late = await asyncio.wait(waiting, timeout=_CLOSING_S)
+            for task in late:
+                task.cancel()
+
+    def address_of(self, node: int | Address) -> Address | None:
+        """A broker's last known address; None when it was never learned."""
+        return node if isinstance(node, Address) else self._last_addresses.get(node)
+
+    def endpoint(self, address: Address) -> Endpoint:
+        """What is kept about an address. For the links of this module."""
+        if address not in self._endpoints:
+            self._endpoints[address] = Endpoint(
+                address, self._open, traffic=self._traffic, idle_s=self._idle_s, guard=self.guard
+            )
+        return self._endpoints[address]
+
+    def explain(self, failure: ConnectFailed, node: int | Address) -> ConnectFailed:
+        """The same failure, or AdvertisedNameFailed when only what the cluster advertises is at fault."""
+        address = self.address_of(node)
+        if isinstance(failure, ClusterMismatch) and isinstance(node, int) and address not in self._bootstrap:
+            return failure.advertised_by(node)
+        if (
+            isinstance(node, Address)
+            or address is None
+            or failure.step not in (ConnectStep.NAME, ConnectStep.CONNECT)
+        ):
+            return failure
+        answered = [each for each in self._all(self._bootstrap) if each.was_reached]
+        if self.endpoint(address).was_reached or not answered:
+            return failure
+        return AdvertisedNameFailed(failure, broker=node, bootstrap=str(answered[0].address))
+
+    def _all(self, addresses: Iterable[Address]) -> list[Endpoint]:
+        return [self.endpoint(address) for address in dict.fromkeys(addresses)]
+
+    def _drop(self, address: Address) -> None:
+        endpoint = self._endpoints.pop(address, None)
+        if endpoint is not None:
+            for lane in Lane:
+                self.choice.leave(lane, endpoint)
+            endpoint.close()
+
+    async def _open(self, address: Address, timeout_s: float) -> Connection:
+        if self._is_closed:
+            raise NoResponseError(f"{address}: the connections were closed")
+        dial = asyncio.create_task(self._dial(address, timeout_s))
+        self._dials.add(dial)
+        dial.add_done_callback(self._dials.discard)
+        try:
+            return await dial
+        except asyncio.CancelledError:
+            if dial.done() and not dial.cancelled() and dial.exception() is None:
+                dial.result().abort()
+            caller = asyncio.current_task()
+            if self._is_closed and (caller is None or not caller.cancelling()):
+                raise NoResponseError(f"{address}: the connections were closed") from None
+            raise
+
+    async def _dial(self, address: Address, timeout_s: float) -> Connection:
+        deadline = _deadline(timeout_s)
+        is_broker = address in self._bootstrap or address in self._last_addresses.values()
+        connection: Connection | None = None
+        try:
+            connection = await self._connector.open(address, timeout_s=timeout_s, is_broker=is_broker)
+            verified = None
+            while verified is not (identity := self.identity):  # `switch_cluster` may be called meanwhile
+                assert identity is not None
+                await identity.verify(connection, deadline)
+                verified = identity
+        except BaseException as error:
+            if connection is not None:
+                connection.abort()
+            if isinstance(error, ConnectFailed):
+                self._tried.add(address)
+            raise
+        self._tried.add(address)
+        return connection
+
+
+class NodeLink:
+    """A `Link` to one node of the pool."""
+
+    def __init__(
+        self, pool: BrokerPool, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool
+    ) -> None:
+        self._pool = pool
+        self._node = node
+        self._lane = lane
+        self._timeout_s = timeout_s
+        self._is_urgent = is_urgent
+
+    @property
+    def address(self) -> Address | None:
+        """None for a broker that was never learned."""
+        return self._pool.address_of(self._node)
+
+    async def versions(self) -> Mapping[int, VersionRange]:
+        try:
+            lane = self._endpoint().lane(self._lane)
+            return await lane.connect(_deadline(self._timeout_s), is_urgent=self._is_urgent)
+        except ConnectFailed as failure:
+            raise self._pool.explain(failure, self._node) from None
+
+    async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
+        call = Call(api_key, version, body, is_flexible, _deadline(self._timeout_s), self._is_urgent)
+        try:
+            return await self._endpoint().lane(self._lane).request(call)
+        except ConnectFailed as failure:
+            raise self._pool.explain(failure, self._node) from None
+
+    def _endpoint(self) -> Endpoint:
+        address = self.address
+        if address is None:
+            raise ConnectFailed(f"broker {self._node}", ConnectStep.NAME, "its address is not known")
+        return self._pool.endpoint(address)
+
+
+class AnyLink:
+    """A `Link` to whichever broker answers; stays with it."""
+
+    def __init__(self, pool: BrokerPool, lane: Lane, *, timeout_s: float, is_urgent: bool) -> None:
+        self._pool = pool
+        self._choice = pool.choice
+        self._lane = lane
+        self._timeout_s = timeout_s
+        self._is_urgent = is_urgent
+
+    @property
+    def address(self) -> Address | None:
+        """Who answers this lane now; None before the first answer and after a failure."""
+        chosen = self._choice.current(self._lane)
+        return chosen.address if chosen is not None else None
+
+    async def versions(self) -> Mapping[int, VersionRange]:
+        deadline = _deadline(self._timeout_s)
+        return await self._with_any(
+            deadline, lambda endpoint: endpoint.lane(self._lane).connect(deadline, is_urgent=self._is_urgent)
+        )
+
+    async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
+        deadline = _deadline(self._timeout_s)
+        call = Call(api_key, version, body, is_flexible, deadline, self._is_urgent, has_alternatives=True)
+        try:
+            return await self._with_any(deadline, lambda endpoint: endpoint.lane(self._lane).request(call))
+        except WithheldFromBroker as error:
+            withheld = error
+        return await self._with_another(call, withheld)
+
+    async def _with_another(self, call: Call, first: WithheldFromBroker) -> bytes:
+        """Try other brokers. If none is free, queue at one that is only busy."""
+        withheld = {first.address: first}
+        while len(withheld) < _MOST_BROKERS_TRIED:
+            connect_by = min(_deadline(_ALTERNATIVE_CONNECT_S), (_deadline(0) + call.deadline) / 2)
+            try:
+                endpoint = await self._choice.another(self._lane, connect_by, excluded=withheld)
+            except (ConnectFailed, NoResponseError):
+                break
+            try:
+                return await self._request_at(endpoint, call)
+            except WithheldFromBroker as error:
+                withheld[endpoint.address] = error
+        # Advertised addresses come first: a request to any other address occupies every broker.
+        for address in sorted(withheld, key=lambda each: each not in self._pool.known().values()):
+            if withheld[address].is_temporary:
+                return await self._request_at(
+                    self._pool.endpoint(address), replace(call, has_alternatives=False)
+                )
+        raise first
+
+    async def _request_at(self, endpoint: Endpoint, call: Call) -> bytes:
+        try:
+            return await endpoint.lane(self._lane).request(call)
+        except NotSupported as error:
+            raise NoResponseError(str(error)) from None  # the version was negotiated with another broker
+        except (ConnectFailed, NoResponseError):
+            self._choice.leave(self._lane, endpoint)
+            raise
+
+    async def _with_any(self, deadline: float, ask: Callable[[Endpoint], Awaitable[T]]) -> T:
+        endpoint = await self._choice.choose(self._lane, deadline, is_urgent=self._is_urgent)
+        try:
+            return await ask(endpoint)
+        except NoResponseError:
+            self._choice.leave(self._lane, endpoint)
+            raise
+        except ConnectFailed:
+            self._choice.leave(self._lane, endpoint)
+        endpoint = await self._choice.choose(self._lane, deadline, is_urgent=self._is_urgent)
+        try:
+            return await ask(endpoint)
+        except NotSupported as error:
+            # The version was agreed on with the one before; while brokers are upgraded this one may lack it.
+            raise NoResponseError(str(error)) from None
+        except (ConnectFailed, NoResponseError):
+            self._choice.leave(self._lane, endpoint)
+            raise
+
+
+def _deadline(timeout_s: float) -> float:
+    return asyncio.get_running_loop().time() + timeout_s

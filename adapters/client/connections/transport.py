@@ -1,0 +1,257 @@
+"""aiokafka's connection class with another way to connect and to read: the socket under a `Connection`."""
+
+from __future__ import annotations
+
+import asyncio
+import logging
+import socket
+import ssl
+import weakref
+from collections.abc import Awaitable
+from functools import partial
+from typing import Any, Final, Protocol
+
+from ktui.adapters.authentication.certificate_times import Lifetime, lifetime_of
+from ktui.adapters.authentication.kerberos import KerberosSteps
+from ktui.adapters.authentication.oauth import NoToken, OAuthSteps
+from ktui.adapters.authentication.security import KerberosLogin, PasswordLogin, Security
+from ktui.adapters.authentication.token_source import TokenSource
+from ktui.adapters.client.connections.dial import DialProgress
+from ktui.adapters.client.connections.frame_reader import FrameReader, ResponseFrame, end_of
+from ktui.adapters.client.connections.lean_aiokafka import (
+    AbstractTokenProvider,
+    AIOKafkaConnection,
+    CorrelationIdError,
+    KafkaConnectionError,
+    KafkaError,
+)
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.connections.openings import Openings
+from ktui.adapters.client.connections.reasons import StrayBytes, broken_reason
+from ktui.adapters.client.connections.request_frames import API_VERSIONS, RawRequest, decode_versions
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectStep, ProtocolError
+from ktui.adapters.common.secret import Secret
+
+LARGEST_ANSWER: Final = 256 << 20
+"""Metadata of a million partitions is about 45 MB."""
+_LARGEST_GREETING: Final = 1 << 20
+_LONGEST_HEADER: Final = 1_024
+_UNUSED_TIMEOUT_MS: Final = 24 * 3600 * 1000
+"""aiokafka's own time-out leaves the connection open; ours closes it."""
+_KEPT_PART_OF_SESSION: Final = 0.85
+FOREIGN: Final = (
+    OSError,
+    EOFError,
+    KafkaError,
+    StrayBytes,
+    ProtocolError,
+    NoToken,
+    ValueError,
+    LookupError,
+    TypeError,
+    AssertionError,
+    NotImplementedError,
+)
+"""What aiokafka, asyncio and ssl raise for peers that are gone, strange or hostile."""
+
+# It logs its frames at DEBUG, passwords included, and what it raises as well; neither belongs in a log or on stderr.
+logging.getLogger("aiokafka").setLevel(logging.CRITICAL + 1)
+
+
+class ClusterAccess(Protocol):
+    """What all connections of a cluster share; it may be another login by the time that one logs in."""
+
+    client_id: str
+    security: Security
+    tls: ssl.SSLContext | None
+    tokens: TokenSource | None
+    openings: Openings
+    answered: set[Address]
+    """Addresses that have answered more than ApiVersions: the settings are right there."""
+
+
+class Transport(AIOKafkaConnection):  # type: ignore[misc]
+    """aiokafka's connection with our way of connecting and reading."""
+
+    def __init__(self, address: Address, connector: ClusterAccess) -> None:
+        super().__init__(
+            address.host,
+            address.port,
+            client_id=connector.client_id,
+            request_timeout_ms=_UNUSED_TIMEOUT_MS,
+            ssl_context=connector.tls,
+            security_protocol=connector.security.protocol.value,
+            max_idle_ms=None,
+        )
+        self._address = address
+        self._connector = connector
+        self.waits_for_token = False
+        self.is_password_sent = False
+        self._explained = partial(connector.openings.explained, address)
+        self._ended_by: BaseException | None = None
+        self._largest = _LARGEST_GREETING
+        self._answered = 0
+        self.came_at = 0.0
+        """When the last answer came."""
+        self.ranges: dict[int, VersionRange] = {}
+        self.offered_mechanisms: tuple[str, ...] = ()
+        self.renew_at: float | None = None
+        self.certificate: Lifetime | None = None
+        """The lifetime of the node's certificate; None without TLS."""
+
+    async def greet(self, sock: socket.socket, progress: DialProgress) -> None:
+        """TLS and versions over a connected socket, which it owns from here on."""
+        self._closed_fut = self._loop.create_future()
+        reader = asyncio.StreamReader(loop=self._loop)
+        protocol = FrameReader(reader, self._closed_fut, self._take, self._may_be_answer)
+        context = self._ssl_context
+        name = self._host.rstrip(".")  # the dot that ends a name for name servers is in no certificate
+        progress.step = ConnectStep.TLS if context else ConnectStep.PROTOCOL
+        try:
+            transport, _ = await self._loop.create_connection(
+                lambda: protocol, sock=sock, ssl=context, server_hostname=name if context else None
+            )
+        except ConnectionError as error:
+            sock.close()
+            raise await self._explained(error) from None
+        except BaseException:
+            sock.close()
+            raise
+        tls: ssl.SSLObject | None = transport.get_extra_info("ssl_object")
+        shown = tls.getpeercert(binary_form=True) if tls is not None else None
+        self.certificate = lifetime_of(shown) if shown else None
+        self._reader, self._protocol = reader, protocol
+        self._writer = asyncio.StreamWriter(transport, protocol, reader, self._loop)
+        self._read_task = self._create_reader_task()
+        progress.step = ConnectStep.PROTOCOL
+        await self._do_version_lookup()
+
+    async def log_in(self) -> None:
+        """As the security says by now: it may be another login than when this connection was begun."""
+        login = self._connector.security.login
+        assert login is not None
+        self._sasl_mechanism = login.mechanism.value
+        if isinstance(login, PasswordLogin):
+            self._sasl_plain_username = login.username
+            self._sasl_plain_password = login.password.reveal()
+            self.is_password_sent = True
+        elif self._connector.tokens is not None:
+            self.waits_for_token = True
+            token = await self._connector.tokens.token(self._host)
+            self.waits_for_token = False
+            self._sasl_oauth_token_provider = _Token(token, self._connector.tokens.extensions)
+        await self._do_sasl_handshake()
+
+    def take_large_answers(self) -> None:
+        """Allow large answers from now on: we know who the peer is."""
+        self._largest = LARGEST_ANSWER
+
+    async def _do_version_lookup(self) -> None:
+        body = await self.send(RawRequest(API_VERSIONS, 0, b"", is_flexible=False))
+        self.ranges = decode_versions(body)
+        self._versions = dict(self.ranges)
+
+    def send(self, request: Any, expect_response: bool = True) -> Awaitable[Any]:
+        return self._noted(super().send(request, expect_response))
+
+    async def _noted(self, answer: Awaitable[Any]) -> Any:
+        response = await answer
+        self._answered += 1
+        if isinstance(response, bytes | bytearray):
+            if self._answered > 1:
+                self._connector.answered.add(self._address)
+        else:
+            self.offered_mechanisms = tuple(getattr(response, "enabled_mechanisms", self.offered_mechanisms))
+            lifetime_ms = getattr(response, "session_lifetime_ms", 0)
+            if lifetime_ms > 0:
+                self.renew_at = self._loop.time() + lifetime_ms / 1000 * _KEPT_PART_OF_SESSION
+        return response
+
+    def authenticator_oauth(self) -> OAuthSteps:
+        return OAuthSteps(super().authenticator_oauth().step)
+
+    def authenticator_gssapi(self) -> KerberosSteps:
+        login = self._connector.security.login
+        assert isinstance(login, KerberosLogin)
+        return KerberosSteps(login, self._host)
+
+    def closing_reason(self, cause: BaseException) -> str:
+        """Why an established connection ended, with the most likely cause of an end right at the start."""
+        if isinstance(cause, EOFError):  # also of a question that came too late
+            cause = self._ended_by or cause
+        is_first = self._answered == 1 and self._address not in self._connector.answered
+        return broken_reason(cause, self._connector.security, is_first=is_first)
+
+    def abort(self) -> None:
+        if self._writer is not None:
+            self._writer.transport.abort()
+        self.close()
+
+    async def closed(self) -> None:
+        if self._closed_fut is not None:
+            await self._closed_fut
+
+    def _may_be_answer(self, size: int) -> bool:
+        return 4 <= size <= self._largest and bool(self._requests)
+
+    def _take(self, frame: ResponseFrame) -> None:
+        self.came_at = frame.came_at
+        try:
+            self._answer(frame)
+        except FOREIGN as error:
+            self.close(exc=error)
+
+    def _answer(self, frame: ResponseFrame) -> None:
+        correlation_id, request, answer = self._requests[0]
+        if not isinstance(request, RawRequest):
+            self._handle_frame(frame.after(0))
+            return
+        header = request.header_of(frame.start(_LONGEST_HEADER))
+        if header.correlation_id != correlation_id:
+            raise ProtocolError("it answers another question")
+        self._requests.popleft()
+        if not answer.done():
+            after = frame.memory_after if request.takes_memory else frame.after
+            answer.set_result(after(header.length))
+
+    @staticmethod
+    async def _read(self_ref: weakref.ref[Transport]) -> None:
+        """Read until the connection ends. Answers do not come this way, only stray bytes."""
+        transport = self_ref()
+        if transport is None:
+            return
+        reader, explained = transport._reader, transport._explained
+        del transport
+        raise await explained(await end_of(reader))
+
+    @classmethod
+    def _on_read_task_error(cls, self_ref: weakref.ref[Transport], read_task: asyncio.Task[None]) -> None:
+        if read_task.cancelled():
+            return
+        error = read_task.exception()
+        transport = self_ref()
+        if transport is not None:
+            transport._ended_by = error
+            transport.close(exc=error)
+
+
+class _Token(AbstractTokenProvider):  # type: ignore[misc]
+    def __init__(self, token: Secret, extensions: tuple[tuple[str, str], ...]) -> None:
+        self._token = token
+        self._extensions = extensions
+
+    async def token(self) -> str:
+        return self._token.reveal()
+
+    def extensions(self) -> dict[str, str]:
+        return dict(self._extensions)
+
+
+def root_of(error: BaseException) -> BaseException:
+    """aiokafka wraps what ended a connection."""
+    if isinstance(error, KafkaConnectionError):
+        return EOFError() if error.__cause__ is None else error.__cause__
+    if isinstance(error, CorrelationIdError):
+        return ProtocolError("it answers another question")
+    return error

@@ -1,0 +1,110 @@
+"""How large compressed bytes may become, told from their outline before any of it is unpacked.
+
+A few kilobytes can be made to unpack to gigabytes. The bound is never below the true size, and close to it for what
+producers write. Sources: RFC 8878 (zstd), lz4's frame format 1.6.2, RFC 1951 (a match of 258 bytes takes two bits).
+"""
+
+from __future__ import annotations
+
+import struct
+from collections.abc import Callable, Iterator
+from typing import Final
+
+from ktui.adapters.client.protocol.primitive_types import uvarint
+
+_DEFLATE_MOST: Final = 1_032
+"""Times that deflate can make of its bytes."""
+_XERIAL: Final = b"\x82SNAPPY\0"
+_XERIAL_HEADER_BYTES: Final = 16
+"""The magic, a version and a lowest version, as xerial's snappy-java writes them."""
+_LZ4: Final = 0x184D2204
+_ZSTD: Final = 0xFD2FB528
+_SKIPPABLE: Final = 0x184D2A50
+_ZSTD_BLOCK: Final = 1 << 17
+_UINT32: Final = struct.Struct("<I")
+
+
+def most_inflated(codec: int, data: memoryview) -> int:
+    """Bytes, at most, of what is compressed with this codec. ValueError or struct.error for what cannot be of it."""
+    bound = _BOUNDS.get(codec)
+    return len(data) if bound is None else bound(data)
+
+
+def snappy_blocks(data: memoryview) -> Iterator[memoryview]:
+    """Plain, or in xerial's frames: after the header blocks, each after its length. ValueError when one is cut off."""
+    if bytes(data[: len(_XERIAL)]) != _XERIAL:
+        yield data
+        return
+    position = _XERIAL_HEADER_BYTES
+    while position < len(data):
+        length = int.from_bytes(data[position : position + 4], "big", signed=True)
+        position += 4
+        if not 0 <= length <= len(data) - position:
+            raise ValueError("a block of snappy is cut off")
+        yield data[position : position + length]
+        position += length
+
+
+def _gzip(data: memoryview) -> int:
+    return len(data) * _DEFLATE_MOST
+
+
+def _snappy(data: memoryview) -> int:
+    """A block begins with the length of what is in it."""
+    return sum(uvarint(bytes(block[:5]), 0)[0] for block in snappy_blocks(data) if len(block))
+
+
+def _lz4(data: memoryview) -> int:
+    """By the number of blocks and the largest that the frame allows; their lengths are in front of them."""
+    total = position = 0
+    while position < len(data):
+        after = _after_skippable(data, position)
+        if after is not None:
+            position = after
+            continue
+        if _UINT32.unpack_from(data, position)[0] != _LZ4:
+            return total
+        flags, size = data[position + 4], 1 << (8 + 2 * (data[position + 5] >> 4 & 7))
+        position += 7 + 8 * (flags >> 3 & 1) + 4 * (flags & 1)
+        while length := int(_UINT32.unpack_from(data, position)[0]) & 0x7FFFFFFF:
+            total += min(size, 255 * length)
+            position += 4 + length + 4 * (flags >> 4 & 1)
+            if position >= len(data):
+                return total
+        position += 4 + 4 * (flags >> 2 & 1)
+    return total
+
+
+def _zstd(data: memoryview) -> int:
+    """The same; a block tells its kind and its length."""
+    total = position = 0
+    while position < len(data):
+        after = _after_skippable(data, position)
+        if after is not None:
+            position = after
+            continue
+        if _UINT32.unpack_from(data, position)[0] != _ZSTD:
+            return total
+        flags = data[position + 4]
+        is_single, told = flags >> 5 & 1, (0, 2, 4, 8)[flags >> 6]
+        position += 5 + (1 - is_single) + (0, 1, 2, 4)[flags & 3] + (told or is_single)
+        is_last = False
+        while not is_last:
+            if position + 3 > len(data):
+                return total
+            header = int.from_bytes(data[position : position + 3], "little")
+            is_last, kind, length = bool(header & 1), header >> 1 & 3, header >> 3
+            total += _ZSTD_BLOCK if kind > 1 else length
+            position += 3 + (1 if kind == 1 else length)
+        position += 4 * (flags >> 2 & 1)
+    return total
+
+
+def _after_skippable(data: memoryview, position: int) -> int | None:
+    """Where a frame ends that holds no data; None: it is another one."""
+    if _UINT32.unpack_from(data, position)[0] & 0xFFFFFFF0 != _SKIPPABLE:
+        return None
+    return position + 8 + int(_UINT32.unpack_from(data, position + 4)[0])
+
+
+_BOUNDS: Final[dict[int, Callable[[memoryview], int]]] = {1: _gzip, 2: _snappy, 3: _lz4, 4: _zstd}

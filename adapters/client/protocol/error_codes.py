@@ -1,0 +1,96 @@
+"""Error codes of answers as exceptions with a sentence."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+from ktui.adapters.client.protocol.error_code_list import PERMISSION, RETRIABLE, ErrorCode
+from ktui.adapters.common.errors import AuthorizationError, NotSupported, RequestError
+
+__all__ = ["ErrorCode", "check", "is_retriable", "name_of", "refusal", "sentence_of"]
+
+_SENTENCES: Final[Mapping[int, str]] = {
+    ErrorCode.UNKNOWN_SERVER_ERROR: "the server met an error that it did not expect; its log says more",
+    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION: "no such topic or partition, or no right to see it",
+    ErrorCode.LEADER_NOT_AVAILABLE: "there is no leader now",
+    ErrorCode.NOT_LEADER_OR_FOLLOWER: "the node that was asked is not the leader any more",
+    ErrorCode.REQUEST_TIMED_OUT: "the cluster did not finish in the time it was given",
+    ErrorCode.BROKER_NOT_AVAILABLE: "the broker is not available",
+    ErrorCode.INVALID_TOPIC_EXCEPTION: "the topic name is not allowed",
+    ErrorCode.COORDINATOR_LOAD_IN_PROGRESS: "the coordinator is still loading its groups",
+    ErrorCode.COORDINATOR_NOT_AVAILABLE: "no coordinator is available",
+    ErrorCode.NOT_COORDINATOR: "another broker coordinates the group now",
+    ErrorCode.UNKNOWN_MEMBER_ID: "the group has members",
+    ErrorCode.NON_EMPTY_GROUP: "the group has members",
+    ErrorCode.GROUP_ID_NOT_FOUND: "there is no such group",
+    ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC: "a member of the group reads this topic",
+    ErrorCode.TOPIC_AUTHORIZATION_FAILED: "no right to do this with the topic",
+    ErrorCode.GROUP_AUTHORIZATION_FAILED: "no right to do this with the group",
+    ErrorCode.CLUSTER_AUTHORIZATION_FAILED: "no right to do this with the cluster",
+    ErrorCode.UNSUPPORTED_VERSION: "the server does not support this",
+    ErrorCode.TOPIC_ALREADY_EXISTS: "a topic with this name exists already",
+    ErrorCode.INVALID_PARTITIONS: "the number of partitions cannot be used",
+    ErrorCode.INVALID_REPLICATION_FACTOR: "the replication factor is below 1 or above the number of available brokers",
+    ErrorCode.INVALID_REPLICA_ASSIGNMENT: "the replica assignment cannot be used",
+    ErrorCode.INVALID_CONFIG: "a configuration value cannot be used",
+    ErrorCode.NOT_CONTROLLER: "the node that was asked is not the controller",
+    ErrorCode.INVALID_REQUEST: "the server takes the request for a wrong one",
+    ErrorCode.POLICY_VIOLATION: "a policy of the cluster forbids it",
+    ErrorCode.SECURITY_DISABLED: "the cluster has no authorizer",
+    ErrorCode.OPERATION_NOT_ATTEMPTED: "not tried, because another part of the request failed",
+    ErrorCode.KAFKA_STORAGE_ERROR: "the disk of the log directory failed",
+    ErrorCode.LISTENER_NOT_FOUND: "the leader has no listener of the kind that was asked",
+    ErrorCode.TOPIC_DELETION_DISABLED: "deleting topics is switched off in the cluster",
+    ErrorCode.FENCED_LEADER_EPOCH: "the leader has changed since",
+    ErrorCode.UNKNOWN_LEADER_EPOCH: "the broker does not know the newest leader yet",
+    ErrorCode.OFFSET_NOT_AVAILABLE: "a new leader does not know its offsets yet",
+    ErrorCode.THROTTLING_QUOTA_EXCEEDED: "the quota for changes is used up for the moment",
+    ErrorCode.UNKNOWN_TOPIC_ID: "no topic has this id",
+    ErrorCode.MISMATCHED_ENDPOINT_TYPE: "a controller was asked what only brokers answer, or the reverse",
+    ErrorCode.UNSUPPORTED_ENDPOINT_TYPE: "this server does not tell of endpoints of this kind",
+    ErrorCode.REBOOTSTRAP_REQUIRED: "the broker asks to start again from the bootstrap addresses",
+}
+
+
+_NOT_TAKEN: Final = frozenset({ErrorCode.UNSUPPORTED_VERSION, ErrorCode.INVALID_REQUEST})
+"""What servers answer that are not Apache Kafka and lack a request that they said they know."""
+
+
+def name_of(code: int) -> str:
+    """Kafka's name of a code; "ERROR_n" for one that is newer than our list."""
+    try:
+        return ErrorCode(code).name
+    except ValueError:
+        return f"ERROR_{code}"
+
+
+def sentence_of(code: int) -> str:
+    """The code in words, without a full stop."""
+    return _SENTENCES.get(code) or name_of(code).replace("_", " ").lower()
+
+
+def is_retriable(code: int) -> bool:
+    """Whether Kafka's own clients would try again."""
+    return code in RETRIABLE
+
+
+def refusal(code: int, message: str | None = None, *, needs: str | None = None) -> RequestError:
+    """The error for a code that is not 0; AuthorizationError for a missing right, with the right where it is known."""
+    if code in PERMISSION:
+        text = f"needs {needs}" if needs else message or sentence_of(code)
+        return AuthorizationError(code, name_of(code), text)
+    error = RequestError(code, name_of(code), message or sentence_of(code))
+    error.is_retriable = is_retriable(code)
+    return error
+
+
+def check(
+    code: int, message: str | None = None, *, needs: str | None = None, asked: str | None = None
+) -> None:
+    """Raise the refusal unless the code is 0; NotSupported where a server does not take what was `asked` at all."""
+    if not code:
+        return
+    if asked is not None and code in _NOT_TAKEN:
+        raise NotSupported(f"the server does not take {asked} ({sentence_of(code)})")
+    raise refusal(code, message, needs=needs)

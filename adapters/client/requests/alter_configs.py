@@ -1,0 +1,57 @@
+"""IncrementalAlterConfigs (44): keys set and taken away, nothing else touched.
+
+The controller takes it in either mode. In ZooKeeper mode the entry of one broker goes to that broker, which checks the
+values against its own (`Admin.incrementalAlterConfigs` does the same).
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from enum import IntEnum
+
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.config_values import ResourceType
+from ktui.adapters.common.errors import ProtocolError
+
+
+class ConfigStep(IntEnum):
+    """What is done to a key (`AlterConfigOp.OpType`)."""
+
+    SET = 0
+    DELETE = 1
+    APPEND = 2
+    SUBTRACT = 3
+
+
+ConfigSteps = Iterable[tuple[str, ConfigStep, str | None]]
+
+
+async def alter_configs(
+    link: Link, resources: Mapping[tuple[ResourceType, str], ConfigSteps], *, validate_only: bool = False
+) -> dict[tuple[ResourceType, str], ChangeResult]:
+    """Resources by kind and name (a broker's id; empty: all brokers), each with what is done to which key."""
+    request = {
+        "resources": [
+            {
+                "resource_type": int(kind),
+                "resource_name": name,
+                "configs": [
+                    {"name": key, "config_operation": int(step), "value": value} for key, step, value in steps
+                ],
+            }
+            for (kind, name), steps in resources.items()
+        ],
+        "validate_only": validate_only,
+    }
+    answer = await exchange(link, ApiKey.INCREMENTAL_ALTER_CONFIGS, request)
+    told = {
+        (ResourceType(one.resource_type), one.resource_name): ChangeResult.by(one) for one in answer.responses
+    }
+    missing = [name for kind, name in resources if (kind, name) not in told]
+    if missing:
+        raise ProtocolError(
+            f"IncrementalAlterConfigs: the answer does not tell of {missing[0] or 'all brokers'}"
+        )
+    return told

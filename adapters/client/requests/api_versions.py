@@ -1,0 +1,51 @@
+"""ApiVersions (18): which requests a node takes, and which features it and the cluster have."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Mapping
+from dataclasses import field
+
+from ktui import __version__
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link, VersionRange
+from ktui.adapters.client.protocol.error_codes import check
+from ktui.frozen import frozen
+
+
+@frozen
+class ApiVersions:
+    """What a node says of itself, and of the cluster's finalized features."""
+
+    ranges: Mapping[int, VersionRange]
+    """By api key."""
+    supported_features: Mapping[str, VersionRange] = field(default_factory=dict)
+    finalized_features: Mapping[str, int] = field(default_factory=dict)
+    """The level of each feature; empty while the epoch is not known, when the levels mean nothing."""
+    finalized_epoch: int | None = None
+    """In KRaft mode an offset of the metadata log, moved by its idle records too."""
+    is_migrating: bool = False
+    """Whether the node has `zookeeper.metadata.migration.enable` set (ZkMigrationReady, KIP-866)."""
+
+
+async def api_versions(link: Link) -> ApiVersions:
+    """Ask anew; `link.versions()` is what was told when the connection was made."""
+    request = {
+        "client_software_name": "kafka-ktui",
+        "client_software_version": re.sub(r"[^a-zA-Z0-9.-]", "-", __version__).strip("-."),
+    }
+    answer = await exchange(link, ApiKey.API_VERSIONS, request)
+    check(answer.error_code)
+    epoch = getattr(answer, "finalized_features_epoch", -1)
+    return ApiVersions(
+        {key.api_key: VersionRange(key.min_version, key.max_version) for key in answer.api_keys},
+        {
+            feature.name: VersionRange(feature.min_version, feature.max_version)
+            for feature in getattr(answer, "supported_features", ())
+        },
+        {feature.name: feature.max_version_level for feature in answer.finalized_features}
+        if epoch >= 0
+        else {},
+        epoch if epoch >= 0 else None,
+        bool(getattr(answer, "zk_migration_ready", False)),
+    )

@@ -1,0 +1,54 @@
+"""DescribeConfigs (32) of a broker."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.client.requests.config_values import ConfigValue, ResourceType, config_values
+from ktui.adapters.common.errors import ProtocolError
+
+
+async def describe_broker_configs(
+    link: Link,
+    broker_id: int | None,
+    *,
+    keys: Sequence[str] | None = None,
+    include_documentation: bool = False,
+) -> Mapping[str, ConfigValue]:
+    """Values in force of a broker, by key; only that broker itself answers.
+
+    `broker_id` None: what was set for all brokers at once, and nothing else; any broker answers.
+    """
+    return config_values(await broker_entries(link, broker_id, keys, documented=include_documentation))
+
+
+async def broker_entries(
+    link: Link,
+    broker_id: int | None,
+    keys: Iterable[str] | None,
+    *,
+    synonyms: bool = False,
+    documented: bool = False,
+) -> Sequence[Any]:
+    """As kio reads them. Raises AuthorizationError without DescribeConfigs on Cluster."""
+    request = {
+        "resources": [
+            {
+                "resource_type": ResourceType.BROKER,
+                "resource_name": "" if broker_id is None else str(broker_id),
+                "configuration_keys": None if keys is None else tuple(keys),
+            }
+        ],
+        "include_synonyms": synonyms,
+        "include_documentation": documented,
+    }
+    answer = await exchange(link, ApiKey.DESCRIBE_CONFIGS, request)
+    if not answer.results:
+        raise ProtocolError(f"DescribeConfigs: the answer does not tell of broker {broker_id}")
+    result = answer.results[0]
+    check(result.error_code, result.error_message, needs="DescribeConfigs on Cluster")
+    return tuple(result.configs)

@@ -1,0 +1,26 @@
+"""What the files of a broker say of topics: the part of a topic's settings that is not in the metadata log."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.topic_settings import BROKER_NAMES, broker_settings
+from ktui.adapters.client.requests.broker_configs import broker_entries
+from ktui.adapters.client.requests.config_values import ConfigSource, source_of
+from ktui.adapters.cluster.topics import TopicSettings
+
+_IN_FILES: Final = frozenset({ConfigSource.STATIC, ConfigSource.DEFAULT})
+
+
+async def describe_broker_defaults(link: Link, broker_id: int) -> TopicSettings:
+    """The settings that a topic gets where neither itself nor the cluster's dynamic configuration says otherwise.
+
+    Only the broker itself answers. Raises AuthorizationError without DescribeConfigs on Cluster.
+    """
+    told: dict[str, str] = {}
+    for entry in await broker_entries(link, broker_id, BROKER_NAMES, synonyms=True):
+        for synonym in entry.synonyms:
+            if source_of(synonym.source) in _IN_FILES and synonym.value is not None:
+                told.setdefault(synonym.name, synonym.value)
+    return broker_settings(told)

@@ -1,0 +1,34 @@
+"""CreatePartitions (37): more partitions of one topic; the controller answers."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from datetime import timedelta
+
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import ProtocolError
+
+
+async def create_partitions(
+    link: Link,
+    topic: str,
+    count: int,
+    *,
+    assignment: Sequence[Sequence[int]] | None = None,
+    validate_only: bool,
+    timeout_s: float,
+) -> ChangeResult:
+    """`count`: of all partitions afterwards. `assignment`: the brokers of each new one."""
+    rows = None if assignment is None else [{"broker_ids": tuple(row)} for row in assignment]
+    request = {
+        "topics": [{"name": topic, "count": count, "assignments": rows}],
+        "timeout": timedelta(seconds=timeout_s),
+        "validate_only": validate_only,
+    }
+    answer = await exchange(link, ApiKey.CREATE_PARTITIONS, request)
+    for result in answer.results:
+        if result.name == topic:
+            return ChangeResult.by(result, answer)
+    raise ProtocolError(f"CreatePartitions: the answer does not tell of topic {topic}")

@@ -1,0 +1,103 @@
+"""DescribeCluster (60): the brokers, the fenced ones too where the broker is new enough to tell (version 2, 4.0)."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from ktui.adapters.client.connections.codec import ApiKey, exchange, supports
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.authorized_operations import AclOperation, operations_of
+from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import NotSupported
+from ktui.adapters.common.steps import in_steps
+from ktui.frozen import frozen
+
+_BROKERS = 1
+"""The endpoint type."""
+_CONTROLLERS = 2
+
+
+@frozen
+class DescribedBroker:
+    """A registered broker, with its address for the listener that was asked."""
+
+    id: int
+    host: str
+    port: int
+    rack: str | None
+    is_fenced: bool = False
+
+
+@frozen
+class ClusterDescription:
+    """The brokers as one of them knows them. (Its word on the controller means nothing in KRaft mode.)"""
+
+    cluster_id: str | None
+    brokers: tuple[DescribedBroker, ...]
+    tells_fenced: bool
+    """Whether fenced brokers would be among them."""
+    operations: frozenset[AclOperation] | None = None
+    """What the principal may do with the cluster, where that was asked for and told."""
+
+
+async def describe_cluster(link: Link, *, include_operations: bool = False) -> ClusterDescription:
+    """Brokers before 2.8 do not know this request: their Metadata tells as much, about no topic."""
+    if not await supports(link, ApiKey.DESCRIBE_CLUSTER):
+        return await _from_metadata(link, include_operations=include_operations)
+    request = {
+        "include_cluster_authorized_operations": include_operations,
+        "endpoint_type": _BROKERS,
+        "include_fenced_brokers": True,
+    }
+    answer = await exchange(link, ApiKey.DESCRIBE_CLUSTER, request)
+    check(answer.error_code, answer.error_message)
+    brokers = tuple(
+        DescribedBroker(b.broker_id, b.host, b.port, b.rack, getattr(b, "is_fenced", False))
+        for b in answer.brokers
+    )
+    return ClusterDescription(
+        answer.cluster_id,
+        brokers,
+        tells_fenced=answer.__version__ >= 2,
+        operations=operations_of(answer.cluster_authorized_operations),
+    )
+
+
+async def cluster_of_controller(link: Link) -> str | None:
+    """The id of a controller's cluster. None: it does not tell, as before 3.7 and to who may not alter the cluster."""
+    answer = await _ask_controller(link)
+    return None if answer is None else str(answer.cluster_id)
+
+
+async def controllers_by_id(link: Link) -> Mapping[int, Address]:
+    """All that are registered, as one of them knows them; empty where it does not tell, as above."""
+    answer = await _ask_controller(link)
+    return (
+        {} if answer is None else {each.broker_id: Address(each.host, each.port) for each in answer.brokers}
+    )
+
+
+async def _ask_controller(link: Link) -> Any:
+    request = {
+        "include_cluster_authorized_operations": False,
+        "endpoint_type": _CONTROLLERS,
+        "include_fenced_brokers": False,
+    }
+    try:
+        answer = await exchange(link, ApiKey.DESCRIBE_CLUSTER, request)
+    except NotSupported:
+        return None
+    return None if answer.error_code else answer
+
+
+async def _from_metadata(link: Link, *, include_operations: bool) -> ClusterDescription:
+    raw = await fetch_metadata(link, [], include_operations=include_operations)
+    header = (await in_steps(MetadataDecoder().named(raw))).header
+    brokers = tuple(DescribedBroker(b.id, b.host, b.port, b.rack) for b in header.brokers)
+    return ClusterDescription(
+        header.cluster_id, brokers, tells_fenced=False, operations=header.cluster_operations
+    )

@@ -1,0 +1,38 @@
+"""ElectLeaders (43): give partitions back to their preferred leaders; the controller answers."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from datetime import timedelta
+from typing import Final
+
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, check
+from ktui.adapters.client.requests.change_result import ChangeResult
+
+_PREFERRED: Final = 0
+
+
+async def elect_preferred(
+    link: Link, partitions: Mapping[str, Sequence[int]], *, timeout_s: float
+) -> dict[tuple[str, int], ChangeResult]:
+    """By topic and partition index. ELECTION_NOT_NEEDED is a yes: the preferred replica leads already."""
+    request = {
+        "election_type": _PREFERRED,
+        "topic_partitions": [
+            {"topic": topic, "partitions": tuple(indexes)} for topic, indexes in partitions.items()
+        ],
+        "timeout": timedelta(seconds=timeout_s),
+    }
+    answer = await exchange(link, ApiKey.ELECT_LEADERS, request)
+    check(getattr(answer, "error_code", 0), needs="Alter on Cluster")
+    told = {
+        (one.topic, part.partition_id): ChangeResult.by(part)
+        for one in answer.replica_election_results
+        for part in one.partition_result
+    }
+    return {
+        key: ChangeResult(0) if one.code == ErrorCode.ELECTION_NOT_NEEDED else one
+        for key, one in told.items()
+    }

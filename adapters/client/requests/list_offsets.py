@@ -1,0 +1,83 @@
+"""ListOffsets (2): the first or the end offset of partitions, or that of a moment, asked of their leader."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from datetime import timedelta
+from enum import IntEnum
+from typing import Final
+
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import refusal
+from ktui.adapters.client.requests.offsets.pieces import in_pieces
+from ktui.adapters.common.errors import RequestError
+
+_NO_REPLICA: Final = -1
+"""The id of consumers: with a broker's own id the answer would be another one."""
+_READ_UNCOMMITTED: Final = 0
+_READ_COMMITTED: Final = 1
+_REMOTE_TIMEOUT: Final = timedelta(seconds=10)
+"""For offsets that have to be looked up in tiered storage (version 10)."""
+
+
+_AT_ONCE: Final = 1_000
+"""Partitions in one answer, which is read in one go."""
+
+
+class OffsetSpec(IntEnum):
+    """Which offset, by the timestamps that stand for them."""
+
+    EARLIEST = -2
+    LATEST = -1
+    """That of the next record."""
+
+
+async def list_offsets(
+    link: Link,
+    partitions: Mapping[str, Sequence[int]],
+    at: OffsetSpec | int,
+    *,
+    reads_committed: bool = False,
+) -> dict[str, dict[int, int | RequestError]]:
+    """Offsets by topic and partition index; partitions of other leaders are refused.
+
+    `at` may be a time in ms since the epoch: the offset of the first record of this time or later, -1 where there is
+    none. `reads_committed`: the end is before the first open transaction.
+    """
+    request = {
+        "replica_id": _NO_REPLICA,
+        "isolation_level": _READ_COMMITTED if reads_committed else _READ_UNCOMMITTED,
+        "topics": [
+            {"name": name, "partitions": [{"partition_index": i, "timestamp": int(at)} for i in indexes]}
+            for name, indexes in partitions.items()
+        ],
+        "timeout": _REMOTE_TIMEOUT,
+    }
+    answer = await exchange(link, ApiKey.LIST_OFFSETS, request)
+    return {
+        topic.name: {
+            part.partition_index: refusal(part.error_code, needs=f"Describe on topic {topic.name}")
+            if part.error_code
+            else part.offset
+            for part in topic.partitions
+        }
+        for topic in answer.topics
+    }
+
+
+async def known_offsets(
+    link: Link,
+    partitions: Mapping[str, Sequence[int]],
+    at: OffsetSpec | int,
+    *,
+    reads_committed: bool = False,
+) -> dict[tuple[str, int], int]:
+    """The same of any number of partitions, without those that are refused."""
+    found: dict[tuple[str, int], int] = {}
+    for piece in in_pieces(partitions, _AT_ONCE):
+        for topic, offsets in (
+            await list_offsets(link, dict(piece), at, reads_committed=reads_committed)
+        ).items():
+            found |= {(topic, index): one for index, one in offsets.items() if isinstance(one, int)}
+    return found

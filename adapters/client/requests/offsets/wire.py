@@ -1,0 +1,120 @@
+"""ListOffsets (2) by hand, versions 1 to 11: the request for first or end offsets, and the answer's form.
+
+Source: ListOffsetsRequest.json and ListOffsetsResponse.json of Kafka 4.4.
+"""
+
+from __future__ import annotations
+
+import struct
+from collections.abc import Iterable, Sequence
+from functools import lru_cache
+from typing import Final
+
+from ktui.adapters.client.connections.link import VersionRange
+from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
+from ktui.adapters.common.errors import NotSupported
+from ktui.frozen import frozen
+
+API_KEY: Final = 2
+LOWEST: Final = 1
+HIGHEST: Final = 11
+MOST_PARTITIONS: Final = 5_000
+"""What one request should ask for at most."""
+_FIRST_WITH_THROTTLE: Final = 2
+_FIRST_WITH_EPOCH: Final = 4
+_FIRST_FLEXIBLE: Final = 6
+_FIRST_WITH_TIMEOUT: Final = 10
+_NO_REPLICA: Final = -1
+"""The replica id of consumers: the answer is the high watermark."""
+_READ_UNCOMMITTED: Final = 0
+_INDEX_BYTES: Final = 4
+_ANY_EPOCH: Final = -1
+LATEST: Final = -1
+EARLIEST: Final = -2
+_REMOTE_TIMEOUT_MS: Final = 1_000
+"""For offsets that have to be looked up in tiered storage, which first and end offsets never do."""
+
+OffsetsEntry = tuple[str, Sequence[int]]
+"""A topic and indexes of its partitions."""
+
+
+@frozen
+class OffsetsFormat:
+    """How an answer's entries are written in one version."""
+
+    version: int
+
+    @property
+    def is_flexible(self) -> bool:
+        return self.version >= _FIRST_FLEXIBLE
+
+    @property
+    def has_throttle(self) -> bool:
+        return self.version >= _FIRST_WITH_THROTTLE
+
+    @property
+    def has_epoch(self) -> bool:
+        return self.version >= _FIRST_WITH_EPOCH
+
+    @property
+    def fields(self) -> str:
+        """Index, error, timestamp, offset, and where there are such: leader epoch, number of tagged fields."""
+        return "ihqq" + "i" * self.has_epoch + "B" * self.is_flexible
+
+    @property
+    def width(self) -> int:
+        """Bytes of an entry without tagged fields."""
+        return 22 + 4 * self.has_epoch + self.is_flexible
+
+
+@lru_cache(maxsize=16)
+def form_of(version: int) -> OffsetsFormat:
+    return OffsetsFormat(version)
+
+
+def version_for(offered: VersionRange | None) -> int:
+    """The highest version that the node takes and we know; NotSupported when there is none."""
+    if offered is None:
+        raise NotSupported("the server does not know ListOffsets")
+    version = min(offered.highest, HIGHEST)
+    if version < max(offered.lowest, LOWEST):
+        raise NotSupported(
+            f"ListOffsets: the server takes versions {offered.lowest} to {offered.highest},"
+            f" needed is one of {LOWEST} to {HIGHEST}"
+        )
+    return version
+
+
+def encode(version: int, entries: Iterable[OffsetsEntry], at: int = LATEST) -> bytes:
+    """The request for the end (or EARLIEST) offsets of these partitions (body after the request header)."""
+    is_flexible = form_of(version).is_flexible
+    parts = [
+        _encoded_name(name, is_flexible=is_flexible) + _encoded_partitions(version, tuple(indexes), at)
+        for name, indexes in entries
+    ]
+    head = struct.pack(">i", _NO_REPLICA)
+    if version >= _FIRST_WITH_THROTTLE:
+        head += struct.pack(">b", _READ_UNCOMMITTED)
+    tail = struct.pack(">i", _REMOTE_TIMEOUT_MS) if version >= _FIRST_WITH_TIMEOUT else b""
+    if not is_flexible:
+        return b"".join((head, struct.pack(">i", len(parts)), *parts, tail))
+    return b"".join((head, uvarint_bytes(len(parts) + 1), *parts, tail, b"\0"))
+
+
+def _encoded_name(name: str, *, is_flexible: bool) -> bytes:
+    raw = name.encode()
+    return (uvarint_bytes(len(raw) + 1) if is_flexible else struct.pack(">h", len(raw))) + raw
+
+
+@lru_cache(maxsize=256)
+def _encoded_partitions(version: int, indexes: tuple[int, ...], at: int) -> bytes:
+    """The end of a topic's entry, which is the same for many topics. Only the indexes differ from row to row."""
+    is_flexible, count = form_of(version).is_flexible, len(indexes)
+    epoch = struct.pack(">i", _ANY_EPOCH) if version >= _FIRST_WITH_EPOCH else b""
+    row = bytes(_INDEX_BYTES) + epoch + struct.pack(">q", at) + (b"\0" if is_flexible else b"")
+    rows, numbers = bytearray(row * count), struct.pack(f">{count}i", *indexes)
+    for byte in range(_INDEX_BYTES):
+        rows[byte :: len(row)] = numbers[byte::_INDEX_BYTES]
+    if is_flexible:
+        return b"".join((uvarint_bytes(count + 1), rows, b"\0"))
+    return struct.pack(">i", count) + rows

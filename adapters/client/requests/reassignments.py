@@ -1,0 +1,41 @@
+"""ListPartitionReassignments (46): which replicas are being moved."""
+
+from __future__ import annotations
+
+from datetime import timedelta
+
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import check
+from ktui.frozen import frozen
+
+
+@frozen
+class Reassignment:
+    """Broker ids."""
+
+    adding: tuple[int, ...]
+    removing: tuple[int, ...]
+    replicas: tuple[int, ...]
+    """All of now, those that are added and removed among them."""
+
+
+async def list_reassignments(link: Link, *, timeout_s: float = 10.0) -> dict[str, dict[int, Reassignment]]:
+    """By topic and partition index. The controller answers; brokers forward to it in KRaft mode only."""
+    request = {"timeout": timedelta(seconds=timeout_s), "topics": None}
+    answer = await exchange(link, ApiKey.LIST_PARTITION_REASSIGNMENTS, request)
+    check(
+        answer.error_code,
+        answer.error_message,
+        needs="Describe on Cluster",
+        asked=ApiKey.LIST_PARTITION_REASSIGNMENTS.title,
+    )
+    return {
+        topic.name: {
+            part.partition_index: Reassignment(
+                tuple(part.adding_replicas), tuple(part.removing_replicas), tuple(part.replicas)
+            )
+            for part in topic.partitions
+        }
+        for topic in answer.topics
+    }

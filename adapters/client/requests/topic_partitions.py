@@ -1,0 +1,107 @@
+"""DescribeTopicPartitions (75): the partitions of one topic with their eligible leaders (KIP-966; KRaft, 3.8)."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Any, Final
+
+from ktui.adapters.client.connections.codec import ApiKey, exchange, id_of
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.authorized_operations import AclOperation, operations_of
+from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.common.errors import ProtocolError
+from ktui.frozen import frozen
+
+PAGE: Final = 2000
+"""Partitions of an answer; brokers give no more by default (max.request.partition.size.limit)."""
+
+
+@frozen
+class ElrPartition:
+    """One partition. Broker ids; a leader of -1 with error code 5 is none, with another error unknown."""
+
+    index: int
+    leader: int
+    leader_epoch: int
+    replicas: tuple[int, ...]
+    isr: tuple[int, ...]
+    offline: tuple[int, ...]
+    eligible: tuple[int, ...] | None
+    """Out of the ISR, but holding all that was committed: may lead without loss. None: not told."""
+    error_code: int = 0
+    last_known: tuple[int, ...] = ()
+    """The last known ELR. Controllers keep the last leader of an offline partition here."""
+
+
+@frozen
+class TopicPartitions:
+    """A topic as one broker knows it now."""
+
+    name: str
+    id: bytes | None
+    is_internal: bool
+    partitions: tuple[ElrPartition, ...]
+    """By index."""
+    operations: frozenset[AclOperation] | None
+    """What the principal may do with the topic."""
+
+
+async def describe_topic_partitions(link: Link, name: str) -> TopicPartitions:
+    """Page by page, so not of one moment. Raises RequestError if there is no such topic, or it may not be seen."""
+    rows: dict[int, ElrPartition] = {}
+    cursor: dict[str, object] | None = None
+    while True:
+        request = {"topics": [{"name": name}], "response_partition_limit": PAGE, "cursor": cursor}
+        answer = await exchange(link, ApiKey.DESCRIBE_TOPIC_PARTITIONS, request)
+        topic = next((one for one in answer.topics if one.name == name), None)
+        if topic is None:
+            raise ProtocolError(f"DescribeTopicPartitions: the answer does not tell of topic {name}")
+        asked = ApiKey.DESCRIBE_TOPIC_PARTITIONS.title
+        check(topic.error_code, needs=f"Describe on topic {name}", asked=asked)
+        before = len(rows)
+        rows |= {part.partition_index: _partition(part) for part in topic.partitions}
+        following = answer.next_cursor
+        if following is None or following.topic_name != name or len(rows) == before:
+            break
+        cursor = {"topic_name": name, "partition_index": following.partition_index}
+    return TopicPartitions(
+        name,
+        id_of(topic.topic_id),
+        topic.is_internal,
+        tuple(rows[index] for index in sorted(rows)),
+        operations_of(topic.topic_authorized_operations),
+    )
+
+
+async def describe_partitions_of(link: Link, names: Sequence[str]) -> dict[str, list[ElrPartition]]:
+    """Describe several topics, page by page. A topic that is missing or may not be described has no partitions."""
+    found: dict[str, list[ElrPartition]] = {}
+    start: tuple[str, int] | None = None
+    while True:
+        cursor = None if start is None else {"topic_name": start[0], "partition_index": start[1]}
+        topics = [{"name": name} for name in names]
+        request = {"topics": topics, "response_partition_limit": PAGE, "cursor": cursor}
+        answer = await exchange(link, ApiKey.DESCRIBE_TOPIC_PARTITIONS, request)
+        for topic in answer.topics:
+            found.setdefault(topic.name, []).extend(map(_partition, topic.partitions))
+        following = answer.next_cursor
+        if following is None or not any(topic.partitions for topic in answer.topics):
+            return found
+        previous, start = start, (following.topic_name, following.partition_index)
+        if previous is not None and start <= previous:
+            raise ProtocolError("DescribeTopicPartitions: the cursor does not advance")
+
+
+def _partition(part: Any) -> ElrPartition:
+    eligible = part.eligible_leader_replicas
+    return ElrPartition(
+        part.partition_index,
+        part.leader_id,
+        part.leader_epoch,
+        tuple(part.replica_nodes),
+        tuple(part.isr_nodes),
+        tuple(part.offline_replicas),
+        None if eligible is None else tuple(eligible),
+        int(part.error_code),
+        tuple(part.last_known_elr or ()),
+    )

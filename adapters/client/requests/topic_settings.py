@@ -1,0 +1,153 @@
+"""DescribeConfigs (32) of many topics for the few settings that the model has, many thousands at once.
+
+Most topics are set alike: what follows a name in an answer is read once, and compared from then on.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import struct
+from collections.abc import Sequence
+from typing import Final, NamedTuple
+
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import refusal
+from ktui.adapters.client.protocol.primitive_types import WireReader, decoding, uvarint, uvarint_bytes
+from ktui.adapters.client.protocol.topic_settings import topic_settings
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import NotSupported, RequestError
+
+API_KEY: Final = 32
+LOWEST: Final = 1
+HIGHEST: Final = 4
+_TOPIC: Final = 2
+"""`ConfigResource.Type`."""
+_TYPES_FROM: Final = 3
+_FLEXIBLE_FROM: Final = 4
+_KINDS: Final = 32
+"""This many different ways of being set are compared with; a topic that is set in another way is read."""
+
+
+class TopicSettingsResponse(NamedTuple):
+    """What an answer says by topic."""
+
+    settings: dict[str, TopicSettings]
+    refusals: dict[str, RequestError]
+
+
+async def fetch_topic_settings(
+    link: Link, names: Sequence[str], keys: Sequence[str]
+) -> TopicSettingsResponse:
+    """The settings in force with these names, of these topics; those that were not asked for are None."""
+    offered = (await link.versions()).get(API_KEY)
+    version = 0 if offered is None else min(HIGHEST, offered.highest)
+    if offered is None or version < max(LOWEST, offered.lowest):
+        raise NotSupported(f"the server does not know DescribeConfigs in versions {LOWEST} to {HIGHEST}")
+    body = encode_request(version, names, keys)
+    answer = await link.request(API_KEY, version, body, is_flexible=version >= _FLEXIBLE_FROM)
+    await asyncio.sleep(0)  # who waits for the connection asks before this is read
+    return decode_response(version, answer)
+
+
+def encode_request(version: int, names: Sequence[str], keys: Sequence[str]) -> bytes:
+    """The body of a request: neither synonyms nor documentation."""
+    is_flexible = version >= _FLEXIBLE_FROM
+    end = b"\0" if is_flexible else b""
+    wanted = _length(len(keys), is_flexible=is_flexible)
+    wanted += b"".join(_text(key, is_flexible=is_flexible) for key in keys) + end
+    parts = [_length(len(names), is_flexible=is_flexible)]
+    for name in names:
+        parts += (bytes((_TOPIC,)), _text(name, is_flexible=is_flexible), wanted)
+    parts += (b"\0\0" if version >= _TYPES_FROM else b"\0", end)
+    return b"".join(parts)
+
+
+def decode_response(version: int, answer: bytes) -> TopicSettingsResponse:
+    """ProtocolError for bytes that are none."""
+    with decoding("DescribeConfigs"):
+        return _Walk(version, answer).run()
+
+
+class _Walk:
+    """One answer, topic by topic."""
+
+    def __init__(self, version: int, answer: bytes) -> None:
+        self._version: Final = version
+        self._wire: Final = WireReader(answer, is_flexible=version >= _FLEXIBLE_FROM)
+        self._head = b""
+        """What stands before the name of a topic that is told of without an error."""
+        self._kinds: Final[list[tuple[bytes, TopicSettings]]] = []
+        """What followed names so far, and what it said."""
+        self._told: Final = TopicSettingsResponse({}, {})
+
+    def run(self) -> TopicSettingsResponse:
+        wire = self._wire
+        wire.int32()  # how long the request was held back
+        for _ in range(wire.array_length(item_bytes=6)):
+            if not self._pass_known():
+                self._read()
+        wire.tags()
+        wire.end()
+        return self._told
+
+    def _pass_known(self) -> bool:
+        """Take a topic that is set as one before it."""
+        wire, data, head = self._wire, self._wire.data, self._head
+        if not head or not data.startswith(head, wire.position):
+            return False
+        start = wire.position + len(head)
+        if wire.is_flexible:
+            length, start = uvarint(data, start)
+            length -= 1
+        else:
+            length, start = int.from_bytes(data[start : start + 2], "big"), start + 2
+        end = start + length
+        for kind, settings in self._kinds:
+            if data.startswith(kind, end):
+                self._told.settings[data[start:end].decode()] = settings
+                wire.position = end + len(kind)
+                return True
+        return False
+
+    def _read(self) -> None:
+        wire, start = self._wire, self._wire.position
+        code, message = wire.int16(), wire.nullable_string()
+        wire.take(1)  # it is a topic
+        head = wire.data[start : wire.position]
+        name = wire.string()
+        end = wire.position
+        texts = dict(self._value() for _ in range(wire.array_length(item_bytes=5)))
+        wire.tags()
+        if code:
+            self._told.refusals[name] = refusal(code, message, needs=f"DescribeConfigs on topic {name}")
+            return
+        settings = topic_settings({key: text for key, text in texts.items() if text is not None})
+        self._told.settings[name] = settings
+        self._head = head
+        if len(self._kinds) < _KINDS:
+            self._kinds.append((wire.data[end : wire.position], settings))
+
+    def _value(self) -> tuple[str, str | None]:
+        """Name and text of one setting."""
+        wire = self._wire
+        name, text = wire.string(), wire.nullable_string()
+        wire.take(3)  # read-only, source, sensitive
+        for _ in range(wire.array_length(item_bytes=4)):  # synonyms
+            wire.string()
+            wire.nullable_string()
+            wire.take(1)
+            wire.tags()
+        if self._version >= _TYPES_FROM:
+            wire.take(1)
+            wire.nullable_string()  # documentation
+        wire.tags()
+        return name, text
+
+
+def _length(count: int, *, is_flexible: bool) -> bytes:
+    return uvarint_bytes(count + 1) if is_flexible else struct.pack(">i", count)
+
+
+def _text(text: str, *, is_flexible: bool) -> bytes:
+    data = text.encode()
+    return (uvarint_bytes(len(data) + 1) if is_flexible else struct.pack(">h", len(data))) + data

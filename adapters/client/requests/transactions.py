@@ -1,0 +1,103 @@
+"""ListTransactions (66) and DescribeTransactions (65): the transactions that one broker coordinates (3.0)."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Collection, Iterable, Sequence
+from typing import Final
+
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, check
+from ktui.frozen import frozen
+
+_MESSAGES: Final[dict[int, str]] = {
+    ErrorCode.COORDINATOR_LOAD_IN_PROGRESS: "the transaction coordinator is still loading",
+    ErrorCode.NOT_COORDINATOR: "the transaction coordinator is moving between brokers",
+}
+_NEEDS: Final = "Describe on TransactionalId"
+_AFTER_AUTHORIZATION: Final = frozenset({
+    ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, ErrorCode.NOT_COORDINATOR, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+    ErrorCode.COORDINATOR_NOT_AVAILABLE,
+})  # fmt: skip
+"""Errors of DescribeTransactions that a broker returns only for an ID that the principal may describe."""
+
+
+@frozen
+class Transaction:
+    """What the coordinator keeps of one transactional id."""
+
+    transactional_id: str
+    producer_id: int
+    producer_epoch: int
+    state: str
+    """In Kafka's own words: Ongoing, PrepareCommit, …"""
+    timeout_s: float
+    """After this long the coordinator aborts it."""
+    started_at: float | None
+    """Seconds since the epoch; None: none is open."""
+    partitions: frozenset[tuple[str, int]] = frozenset()
+    """The partitions that still await a marker. Kafka omits topics that the principal may not describe."""
+
+
+async def transactions_of(links: Iterable[Link], producers: Collection[int]) -> dict[int, Transaction]:
+    """Return the transactions that these brokers coordinate, by producer ID. Raises AdapterError if any fails."""
+
+    async def ask(link: Link) -> tuple[Transaction, ...]:
+        return await describe_transactions(link, await transactional_ids(link, producers))
+
+    told = await asyncio.gather(*map(ask, links if producers else ()))
+    return {one.producer_id: one for answer in told for one in answer}
+
+
+async def transactional_ids(link: Link, producers: Collection[int]) -> tuple[str, ...]:
+    """Those that have these producer ids now; only those that the principal may Describe."""
+    request = {
+        "state_filters": [],
+        "producer_id_filters": sorted(producers),
+        "duration_filter": -1,
+        "transactional_id_pattern": None,
+    }
+    answer = await exchange(link, ApiKey.LIST_TRANSACTIONS, request)
+    _check(answer.error_code)
+    return tuple(str(one.transactional_id) for one in answer.transaction_states)
+
+
+async def describe_transactions(link: Link, ids: Sequence[str]) -> tuple[Transaction, ...]:
+    """Describe the IDs, skipping those that have expired. Raises AdapterError for any other error."""
+    if not ids:
+        return ()
+    answer = await exchange(link, ApiKey.DESCRIBE_TRANSACTIONS, {"transactional_ids": list(ids)})
+    for one in answer.transaction_states:
+        if one.error_code != ErrorCode.TRANSACTIONAL_ID_NOT_FOUND:
+            _check(one.error_code)
+    return tuple(
+        Transaction(
+            str(one.transactional_id),
+            one.producer_id,
+            one.producer_epoch,
+            one.transaction_state,
+            one.transaction_timeout.total_seconds(),
+            None if (started := one.transaction_start_time) is None else started.timestamp() or None,
+            frozenset((str(topic.topic), index) for topic in one.topics for index in topic.partitions),
+        )
+        for one in answer.transaction_states
+        if not one.error_code
+    )
+
+
+async def may_describe(link: Link, ids: Sequence[str]) -> bool:
+    """Check whether the principal may describe all of these IDs, which need not exist. Any broker can be queried."""
+    if not ids:
+        return True
+    answer = await exchange(link, ApiKey.DESCRIBE_TRANSACTIONS, {"transactional_ids": list(ids)})
+    codes = {one.error_code for one in answer.transaction_states}
+    if ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED in codes:
+        return False
+    for code in codes - _AFTER_AUTHORIZATION:
+        _check(code)
+    return len(answer.transaction_states) == len(ids)
+
+
+def _check(code: int) -> None:
+    check(code, _MESSAGES.get(code), needs=_NEEDS)

@@ -1,0 +1,12 @@
+"""UnregisterBroker (64, KRaft): the controllers forget a broker."""
+
+from __future__ import annotations
+
+from ktui.adapters.client.connections.codec import ApiKey, exchange
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.requests.change_result import ChangeResult
+
+
+async def unregister_broker(link: Link, broker_id: int) -> ChangeResult:
+    """NotSupported by brokers that keep their metadata in ZooKeeper."""
+    return ChangeResult.by(await exchange(link, ApiKey.UNREGISTER_BROKER, {"broker_id": broker_id}))

@@ -1,0 +1,403 @@
+"""At most one request that needs ZooKeeper is unanswered on a broker, and a healthy cluster is refused nothing."""
+
+from __future__ import annotations
+
+import asyncio
+import errno
+import os
+import sys
+from collections.abc import AsyncIterator, Callable
+from contextlib import asynccontextmanager, suppress
+from functools import partial
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.client.connections.blocking import guard
+from ktui.adapters.client.connections.blocking.guard import Registrations, allow_retry, unanswered_brokers
+from ktui.adapters.client.connections.blocking.slots import Slot, Unanswered
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
+from ktui.adapters.common.errors import AdapterError, ConnectionBroke, NoResponseError, RequestWithheld
+from ktui.adapters.records.writing.producer import RecordWriter
+from tests.adapters.client.connections.blocking.zookeeper_brokers import StubCluster, stub_cluster, text
+from tests.support.patience import PROCESS_PATIENCE_S
+
+CLUSTER_ID = "stub-cluster"
+OTHER_PROCESS = """
+import asyncio, sys
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
+
+async def main():
+    pool = BrokerPool([Address("127.0.0.1", int(sys.argv[1]))])
+    for _ in range(int(sys.argv[2])):
+        await fetch_topic_settings(pool.bootstrap_link(Lane.BULK, timeout_s=60), ["orders"], [])
+    await pool.close()
+
+asyncio.run(main())
+"""
+
+
+@pytest.fixture(autouse=True)
+def state_directory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
+    monkeypatch.setattr(guard, "DRAIN_S", 0)
+    return tmp_path / "state"
+
+
+@asynccontextmanager
+async def pool_for(cluster: StubCluster) -> AsyncIterator[BrokerPool]:
+    pool = BrokerPool([cluster.addresses[1]])
+    pool.learn(cluster.addresses)
+    try:
+        yield pool
+    finally:
+        await pool.close()
+
+
+def link_to(pool: BrokerPool, broker: int = 1, lane: Lane = Lane.BULK) -> Link:
+    return pool.link(broker, lane, timeout_s=PROCESS_PATIENCE_S)
+
+
+async def describe(link: Link) -> None:
+    await fetch_topic_settings(link, ["orders"], [])
+
+
+async def until(condition: Callable[[], object]) -> None:
+    async with asyncio.timeout(PROCESS_PATIENCE_S):
+        while not condition():  # noqa: ASYNC110 - the stubs have no event for it
+            await asyncio.sleep(0.005)
+
+
+async def give_up_on(cluster: StubCluster, link: Link) -> None:
+    """Take ZooKeeper down, and cancel a request once it blocks a handler."""
+    cluster.zookeeper_up.clear()
+    before = cluster.blocked.total()
+    request = asyncio.create_task(describe(link))
+    await until(lambda: cluster.blocked.total() > before)
+    request.cancel()
+    await asyncio.wait([request])
+
+
+async def abandon_request(cluster: StubCluster) -> None:
+    """Leave an unanswered request on broker 1, as a command does that exits."""
+    async with pool_for(cluster) as pool:
+        await give_up_on(cluster, link_to(pool))
+
+
+async def other_process(cluster: StubCluster, requests: int) -> asyncio.subprocess.Process:
+    arguments = (str(cluster.addresses[1].port), str(requests))
+    return await asyncio.create_subprocess_exec(sys.executable, "-c", OTHER_PROCESS, *arguments)
+
+
+def zookeeper_with(*brokers: int, cluster_id: str = CLUSTER_ID) -> guard.ReadRegistrations:
+    async def read() -> Registrations:
+        return Registrations(cluster_id, frozenset(brokers))
+
+    return read
+
+
+async def test_repeated_commands_block_one_handler_per_broker() -> None:
+    async with stub_cluster(2) as cluster:
+        cluster.zookeeper_up.clear()
+        for _ in range(4):
+            async with pool_for(cluster) as pool:
+                with pytest.raises(AdapterError):
+                    await describe(pool.bootstrap_link(Lane.BULK, timeout_s=0.15))
+        assert cluster.most_blocked == 1
+
+
+async def test_a_killed_process_leaves_the_broker_protected() -> None:
+    async with stub_cluster() as cluster, pool_for(cluster) as pool:
+        cluster.zookeeper_up.clear()
+        process = await other_process(cluster, 1)
+        try:
+            await until(lambda: cluster.blocked[1])
+            with pytest.raises(RequestWithheld, match="broker 1 is still working on an earlier request"):
+                await describe(pool.link(1, Lane.BULK, timeout_s=0.5))
+        finally:
+            process.kill()
+            await process.wait()
+        with pytest.raises(RequestWithheld, match=r"ZooKeeper may be down.*broker 1.*--retry-zookeeper"):
+            await describe(link_to(pool))
+        assert cluster.most_blocked == 1
+
+
+async def test_concurrent_processes_take_turns_on_a_healthy_broker() -> None:
+    async with stub_cluster() as cluster:
+        cluster.response_delay_s = 0.005
+        processes = [await other_process(cluster, 20) for _ in range(3)]
+        assert [await process.wait() for process in processes] == [0, 0, 0]
+        assert (cluster.count(ApiKey.DESCRIBE_CONFIGS), cluster.most_blocked) == (60, 1)
+        assert unanswered_brokers(CLUSTER_ID) == []
+
+
+@pytest.mark.parametrize(
+    "api",
+    [
+        ApiKey.DESCRIBE_CLIENT_QUOTAS, ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, ApiKey.CREATE_TOPICS,
+        ApiKey.DELETE_TOPICS, ApiKey.CREATE_PARTITIONS, ApiKey.INCREMENTAL_ALTER_CONFIGS, ApiKey.ALTER_CLIENT_QUOTAS,
+        ApiKey.CREATE_ACLS, ApiKey.ALTER_USER_SCRAM_CREDENTIALS, ApiKey.DELETE_ACLS, ApiKey.FIND_COORDINATOR,
+    ],
+)  # fmt: skip
+async def test_all_blocking_requests_share_the_limit(api: ApiKey) -> None:
+    async with stub_cluster() as cluster, pool_for(cluster) as pool:
+        await abandon_request(cluster)
+        with pytest.raises(RequestWithheld, match=f"{api.title} not sent"):
+            await link_to(pool, lane=Lane.ADMIN).request(api, 0, text("name"), is_flexible=False)
+        assert cluster.count(api) == 0
+
+
+@pytest.mark.parametrize(
+    ("api", "body"),
+    [
+        (ApiKey.DESCRIBE_CONFIGS, b"\0\0\0\x01\x04" + text("1")),
+        (ApiKey.FIND_COORDINATOR, text("group") + b"\0"),
+        (ApiKey.DESCRIBE_LOG_DIRS, b""),
+        (ApiKey.INIT_PRODUCER_ID, b""),
+        (ApiKey.LIST_PARTITION_REASSIGNMENTS, b""),
+    ],
+)
+async def test_requests_that_need_no_zookeeper_are_still_sent(api: ApiKey, body: bytes) -> None:
+    async with stub_cluster() as cluster, pool_for(cluster) as pool:
+        await abandon_request(cluster)
+        cluster.zookeeper_up.set()
+        cluster.has_internal_topics = True
+        assert await link_to(pool).request(api, 1, body, is_flexible=False)
+
+
+async def test_a_producer_asks_an_old_broker_for_its_id_only_through_the_guard() -> None:
+    async with stub_cluster() as cluster, pool_for(cluster) as pool:
+        cluster.is_before_3_6 = cluster.has_internal_topics = True
+        await abandon_request(cluster)
+        writer = RecordWriter(
+            partial(pool.open, timeout_s=PROCESS_PATIENCE_S), [1], "internal", {}, timeout_s=1
+        )
+        try:
+            with pytest.raises(RequestWithheld, match="InitProducerId not sent"):
+                await writer.start()
+        finally:
+            await writer.close()
+        assert cluster.count(ApiKey.INIT_PRODUCER_ID) == 0
+
+
+async def test_kraft_brokers_cost_no_request_and_no_file(state_directory: Path) -> None:
+    async with stub_cluster() as cluster, pool_for(cluster) as pool:
+        cluster.is_kraft = True
+        await describe(link_to(pool))
+        assert [api for _, api in cluster.received] == [ApiKey.API_VERSIONS, ApiKey.DESCRIBE_CONFIGS]
+    assert not await asyncio.to_thread(state_directory.exists)
+
+
+async def test_the_late_response_frees_the_broker(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(guard, "OVERDUE_S", 0)
+    async with stub_cluster() as cluster, pool_for(cluster) as pool:
+        await link_to(pool).versions()
+        cluster.zookeeper_up.clear()
+        with pytest.raises(ConnectionBroke):
+            await describe(pool.link(1, Lane.BULK, timeout_s=0.5))
+        with pytest.raises(RequestWithheld, match="ZooKeeper may be down"):
+            await describe(link_to(pool, lane=Lane.WHOLE))
+        assert allow_retry(CLUSTER_ID).startswith("A running ktui still waits for broker 1")
+        cluster.zookeeper_up.set()
+        await until(lambda: not unanswered_brokers(CLUSTER_ID))
+        await describe(link_to(pool))
+
+
+async def test_closing_waits_for_a_response_on_its_way(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(guard, "DRAIN_S", PROCESS_PATIENCE_S)
+    async with stub_cluster() as cluster:
+        async with pool_for(cluster) as pool:
+            await give_up_on(cluster, link_to(pool))
+            asyncio.get_running_loop().call_later(0.05, cluster.zookeeper_up.set)
+        assert unanswered_brokers(CLUSTER_ID) == []
+
+
+async def test_closing_fails_an_open_request_instead_of_cancelling_it() -> None:
+    async with stub_cluster() as cluster:
+        cluster.zookeeper_up.clear()
+        async with pool_for(cluster) as pool:
+            request = asyncio.create_task(describe(link_to(pool)))
+            await until(lambda: cluster.blocked[1])
+        with pytest.raises(NoResponseError):
+            await request
+        assert unanswered_brokers(CLUSTER_ID) == [1]
+
+
+async def test_a_deliberate_retry_allows_one_more_request() -> None:
+    async with stub_cluster() as cluster, pool_for(cluster) as pool:
+        await abandon_request(cluster)
+        assert allow_retry(CLUSTER_ID) == "Requests that need ZooKeeper are allowed again on broker 1."
+        await abandon_request(cluster)
+        with pytest.raises(RequestWithheld):
+            await describe(link_to(pool))
+
+
+@pytest.mark.parametrize(
+    ("controller", "is_migrating", "is_evidence"), [(2, False, True), (-1, False, False), (2, True, False)]
+)
+async def test_only_a_real_election_is_evidence(
+    controller: int, is_migrating: bool, is_evidence: bool
+) -> None:
+    async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
+        await abandon_request(cluster)
+        cluster.zookeeper_up.set()
+        cluster.controller, cluster.is_migrating = controller, is_migrating
+        with suppress(RequestWithheld):
+            await describe(link_to(pool))
+        assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == 1 + is_evidence
+
+
+async def test_another_broker_serves_the_read_and_later_proves_recovery(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
+        await link_to(pool).versions()  # a connected broker is tried first
+        await abandon_request(cluster)
+        cluster.zookeeper_up.set()
+        link = pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
+        await describe(link)
+        assert unanswered_brokers(CLUSTER_ID) == [1], "broker 1 alone may have lost ZooKeeper"
+        monkeypatch.setattr(guard, "SESSION_S", 0)
+        cluster.topic_error = 3
+        await describe(link)
+        assert unanswered_brokers(CLUSTER_ID) == [1], "an unknown topic is rejected without ZooKeeper"
+        cluster.topic_error = 0
+        await describe(link)
+        assert unanswered_brokers(CLUSTER_ID) == []
+
+
+async def test_an_address_that_is_not_advertised_counts_against_every_broker() -> None:
+    async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
+        through_alias = pool.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
+        await abandon_request(cluster)
+        with pytest.raises(RequestWithheld):
+            await describe(through_alias)
+        allow_retry(CLUSTER_ID)
+        async with pool_for(cluster) as other:
+            await give_up_on(cluster, other.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
+        with pytest.raises(RequestWithheld, match="no response from a broker"):
+            await describe(link_to(pool, 2))
+
+
+async def test_another_brokers_view_is_no_evidence_for_an_unknown_broker() -> None:
+    async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
+        async with pool_for(cluster) as other:
+            await give_up_on(cluster, other.link(cluster.alias, Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
+        cluster.controller = 2  # a broker that lost ZooKeeper first disagrees with the others
+        with pytest.raises(RequestWithheld, match="no response from a broker"):
+            await describe(pool.link(2, Lane.BULK, timeout_s=5))
+
+
+async def test_a_request_queues_at_an_advertised_address_if_all_brokers_are_busy(
+    state_directory: Path,
+) -> None:
+    async with stub_cluster(2) as cluster, pool_for(cluster) as busy:
+        pool = BrokerPool([cluster.alias])
+        link = pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S)
+        await link.versions()
+        pool.learn(cluster.addresses)
+        for broker in cluster.addresses:
+            await give_up_on(cluster, link_to(busy, broker))
+        before = cluster.count(ApiKey.METADATA)
+        request = asyncio.create_task(describe(link))
+        await until(
+            lambda: cluster.count(ApiKey.METADATA) >= before + 4
+        )  # three addresses tried, then queued
+        cluster.zookeeper_up.set()
+        await request
+        await pool.close()
+    assert not await asyncio.to_thread(lambda: list(state_directory.rglob("any.json")))
+
+
+async def test_waiting_for_one_broker_does_not_poll_the_slots_of_others(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async with stub_cluster(2) as cluster, pool_for(cluster) as pool:
+        await describe(link_to(pool, 2))
+        await give_up_on(cluster, link_to(pool))
+        read, brokers = Slot.read, list[int | None]()
+
+        def counting_read(slot: Slot) -> Unanswered | None:
+            brokers.append(slot.broker)
+            return read(slot)
+
+        monkeypatch.setattr(Slot, "read", counting_read)
+        request = asyncio.create_task(describe(link_to(pool)))
+        await until(lambda: brokers.count(1) > 20)
+        assert 2 not in brokers
+        cluster.zookeeper_up.set()
+        await request
+
+
+async def test_a_cluster_that_is_reached_only_through_an_alias_is_still_read() -> None:
+    async with stub_cluster(2) as cluster:
+        pool = BrokerPool([cluster.alias])
+        await describe(pool.bootstrap_link(Lane.BULK, timeout_s=PROCESS_PATIENCE_S))
+        await pool.close()
+
+
+async def test_with_zookeepers_address_nothing_is_sent_unless_it_responds() -> None:
+    async def is_down() -> Registrations:
+        raise NoResponseError("connection refused")
+
+    async with stub_cluster() as cluster, pool_for(cluster) as pool:
+        for read, reason in (
+            (is_down, "ZooKeeper is not responding"),
+            (zookeeper_with(2), "broker 1 is not registered in ZooKeeper"),
+            (zookeeper_with(1, cluster_id="other"), "belongs to cluster other"),
+        ):
+            pool.guard.read_registrations = read
+            with pytest.raises(RequestWithheld, match=reason):
+                await describe(link_to(pool))
+        assert cluster.count(ApiKey.DESCRIBE_CONFIGS) == 0
+
+
+async def test_a_registration_that_outlasts_the_session_timeout_is_evidence(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    async with stub_cluster() as cluster, pool_for(cluster) as pool:
+        await abandon_request(cluster)
+        cluster.zookeeper_up.set()
+        pool.guard.read_registrations = zookeeper_with(1)
+        with pytest.raises(RequestWithheld):
+            await describe(link_to(pool))
+        monkeypatch.setattr(guard, "SESSION_S", 0)
+        await describe(link_to(pool))
+
+
+async def test_the_limit_holds_per_process_without_a_writable_state_directory(state_directory: Path) -> None:
+    await asyncio.to_thread(state_directory.touch)  # a file in its place stops root too
+    async with stub_cluster() as cluster, pool_for(cluster) as pool:
+        await describe(link_to(pool))
+        await abandon_request(cluster)
+        with pytest.raises(RequestWithheld, match="ZooKeeper may be down"):
+            await describe(link_to(pool))
+        cluster.zookeeper_up.set()
+        allow_retry(CLUSTER_ID)
+        await describe(link_to(pool))
+
+
+async def test_a_record_that_cannot_be_cleared_is_ignored(monkeypatch: pytest.MonkeyPatch) -> None:
+    def refuse(*_: object) -> int:
+        raise OSError(errno.EROFS, "Read-only file system")
+
+    async with stub_cluster() as cluster, pool_for(cluster) as pool:
+        await abandon_request(cluster)
+        cluster.zookeeper_up.set()
+        monkeypatch.setattr(os, "open", refuse)
+        await describe(link_to(pool))
+
+
+async def test_a_damaged_record_still_protects_the_broker(state_directory: Path) -> None:
+    async with stub_cluster() as cluster, pool_for(cluster) as pool:
+        await abandon_request(cluster)
+        (record,) = await asyncio.to_thread(lambda: list(state_directory.rglob("1.json")))
+        record.write_text('{"sent_at": ')
+        with pytest.raises(RequestWithheld):
+            await describe(link_to(pool))

@@ -1,0 +1,359 @@
+"""Logins against a stub: what is sent, and what each refusal says."""
+
+from __future__ import annotations
+
+import asyncio
+import ssl
+import struct
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager, nullcontext
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pathlib import Path
+
+import pytest
+from aiokafka.conn import AIOKafkaConnection
+
+from ktui.adapters.authentication import token_source
+from ktui.adapters.authentication.client_properties import read_security, security_of
+from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.common.errors import ConnectFailed, ConnectionBroke, ConnectStep, LoginRefused
+from tests.adapters.client.connections.stub import METADATA, Answer, Asked, Stub, running
+
+HANDSHAKE, AUTHENTICATE = 17, 36
+PLAIN = """
+security.protocol=SASL_PLAINTEXT
+sasl.mechanism=PLAIN
+sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="alice" password="s3cret";
+"""
+
+
+def text(value: str | None) -> bytes:
+    return struct.pack(">h", -1) if value is None else struct.pack(">h", len(value)) + value.encode()
+
+
+def offers(*mechanisms: str, error: int = 0) -> bytes:
+    return struct.pack(">hi", error, len(mechanisms)) + b"".join(map(text, mechanisms))
+
+
+def verdict(error: int = 0, message: str | None = None, data: bytes = b"", lifetime_ms: int = 0) -> bytes:
+    return (
+        struct.pack(">h", error)
+        + text(message)
+        + struct.pack(">i", len(data))
+        + data
+        + struct.pack(">q", lifetime_ms)
+    )
+
+
+def stub(authenticate: Answer | bytes, handshake: bytes | None = None) -> Stub:
+    return Stub(answers={HANDSHAKE: handshake or offers("PLAIN", "OAUTHBEARER"), AUTHENTICATE: authenticate})
+
+
+async def login(node: Stub, properties: str = PLAIN) -> Connection:
+    return await ConnectionOpener(security_of(properties, "client.properties")).open(
+        node.address, timeout_s=5
+    )
+
+
+async def refusal(node: Stub, properties: str = PLAIN) -> str:
+    async with running(node):
+        with pytest.raises(ConnectFailed) as caught:
+            await login(node, properties)
+    assert caught.value.step is ConnectStep.SASL
+    assert "s3cret" not in str(caught.value)
+    return caught.value.reason
+
+
+async def test_plain() -> None:
+    node = stub(verdict())
+    async with running(node):
+        connection = await login(node)
+        connection.abort()
+    assert node.keys() == [HANDSHAKE, AUTHENTICATE]
+    assert node.asked[-1].tail.endswith(b"alice\0alice\0s3cret")
+    assert connection.renew_at is None
+
+
+async def test_a_login_that_ends_is_to_be_renewed_before() -> None:
+    node = stub(verdict(lifetime_ms=60_000))
+    async with running(node):
+        connection = await login(node)
+        connection.abort()
+    assert connection.renew_at is not None
+
+
+async def test_wrong_password() -> None:
+    message = "Authentication failed: Invalid username or password"
+    assert await refusal(stub(verdict(58, message))) == message
+
+
+@pytest.mark.parametrize(
+    ("known", "tried"),
+    [
+        ("Schlüssel", ["Schlüssel"]),
+        ("SchlÃ¼ssel", ["Schlüssel", "SchlÃ¼ssel"]),
+        ("x", ["Schlüssel", "SchlÃ¼ssel"]),
+    ],
+)
+async def test_letters_beyond_ascii_are_tried_as_java_reads_them_too(
+    known: str, tried: list[str], tmp_path: Path
+) -> None:
+    file = tmp_path / "client.properties"
+    file.write_text(PLAIN.replace("s3cret", "Schlüssel"), encoding="utf-8")
+    sent: list[str] = []
+
+    def judge(asked: Asked) -> bytes:
+        sent.append(asked.tail.rpartition(b"\0")[2].decode())
+        return verdict(0 if sent[-1] == known else 58, "no such user")
+
+    now = [0.0]
+    connector = ConnectionOpener(read_security(file), clock=lambda: now[0])
+    async with running(node := stub(judge)):
+        for _ in range(2):
+            now[0] += 3600
+            refused = pytest.raises(LoginRefused, match=r"write each as \\uXXXX")
+            with refused if known == "x" else nullcontext():
+                (await connector.open(node.address, timeout_s=5)).abort()
+    # The second time what was accepted is sent at once; what was refused is tried once more, not twice.
+    assert sent == [*tried, known if known != "x" else "Schlüssel"]
+
+
+async def test_connections_at_once_find_the_right_reading_with_one_refusal(tmp_path: Path) -> None:
+    file = tmp_path / "client.properties"
+    file.write_text(PLAIN.replace("s3cret", "Schlüssel"), encoding="utf-8")
+    refused: list[bytes] = []
+
+    def judge(asked: Asked) -> bytes:
+        is_known = asked.tail.endswith("SchlÃ¼ssel".encode())
+        refused.extend([] if is_known else [asked.tail])
+        return verdict(0 if is_known else 58)
+
+    connector = ConnectionOpener(read_security(file))
+    async with running(node := stub(judge)):
+        for connection in await asyncio.gather(
+            *(connector.open(node.address, timeout_s=5) for _ in range(4))
+        ):
+            connection.abort()
+    assert len(refused) == 1
+
+
+async def test_a_refusal_cannot_steer_the_terminal() -> None:
+    assert await refusal(stub(verdict(58, "no\x1b[2J"))) == "no?[2J"
+
+
+async def test_a_refusal_without_a_message() -> None:
+    assert await refusal(stub(verdict(58))) == "the login was refused"
+
+
+async def test_a_mechanism_that_is_not_offered() -> None:
+    node = stub(verdict(), handshake=offers("SCRAM-SHA-256", "SCRAM-SHA-512", error=33))
+    assert await refusal(node) == "PLAIN is not offered there; offered: SCRAM-SHA-256, SCRAM-SHA-512"
+
+
+async def test_a_listener_without_login() -> None:
+    expected = "this listener takes no login, but security.protocol is SASL_PLAINTEXT"
+    assert await refusal(stub(verdict(), handshake=offers(error=34))) == expected
+
+
+async def test_a_node_that_knows_no_login() -> None:
+    node = stub(verdict())
+    node.versions = {3: (0, 13)}
+    assert await refusal(node) == "this node takes no login, but security.protocol is SASL_PLAINTEXT"
+
+
+async def test_closed_during_the_login() -> None:
+    node = stub(verdict())
+    node.closes_at = AUTHENTICATE
+    assert await refusal(node) == "the connection was closed during the login"
+
+
+async def test_closed_right_after_the_login(monkeypatch: pytest.MonkeyPatch) -> None:
+    async def log_in(transport: AIOKafkaConnection) -> None:
+        transport.close()
+
+    monkeypatch.setattr(AIOKafkaConnection, "_do_sasl_handshake", log_in)
+    async with running(node := stub(verdict())):
+        connection = await login(node)
+        with pytest.raises(ConnectionBroke, match="the connection was closed before the answer"):
+            await connection.exchange(RawRequest(METADATA, 12, b"", is_flexible=True))
+
+
+async def test_silent_during_the_login() -> None:
+    node = stub(lambda asked: None)
+    async with running(node):
+        with pytest.raises(ConnectFailed) as caught:
+            await ConnectionOpener(security_of(PLAIN, "x")).open(node.address, timeout_s=1)
+    assert (caught.value.step, caught.value.reason) == (ConnectStep.SASL, "no answer within 1 s")
+
+
+async def test_an_answer_that_makes_no_sense() -> None:
+    scram = PLAIN.replace("=PLAIN", "=SCRAM-SHA-256").replace("plain.PlainLogin", "scram.ScramLogin")
+    node = stub(verdict(data=b"hello"), handshake=offers("SCRAM-SHA-256"))
+    assert await refusal(node, scram) == "the answer to the login is not what the protocol says"
+
+
+class TokenEndpoint(BaseHTTPRequestHandler):
+    answer: tuple[int, bytes] = (200, b'{"access_token": "t1", "expires_in": 3600}')
+    asked: list[tuple[str | None, bytes]]
+    url: str
+    moved_to = ""
+
+    def do_POST(self) -> None:
+        body = self.rfile.read(int(self.headers["Content-Length"] or 0))
+        self.asked.append((self.headers["Authorization"], body))
+        status, answer = self.answer
+        self.send_response(status)
+        if self.moved_to:
+            self.send_header("Location", self.moved_to)
+        self.end_headers()
+        self.wfile.write(answer)
+
+    do_GET = do_POST
+
+    def log_message(self, format: str, *args: object) -> None:
+        pass
+
+
+@pytest.fixture
+def endpoint() -> Iterator[type[TokenEndpoint]]:
+    with another_endpoint() as running_one:
+        yield running_one
+
+
+@contextmanager
+def another_endpoint(tls: ssl.SSLContext | None = None) -> Iterator[type[TokenEndpoint]]:
+    class Endpoint(TokenEndpoint):
+        pass
+
+    Endpoint.asked = []
+    server = ThreadingHTTPServer(("127.0.0.1", 0), Endpoint)
+    if tls is not None:
+        server.socket = tls.wrap_socket(server.socket, server_side=True)
+    Endpoint.url = f"http{'' if tls is None else 's'}://127.0.0.1:{server.server_port}/token"
+    thread = threading.Thread(target=server.serve_forever, kwargs={"poll_interval": 0.01})
+    thread.start()
+    yield Endpoint
+    server.shutdown()
+    thread.join()
+    server.server_close()
+
+
+def oauth(url: str) -> str:
+    return f"""
+security.protocol=SASL_PLAINTEXT
+sasl.mechanism=OAUTHBEARER
+sasl.oauthbearer.token.endpoint.url={url}
+sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required \\
+  clientId="me" clientSecret="passphrase" scope="kafka" extension_logicalCluster="lkc-1";
+"""
+
+
+@pytest.mark.parametrize("lifetime", [b"3600", b'"3599"'])
+async def test_oauth(endpoint: type[TokenEndpoint], lifetime: bytes, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setenv("no_proxy", "127.0.0.1")
+    endpoint.answer = (200, b'{"access_token": "t1", "expires_in": %s}' % lifetime)
+    node = stub(verdict())
+    async with running(node):
+        connector = ConnectionOpener(security_of(oauth(endpoint.url), "x"))
+        for _ in range(2):
+            (await connector.open(node.address, timeout_s=5)).abort()
+    assert endpoint.asked == [("Basic bWU6cGFzc3BocmFzZQ==", b"grant_type=client_credentials&scope=kafka")]
+    assert node.asked[-1].tail.endswith(b"n,,\x01auth=Bearer t1\x01logicalCluster=lkc-1\x01\x01")
+
+
+async def test_a_token_that_comes_too_late_for_one_is_there_for_the_next(
+    endpoint: type[TokenEndpoint], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("no_proxy", "127.0.0.1")
+    is_due, answer = threading.Event(), endpoint.do_POST
+    monkeypatch.setattr(endpoint, "do_POST", lambda self: (is_due.wait(), answer(self)))
+    node = stub(verdict())
+    async with running(node):
+        connector = ConnectionOpener(security_of(oauth(endpoint.url), "x"))
+        for _ in range(2):
+            with pytest.raises(
+                ConnectFailed, match=r"SASL: no token from http://127\S+/token: no answer within 0.1 s"
+            ):
+                await connector.open(node.address, timeout_s=0.1)
+        is_due.set()
+        (await connector.open(node.address, timeout_s=5)).abort()
+    assert len(endpoint.asked) == 1
+
+
+async def test_a_refused_token_is_a_refusal(
+    endpoint: type[TokenEndpoint], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """RFC 7628, 3.2.3: the refusal is a challenge first, and an error only after the client's answer to that."""
+    monkeypatch.setenv("no_proxy", "127.0.0.1")
+
+    def authenticate(asked: Asked) -> bytes:
+        if asked.tail.endswith(b"\0\0\0\1\x01"):
+            return verdict(58, '{"status":"invalid_token"}')
+        return verdict(data=b'{"status":"invalid_token"}')
+
+    node = stub(authenticate)
+    assert await refusal(node, oauth(endpoint.url)) == '{"status":"invalid_token"}'
+
+
+@pytest.mark.parametrize(
+    ("answer", "reason"),
+    [
+        ((401, b"{}"), "HTTP 401 Unauthorized"),
+        ((200, b"<html>"), "the answer is not JSON"),
+        ((200, b"[]"), "the answer is not a JSON object"),
+        ((200, b"{}"), "the answer holds no access_token"),
+    ],
+)
+async def test_no_token(
+    endpoint: type[TokenEndpoint], answer: tuple[int, bytes], reason: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("no_proxy", "127.0.0.1")
+    endpoint.answer = answer
+    url: str = endpoint.url
+    assert await refusal(stub(verdict()), oauth(url)) == f"no token from {url}: {reason}"
+
+
+async def test_a_token_from_a_file_as_notepad_saves_it(tmp_path: Path) -> None:
+    (tmp_path / "token").write_bytes("t1\r\n".encode("utf-8-sig"))
+    async with running(node := stub(verdict())):
+        (await login(node, oauth((tmp_path / "token").as_uri()))).abort()
+    assert b"auth=Bearer t1\x01" in node.asked[-1].tail
+
+
+async def test_no_token_endpoint() -> None:
+    reason = await refusal(stub(verdict()), oauth("file:///no/such/file"))
+    assert (
+        reason
+        == "no token from file:///no/such/file: /no/such/file cannot be read: no such file or directory"
+    )
+
+
+async def test_a_clients_secret_does_not_follow_to_another_address(
+    endpoint: type[TokenEndpoint], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("no_proxy", "127.0.0.1")
+    with another_endpoint() as other:
+        endpoint.answer, endpoint.moved_to = (302, b""), other.url
+        reason = await refusal(stub(verdict()), oauth(endpoint.url))
+        assert "HTTP 302 Found; the client's secret does not follow to another address" in reason
+        assert other.asked == []
+
+
+async def test_a_refused_client_secret_is_sent_three_times_in_the_first_half_hour(
+    endpoint: type[TokenEndpoint], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("no_proxy", "127.0.0.1")
+    monkeypatch.setattr(token_source, "FAILURE_HOLDS_S", 0.0)
+    endpoint.answer = (401, b"{}")
+    now = [0.0]
+    nodes = [stub(verdict()) for _ in range(3)]
+    async with running(*nodes):
+        opener = ConnectionOpener(security_of(oauth(endpoint.url), "x"), clock=lambda: now[0])
+        for _ in range(60):
+            now[0] += 30
+            for node in nodes:
+                with pytest.raises(LoginRefused, match="HTTP 401"):
+                    await opener.open(node.address, timeout_s=5)
+    assert len(endpoint.asked) == 3

@@ -1,0 +1,183 @@
+"""TLS between the connection and a stub: trust, names, client certificates, and ports of the wrong kind."""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+import ssl
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.authentication.certificate_times import Lifetime
+from ktui.adapters.authentication.client_properties import security_of
+from ktui.adapters.authentication.security import PLAINTEXT
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.connections.resolve import Resolver
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConfigError, ConnectFailed, ConnectionBroke, ConnectStep
+from tests.adapters.client.connections.stub import METADATA, Stub, running, speaking
+
+CERTIFICATES = Path(__file__).parents[3] / "support" / "certificates"
+AUTHORITY = CERTIFICATES / "authority.pem"
+TRUST = f"ssl.truststore.type=PEM\nssl.truststore.location={AUTHORITY}\n"
+IDENTITY = f"ssl.keystore.type=PEM\nssl.keystore.location={CERTIFICATES / 'client.pem'}\n"
+
+
+def server(certificate: str = "server.pem", *, wants_client: bool = False) -> ssl.SSLContext:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(CERTIFICATES / certificate)
+    if wants_client:
+        context.verify_mode = ssl.CERT_REQUIRED
+        context.load_verify_locations(AUTHORITY)
+    return context
+
+
+def connector(properties: str) -> ConnectionOpener:
+    return ConnectionOpener(security_of(f"security.protocol=SSL\n{properties}", "client.properties"))
+
+
+async def failure(address: Address, properties: str, timeout_s: float = 5) -> ConnectFailed:
+    with pytest.raises(ConnectFailed) as caught:
+        await connector(properties).open(address, timeout_s=timeout_s)
+    assert caught.value.step is ConnectStep.TLS
+    return caught.value
+
+
+async def test_trusted() -> None:
+    stub = Stub(tls=server(), answers={METADATA: b"\0answer"})
+    async with running(stub):
+        connection = await connector(TRUST).open(stub.address, timeout_s=5)
+        assert await connection.exchange(RawRequest(METADATA, 12, b"", is_flexible=True)) == b"answer"
+        connection.abort()
+        await connection.closed()
+
+
+async def test_a_certificate_that_is_trusted_without_its_authority() -> None:
+    stub = Stub(tls=server())
+    async with running(stub):
+        trust = f"ssl.truststore.location={CERTIFICATES / 'server.pem'}\n"
+        connection = await connector(trust).open(stub.address, timeout_s=5)
+        connection.abort()
+
+
+async def test_not_trusted() -> None:
+    stub = Stub(tls=server())
+    async with running(stub):
+        error = await failure(stub.address, "")
+    assert error.reason.startswith("the server's certificate is refused: ")
+
+
+async def test_another_name() -> None:
+    stub = Stub(tls=server("elsewhere.pem"))
+    async with running(stub):
+        error = await failure(stub.address, TRUST)
+        assert "mismatch" in error.reason
+        no_check = f"{TRUST}ssl.endpoint.identification.algorithm=\n"
+        connection = await connector(no_check).open(stub.address, timeout_s=5)
+        connection.abort()
+
+
+async def test_a_name_with_the_dot_of_name_servers(monkeypatch: pytest.MonkeyPatch) -> None:
+    stub = Stub(tls=server())
+    async with running(stub):
+        found = [(socket.AF_INET, ("127.0.0.1", stub.address.port))]
+        monkeypatch.setattr(Resolver, "resolve", lambda self, address: asyncio.sleep(0, found))
+        connection = await connector(TRUST).open(Address("localhost.", 9093), timeout_s=5)
+        connection.abort()
+
+
+@pytest.mark.parametrize("file", ["client.pem", "client-encrypted.pem"])
+async def test_client_certificate(file: str) -> None:
+    stub = Stub(tls=server(wants_client=True))
+    identity = f"ssl.keystore.location={CERTIFICATES / file}\nssl.key.password=secret\n"
+    async with running(stub):
+        connection = await connector(TRUST + identity).open(stub.address, timeout_s=5)
+        connection.abort()
+
+
+@pytest.mark.parametrize(
+    ("by_now", "shown"),
+    [("elsewhere.pem", "elsewhere"), ("client.pem", "client"), ("authority.pem", "client")],
+)
+async def test_a_client_certificate_that_is_renewed_in_its_file(
+    by_now: str, shown: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(Lifetime, "is_nearly_over", lambda self, now: True)
+    file = tmp_path / "mine.pem"
+    file.write_bytes((CERTIFICATES / "client.pem").read_bytes())
+    ours = connector(f"{TRUST}ssl.keystore.location={file}\n")
+    file.write_bytes((CERTIFICATES / by_now).read_bytes())
+    stub = Stub(tls=server(wants_client=True))
+    async with running(stub):
+        connection = await ours.open(stub.address, timeout_s=5)
+        (writer,) = stub._writers
+        assert writer.get_extra_info("peercert")["subject"] == ((("commonName", shown),),)
+        connection.abort()
+
+
+async def test_client_certificate_missing() -> None:
+    stub = Stub(tls=server(wants_client=True))
+    async with running(stub):
+        error = await failure(stub.address, TRUST)
+    assert "client certificate" in error.reason
+    assert "(ssl.keystore.location)" in error.reason
+
+
+async def test_tls_spoken_to_a_plaintext_port() -> None:
+    async with speaking(lambda reader, writer: writer.write(b"\0\0\0\2no")) as address:
+        error = await failure(address, TRUST)
+    assert error.reason == "the port does not speak TLS, but security.protocol is SSL"
+
+
+async def test_tls_spoken_to_a_port_that_closes() -> None:
+    async with speaking(lambda reader, writer: None) as address:
+        error = await failure(address, TRUST)
+    assert error.reason == "closed during the handshake; perhaps the port does not speak TLS"
+
+
+async def test_tls_spoken_to_a_port_that_is_silent() -> None:
+    stub = Stub(is_hung=True)
+    async with speaking(lambda reader, writer: reader.read()) as address:
+        error = await failure(address, TRUST, timeout_s=1)
+    assert error.reason == "no answer within 1 s"
+    assert stub.asked == []
+
+
+async def test_plaintext_spoken_to_a_tls_port() -> None:
+    stub = Stub(tls=server())
+    async with running(stub):
+        with pytest.raises(ConnectFailed) as caught:
+            await ConnectionOpener(PLAINTEXT).open(stub.address, timeout_s=5)
+    assert "TLS" in str(caught.value)
+
+
+async def test_cut_while_waiting() -> None:
+    stub = Stub(tls=server(), closes_at=METADATA)
+    async with running(stub):
+        connection = await connector(TRUST).open(stub.address, timeout_s=5)
+        with pytest.raises(ConnectionBroke):
+            await connection.exchange(RawRequest(METADATA, 12, b"", is_flexible=True))
+
+
+@pytest.mark.parametrize(
+    ("properties", "reason"),
+    [
+        (f"ssl.keystore.location={CERTIFICATES / 'client-encrypted.pem'}", "needs ssl.key.password"),
+        (
+            f"ssl.keystore.location={CERTIFICATES / 'client-encrypted.pem'}\nssl.key.password=wrong",
+            "ssl.key.password does not open the private key",
+        ),
+        (f"ssl.keystore.location={AUTHORITY}", "a certificate in it, but not its private key"),
+        (
+            "ssl.truststore.certificates=-----BEGIN CERTIFICATE-----abcd-----END CERTIFICATE-----",
+            "the trusted certificates cannot be read",
+        ),
+    ],
+)
+def test_stores_that_cannot_be_used(properties: str, reason: str) -> None:
+    with pytest.raises(ConfigError, match=reason) as caught:
+        connector(properties)
+    assert "wrong" not in str(caught.value)
+    assert str(caught.value).startswith("client.properties: ")

@@ -1,0 +1,194 @@
+"""Every new connection is verified to lead to the same cluster before it is used."""
+
+from __future__ import annotations
+
+import ast
+import asyncio
+import contextlib
+from collections.abc import AsyncIterator
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.requests.cluster_id import verified_pool
+from ktui.adapters.client.requests.metadata.request import encode_metadata
+from ktui.adapters.common.errors import ClusterMismatch, ConnectFailed
+from tests.adapters.client.connections.scripted_link import response
+from tests.adapters.client.connections.stub import CREATE_TOPICS, METADATA, Stub, running
+from tests.adapters.client.requests.metadata.answers import answer
+from tests.support.patience import PATIENCE_S
+
+NO_TAGS = b"\0"
+CLUSTER_AUTHORIZATION_FAILED = 31
+
+
+def metadata_of(cluster_id: str | None) -> bytes:
+    return NO_TAGS + answer(13, [], cluster_id=cluster_id)
+
+
+def broker(cluster_id: str | None) -> Stub:
+    return Stub({METADATA: metadata_of(cluster_id), CREATE_TOPICS: b"created"})
+
+
+def controller(cluster_id: str | None = None, *, error: int = 0) -> Stub:
+    """Without an id or an error it is older than Kafka 3.7, and does not support DescribeCluster."""
+    stub = Stub({CREATE_TOPICS: b"created"}, versions={CREATE_TOPICS: (2, 7)})
+    if cluster_id is not None or error:
+        stub.versions = {**stub.versions, ApiKey.DESCRIBE_CLUSTER: (0, 1)}
+        values = {"cluster_id": cluster_id or "", "error_code": error}
+        stub.answers[ApiKey.DESCRIBE_CLUSTER] = NO_TAGS + response(ApiKey.DESCRIBE_CLUSTER, 1, values)
+    return stub
+
+
+@contextlib.asynccontextmanager
+async def pool_of(
+    *bootstrap: Stub, advertised: Stub | None = None, expected: str | None = None
+) -> AsyncIterator[BrokerPool]:
+    async with running(*bootstrap, *filter(None, [advertised])):
+        addresses = tuple(stub.address for stub in bootstrap)
+        pool = verified_pool(ConnectionConfig(bootstrap_servers=addresses, expect_cluster_id=expected))
+        try:
+            if advertised is not None:
+                await pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S).versions()
+                pool.learn({1: advertised.address})
+            yield pool
+        finally:
+            await pool.close()
+
+
+async def send(link: Link) -> bytes:
+    return await link.request(CREATE_TOPICS, 4, b"", is_flexible=False)
+
+
+@pytest.mark.parametrize("lane", Lane)
+async def test_an_advertised_address_of_another_cluster_gets_only_the_id_request(lane: Lane) -> None:
+    other = broker("B")
+    async with pool_of(broker("A"), advertised=other) as pool:
+        with pytest.raises(ClusterMismatch) as raised:
+            await send(pool.link(1, lane, timeout_s=PATIENCE_S))
+    assert str(raised.value) == f"{other.address} (advertised by broker 1) belongs to cluster B, not A"
+    assert other.keys() == [METADATA]
+    assert other.asked[-1].tail.endswith(encode_metadata(13, []))
+
+
+async def test_connections_of_the_producer_and_of_sibling_pools_are_verified() -> None:
+    async with pool_of(broker("A"), advertised=broker("B")) as pool:
+        with pytest.raises(ClusterMismatch):
+            await pool.open(1, timeout_s=PATIENCE_S)
+        with pytest.raises(ClusterMismatch):
+            await send(pool.sibling().link(1, Lane.TAIL, timeout_s=PATIENCE_S))
+
+
+async def test_a_request_for_any_broker_skips_the_other_cluster() -> None:
+    ours, other = broker("A"), broker("B")
+    async with pool_of(ours, advertised=other) as pool:
+        await send(pool.bootstrap_link(Lane.ADMIN, timeout_s=PATIENCE_S))
+    assert ours.keys().count(CREATE_TOPICS) == 1
+    assert other.keys().count(CREATE_TOPICS) == 0
+
+
+async def test_a_reconnection_is_verified_and_the_mismatch_ends_with_its_cause() -> None:
+    stub = broker("A")
+    async with pool_of(stub) as pool:
+        link = pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S, is_urgent=True)
+        await send(link)
+        stub.answers[METADATA] = metadata_of("B")
+        stub.cut()
+        with pytest.raises(ClusterMismatch, match="belongs to cluster B, not A"):
+            await send(link)
+        assert stub.keys().count(CREATE_TOPICS) == 1
+        await pool.recheck(stub.address, timeout_s=PATIENCE_S)
+        assert list(pool.mismatches(())) == [stub.address]
+        stub.answers[METADATA] = metadata_of("A")
+        await pool.recheck(stub.address, timeout_s=PATIENCE_S)
+        assert not pool.mismatches(())
+        assert await send(link) == b"created"
+
+
+async def test_concurrent_first_connections_agree_on_one_cluster() -> None:
+    stubs = broker("A"), broker("B")
+    async with pool_of(*stubs) as pool:
+        sending = (send(pool.link(stub.address, Lane.ADMIN, timeout_s=PATIENCE_S)) for stub in stubs)
+        results = await asyncio.gather(*sending, return_exceptions=True)
+    assert {type(result) for result in results} == {bytes, ClusterMismatch}
+    assert sum(stub.keys().count(CREATE_TOPICS) for stub in stubs) == 1
+
+
+async def test_the_expected_id_applies_to_the_first_connection() -> None:
+    other, ours = broker("B"), broker("A")
+    async with pool_of(other, ours, expected="A") as pool:
+        await send(pool.bootstrap_link(Lane.ADMIN, timeout_s=PATIENCE_S))
+    assert (other.keys(), ours.keys()) == ([METADATA], [METADATA, CREATE_TOPICS])
+
+
+@pytest.mark.parametrize(("first", "second"), [(None, None), ("A", None), ("A", ""), (None, "A")])
+async def test_a_broker_without_an_id_keeps_working(first: str | None, second: str | None) -> None:
+    async with pool_of(broker(first), advertised=broker(second)) as pool:
+        assert await send(pool.link(1, Lane.ADMIN, timeout_s=PATIENCE_S)) == b"created"
+
+
+async def test_a_lost_id_response_is_a_failed_connection_and_not_a_lost_change() -> None:
+    closing = broker("A")
+    closing.closes_at = METADATA
+    async with pool_of(broker("A"), advertised=closing) as pool:
+        with pytest.raises(ConnectFailed):
+            await send(pool.link(1, Lane.ADMIN, timeout_s=PATIENCE_S))
+    assert closing.keys() == [METADATA]
+
+
+async def test_a_listener_that_requires_authentication_fails_at_the_sasl_step() -> None:
+    closing = broker("A")
+    closing.closes_at = METADATA
+    async with pool_of(closing) as pool:
+        with pytest.raises(ConnectFailed, match=f"^{closing.address}: SASL: .*perhaps a login is wanted"):
+            await send(pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S))
+
+
+async def test_a_controller_of_another_cluster_is_not_read() -> None:
+    other = controller("B")
+    async with pool_of(broker("A"), advertised=other) as pool:
+        with pytest.raises(ClusterMismatch):
+            await send(pool.link(other.address, Lane.LOG, timeout_s=PATIENCE_S))
+    assert other.keys() == [ApiKey.DESCRIBE_CLUSTER]
+
+
+@pytest.mark.parametrize("error", [0, CLUSTER_AUTHORIZATION_FAILED], ids=["before 3.7", "denied"])
+async def test_a_controller_without_an_id_is_read_but_gets_no_change(error: int) -> None:
+    unknown = controller(error=error)
+    async with pool_of(broker("A"), advertised=unknown) as pool:
+        with pytest.raises(ConnectFailed, match="no change is sent"):
+            await send(pool.link(1, Lane.ADMIN, timeout_s=PATIENCE_S))
+        with pytest.raises(ConnectFailed, match="no change is sent"):
+            await pool.open(1, timeout_s=PATIENCE_S)
+        assert unknown.keys().count(CREATE_TOPICS) == 0
+        assert await send(pool.link(1, Lane.READ, timeout_s=PATIENCE_S)) == b"created"
+
+
+async def test_a_controller_that_was_reached_first_does_not_decide_the_cluster() -> None:
+    ours, other = broker("A"), controller("B")
+    async with running(other), pool_of(ours) as pool:
+        log = pool.link(other.address, Lane.LOG, timeout_s=PATIENCE_S)
+        await log.versions()
+        await send(pool.bootstrap_link(Lane.ADMIN, timeout_s=PATIENCE_S))
+        with pytest.raises(ClusterMismatch, match="belongs to cluster B, not A"):
+            await send(log)
+
+
+def test_only_probes_of_one_address_use_a_pool_without_an_identity() -> None:
+    root = Path(__file__).parents[4]
+    sources = {
+        path: path.read_text() for folder in ("adapters", "tui") for path in (root / folder).rglob("*.py")
+    }
+    unverified = [
+        path.name
+        for path, source in sources.items()
+        if "BrokerPool(" in source
+        for node in ast.walk(ast.parse(source))
+        if isinstance(node, ast.Call) and ast.unparse(node.func) == "BrokerPool"
+        if all(keyword.arg != "identity" for keyword in node.keywords)
+    ]
+    assert sorted(unverified) == ["checkup.py", "detected_security.py"]

@@ -1,0 +1,296 @@
+"""How often a refused login is sent: accounts are locked after a few. Brokers are stubs, and time is the test's own."""
+
+from __future__ import annotations
+
+import asyncio
+import threading
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.authentication import cluster_logins
+from ktui.adapters.authentication.client_properties import read_security, security_of
+from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.connections.connection import ConnectionOpener
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.common.errors import AdapterError, ConnectFailed, LoginRefused
+from tests.adapters.client.connections.stub import Asked, Stub, running
+from tests.adapters.client.connections.test_connection_sasl import (
+    AUTHENTICATE,
+    HANDSHAKE,
+    PLAIN,
+    offers,
+    verdict,
+)
+
+MINUTE, HOUR, DAY = 60, 3_600, 86_400
+
+
+class Cluster:
+    """Brokers that look a password up in one place, and somebody who wants to be connected to all of them."""
+
+    def __init__(self, password: str, brokers: int) -> None:
+        self.password = password
+        self.refused: list[int] = []
+        """By which brokers."""
+        self.unaware: set[int] = set()
+        """Brokers that do not know the user."""
+        self.nodes = [self._node(number) for number in range(brokers)]
+        self.now = 0.0
+        self.pool: BrokerPool
+
+    def _node(self, number: int) -> Stub:
+        def judge(asked: Asked) -> bytes:
+            if asked.tail.endswith(f"\0{self.password}".encode()) and number not in self.unaware:
+                return verdict()
+            self.refused.append(number)
+            return verdict(58, "no such user or password")
+
+        return Stub(answers={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: judge})
+
+    @asynccontextmanager
+    async def reached_by(self, security: Security) -> AsyncIterator[None]:
+        async with running(*self.nodes):
+            opener = ConnectionOpener(security, clock=lambda: self.now)
+            self.pool = BrokerPool([node.address for node in self.nodes], connector=opener)
+            try:
+                yield
+            finally:
+                await self.pool.close()
+
+    async def want(self, lane: Lane = Lane.READ) -> list[bool]:
+        """To each broker, at once and without patience: which are connected."""
+        links = [self.pool.link(node.address, lane, timeout_s=5, is_urgent=True) for node in self.nodes]
+        answers = await asyncio.gather(*(link.versions() for link in links), return_exceptions=True)
+        assert all(isinstance(each, LoginRefused) for each in answers if isinstance(each, BaseException))
+        return [not isinstance(each, BaseException) for each in answers]
+
+    async def wait(self, seconds: float, step_s: float = 5) -> None:
+        """All want to be connected again and again meanwhile."""
+        until = self.now + seconds
+        while self.now < until:
+            self.now += step_s
+            await self.want()
+
+    async def cut(self) -> None:
+        for node in self.nodes:
+            node.cut()
+            while self.pool.endpoint(node.address).is_connected:  # noqa: ASYNC110 - until it is noticed
+                await asyncio.sleep(0)
+
+
+def login(password: str) -> Security:
+    return security_of(PLAIN.replace("s3cret", password), "client.properties")
+
+
+async def test_a_wrong_password_is_tried_three_times_in_the_first_half_hour_and_then_no_more() -> None:
+    cluster = Cluster("new", brokers=6)
+    async with cluster.reached_by(login("old")):
+        assert not any(await cluster.want())
+        assert len(cluster.refused) == 1
+        await cluster.wait(30 * MINUTE, step_s=10)
+        assert len(cluster.refused) == 3
+        await cluster.wait(DAY, step_s=HOUR)
+        assert len(cluster.refused) == 3
+        assert cluster.pool.login_wait_s == float("inf")
+
+
+async def test_whoever_asks_for_it_has_it_tried_once() -> None:
+    cluster = Cluster("new", brokers=6)
+    async with cluster.reached_by(login("old")):
+        await cluster.wait(30 * MINUTE, step_s=MINUTE)
+        del cluster.refused[:]
+        cluster.pool.wish()
+        assert not any(await cluster.want())
+        await cluster.wait(DAY, step_s=HOUR)
+        assert len(cluster.refused) == 1
+        cluster.password = "old"
+        cluster.pool.wish()
+        assert all(await cluster.want())
+        assert cluster.pool.login_wait_s == 0
+
+
+async def test_a_password_that_is_changed_while_all_are_connected() -> None:
+    cluster = Cluster("old", brokers=6)
+    async with cluster.reached_by(login("old")):
+        assert all(await cluster.want())
+        cluster.password = "new"
+        await cluster.cut()
+        await cluster.wait(30 * MINUTE, step_s=10)
+        assert len(cluster.refused) == 3
+        await cluster.wait(DAY, step_s=HOUR)
+        assert len(cluster.refused) == 3
+
+
+async def test_a_broker_that_alone_refuses_a_login_shuts_nobody_else_out() -> None:
+    """It was restarted, perhaps, and does not have the user yet."""
+    cluster = Cluster("old", brokers=4)
+    async with cluster.reached_by(login("old")):
+        assert all(await cluster.want())
+        cluster.unaware = {2}
+        await cluster.cut()
+        assert await cluster.want() == [True, True, False, True]
+        assert await cluster.want(Lane.ADMIN) == [True, True, False, True]
+        assert cluster.pool.login_wait_s == 0
+        cluster.unaware = set()
+        await cluster.wait(MINUTE)
+        assert all(await cluster.want())
+        assert cluster.refused == [2]
+
+
+async def test_a_broker_that_goes_on_refusing_alone_is_asked_three_times() -> None:
+    cluster = Cluster("old", brokers=4)
+    cluster.unaware = {0}
+    async with cluster.reached_by(login("old")):
+        for _ in range(60):
+            cluster.now += MINUTE
+            connected = await cluster.want()
+            await cluster.cut()
+        assert connected == [False, True, True, True]
+        assert cluster.refused == [0, 0, 0]
+
+
+async def test_a_password_that_was_corrected_in_its_file_is_taken_without_a_key(tmp_path: Path) -> None:
+    file = tmp_path / "client.properties"
+    file.write_text(PLAIN.replace("s3cret", "old"))
+    cluster = Cluster("new", brokers=3)
+    async with cluster.reached_by(read_security(file)):
+        await cluster.wait(HOUR, step_s=MINUTE)
+        assert len(cluster.refused) == 3
+        file.write_text(PLAIN.replace("s3cret", "new"))
+        await cluster.wait(10)
+        assert all(await cluster.want())
+        assert len(cluster.refused) == 3
+
+
+async def test_a_file_that_cannot_be_read_just_then_is_read_later(tmp_path: Path) -> None:
+    file = tmp_path / "client.properties"
+    file.write_text(PLAIN.replace("s3cret", "old"))
+    cluster = Cluster("new", brokers=1)
+    async with cluster.reached_by(read_security(file)):
+        await cluster.want()
+        file.write_text("security.protocol=SASL_PLAINTEXT\n")
+        await cluster.wait(10)
+        file.write_text(PLAIN.replace("s3cret", "new"))
+        await cluster.wait(10)
+        assert all(await cluster.want())
+        assert len(cluster.refused) == 1
+
+
+async def test_a_login_without_an_answer_may_have_been_refused() -> None:
+    """Some directories let a wrong password wait."""
+    asked: list[Asked] = []
+    node = Stub(answers={HANDSHAKE: offers("PLAIN"), AUTHENTICATE: lambda each: asked.append(each)})
+    now = [0.0]
+    async with running(node):
+        opener = ConnectionOpener(login("old"), clock=lambda: now[0])
+        for _ in range(60):
+            now[0] += MINUTE
+            with pytest.raises(AdapterError):
+                await opener.open(node.address, timeout_s=0.05)
+    assert len(asked) == 3
+
+
+async def test_controllers_do_not_count_anew() -> None:
+    cluster = Cluster("new", brokers=2)
+    async with cluster.reached_by(login("old")):
+        assert not any(await cluster.want())
+        controllers = BrokerPool((), connector=cluster.pool.opener_for(login("old")))
+        with pytest.raises(LoginRefused):
+            await controllers.link(cluster.nodes[1].address, Lane.READ, timeout_s=5).versions()
+        await controllers.close()
+        assert len(cluster.refused) == 1
+
+
+async def test_controllers_with_users_of_their_own_shut_nobody_out_of_the_brokers() -> None:
+    cluster = Cluster("old", brokers=6)
+    cluster.unaware = {3, 4, 5}
+    async with cluster.reached_by(login("old")):
+        cluster.pool.set_bootstrap([node.address for node in cluster.nodes[:3]])
+        for _ in range(60):
+            cluster.now += MINUTE
+            assert await cluster.want() == [True] * 3 + [False] * 3
+            assert cluster.pool.login_wait_s == 0
+            await cluster.cut()
+        assert len(cluster.refused) == 3
+        cluster.unaware = set()
+        cluster.pool.wish()
+        assert all(await cluster.want())
+
+
+async def test_a_controller_that_hung_in_its_logins_is_there_again_when_it_answers() -> None:
+    cluster = Cluster("old", brokers=2)
+    broker, controller = cluster.nodes
+    answer = controller.answers[AUTHENTICATE]
+    controller.answers[AUTHENTICATE] = lambda _: None
+    async with cluster.reached_by(login("old")):
+        cluster.pool.set_bootstrap([broker.address])
+        await cluster.pool.link(broker.address, Lane.READ, timeout_s=5).versions()
+        link = cluster.pool.link(controller.address, Lane.READ, timeout_s=0.05, is_urgent=True)
+        for _ in range(4):
+            with pytest.raises(AdapterError):
+                await link.versions()
+        controller.answers[AUTHENTICATE] = answer
+        assert all(await cluster.want())
+
+
+async def test_a_broker_that_hangs_in_a_login_does_not_hold_up_the_others(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(cluster_logins, "PATIENCE_S", 0.01)
+    cluster = Cluster("old", brokers=3)
+    cluster.nodes[0].answers[AUTHENTICATE] = lambda asked: None
+    async with cluster.reached_by(login("old")):
+        first, *others = (
+            asyncio.create_task(cluster.pool.link(node.address, Lane.READ, timeout_s=20).versions())
+            for node in cluster.nodes
+        )
+        await asyncio.gather(*others)
+        assert not first.done()
+        first.cancel()
+
+
+async def test_brokers_that_are_slow_to_refuse_refuse_three_times(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(cluster_logins, "PATIENCE_S", 0.01)
+    cluster = Cluster("new", brokers=8)
+    asked: list[Asked] = []
+    for node in cluster.nodes:
+        node.answers[AUTHENTICATE] = lambda each: asked.append(each)
+    async with cluster.reached_by(login("old")):
+        links = [cluster.pool.link(node.address, Lane.READ, timeout_s=0.3) for node in cluster.nodes]
+        answers = await asyncio.gather(*(link.versions() for link in links), return_exceptions=True)
+        assert all(isinstance(each, AdapterError) for each in answers)
+    assert len(asked) == 3
+
+
+async def test_of_many_brokers_few_are_asked_at_once_while_some_refuse() -> None:
+    cluster = Cluster("old", brokers=12)
+    cluster.unaware = set(range(1, 12))
+    async with cluster.reached_by(login("old")):
+        connected = await cluster.want()
+        assert connected == [True] + [False] * 11
+        assert len(cluster.refused) <= 3
+
+
+async def test_a_secret_that_takes_long_to_read_is_waited_for_and_the_old_one_not_sent() -> None:
+    """A program may ask somebody for it."""
+    is_told = threading.Event()
+
+    def read() -> Security:
+        is_told.wait(20)
+        return login("new")
+
+    cluster = Cluster("new", brokers=2)
+    async with cluster.reached_by(replace(login("old"), reread=read, reread_starts_program=True)):
+        assert not any(await cluster.want())
+        cluster.pool.wish()
+        link = cluster.pool.link(cluster.nodes[0].address, Lane.READ, timeout_s=0.3, is_urgent=True)
+        with pytest.raises(ConnectFailed, match="still being read again"):
+            await link.versions()
+        is_told.set()
+        assert all(await cluster.want())
+        assert len(cluster.refused) == 1

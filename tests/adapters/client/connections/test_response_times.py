@@ -1,0 +1,36 @@
+from __future__ import annotations
+
+import time
+
+import pytest
+
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.response_times import Timing, note, timed
+from tests.adapters.client.connections.test_pool import answering, ask, pool_of
+
+LATE_S = 0.05
+
+
+def test_the_moment_is_in_the_middle_and_can_be_half_of_the_time_away() -> None:
+    timing = Timing(10.0, 10.5)
+    assert (timing.at, timing.margin_s) == (10.25, 0.25)
+
+
+def test_what_is_not_watched_is_noted_nowhere() -> None:
+    note(1.0, 2.0)
+    with timed() as timing:
+        pass
+    assert timing.sent_at > 2.0
+
+
+@pytest.mark.parametrize("lane", [Lane.OFFSETS, Lane.BULK])
+async def test_neither_connecting_nor_a_late_program_counts(lane: Lane) -> None:
+    async with pool_of(answering()) as pool:
+        link = pool.link(pool.choice._bootstrap()[0].address, lane, timeout_s=20)
+        with timed() as timing:
+            began = time.monotonic()
+            await ask(link)
+            time.sleep(LATE_S)  # noqa: ASYNC251 - the program is busy with something else
+            ended = time.monotonic()
+    assert timing.came_at is not None
+    assert began < timing.sent_at < timing.came_at <= ended - LATE_S

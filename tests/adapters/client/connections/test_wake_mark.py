@@ -1,0 +1,72 @@
+"""A large answer wakes the program less often, and its end always does."""
+
+from __future__ import annotations
+
+import asyncio
+import socket
+import threading
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+
+from ktui.adapters.client.connections.frame_reader import FrameReader, ResponseFrame, end_of
+
+SIZE = 6_000_000
+FRAME = SIZE.to_bytes(4, "big") + bytes(SIZE)
+
+
+class Reception:
+    """The receiving end of a connection, and how many pieces it got."""
+
+    def __init__(self) -> None:
+        self.frames: asyncio.Queue[ResponseFrame] = asyncio.Queue()
+        self.pieces = 0
+        self.reader = asyncio.StreamReader()
+
+    @asynccontextmanager
+    async def connected(self) -> AsyncIterator[socket.socket]:
+        """The other end."""
+        reception = self
+
+        class Counting(FrameReader):
+            def buffer_updated(self, nbytes: int) -> None:
+                reception.pieces += 1
+                super().buffer_updated(nbytes)
+
+        closed = asyncio.get_running_loop().create_future()
+        protocol = Counting(self.reader, closed, self.frames.put_nowait, lambda size: True)
+        with socket.create_server(("127.0.0.1", 0)) as server:
+            ours = socket.create_connection(server.getsockname())
+            theirs, _ = server.accept()
+        transport, _ = await asyncio.get_running_loop().create_connection(lambda: protocol, sock=ours)
+        with theirs:
+            yield theirs
+            transport.abort()
+            await closed
+
+
+async def test_an_answer_in_small_packets_comes_in_few_pieces() -> None:
+    reception = Reception()
+    async with reception.connected() as theirs:
+
+        def send() -> None:
+            for at in range(0, len(FRAME), 1_000):
+                theirs.sendall(FRAME[at : at + 1_000])
+            theirs.sendall(b"\0\0\0\x02ab")
+
+        sending = threading.Thread(target=send)
+        sending.start()
+        async with asyncio.timeout(30):
+            assert len((await reception.frames.get()).after(0)) == SIZE
+            assert (await reception.frames.get()).after(0) == b"ab"
+        sending.join()
+    assert reception.pieces < 100
+
+
+async def test_a_connection_that_ends_within_an_answer() -> None:
+    reception = Reception()
+    async with reception.connected() as theirs:
+        theirs.sendall(FRAME[:100_000])
+        theirs.shutdown(socket.SHUT_WR)
+        async with asyncio.timeout(30):
+            assert isinstance(await end_of(reception.reader), EOFError)
+    assert reception.frames.empty()

@@ -1,0 +1,107 @@
+"""Unpacking against the codecs themselves, and bytes that were made to become too many."""
+
+from __future__ import annotations
+
+import gzip
+import random
+import struct
+import tracemalloc
+from collections.abc import Callable
+from typing import Final
+
+import cramjam
+import pytest
+
+from ktui.adapters.client.batches.compiled_reader import chunks_of
+from ktui.adapters.client.batches.walk import walk
+from ktui.adapters.client.protocol import compression as codecs
+from ktui.adapters.client.protocol.compression import MOST_INFLATED, TooLarge, decompress
+from ktui.adapters.client.protocol.decompressed_size import most_inflated
+from ktui.adapters.common.errors import AdapterError, ProtocolError
+from tests.adapters.records.reading.made_batches import Made, batch, legacy
+
+PACK: Final[dict[int, Callable[[bytes], bytes]]] = {
+    1: lambda data: bytes(cramjam.gzip.compress(data)),
+    2: lambda data: bytes(cramjam.snappy.compress_raw(data)),
+    3: lambda data: bytes(cramjam.lz4.compress(data)),
+    4: lambda data: bytes(cramjam.zstd.compress(data)),
+}
+SIZES: Final = (0, 1, 100, 65_536, 65_537, 131_073, 700_000)
+
+
+def some(chance: random.Random, size: int) -> bytes:
+    return chance.choice([bytes(size), chance.randbytes(size), (b'{"a": 1} ' * (size // 9 + 1))[:size]])
+
+
+@pytest.mark.parametrize("codec", PACK)
+def test_the_bound_is_never_below_the_size(codec: int) -> None:
+    chance = random.Random(codec)
+    for size in SIZES * 2:
+        data = some(chance, size)
+        packed = PACK[codec](data)
+        assert most_inflated(codec, memoryview(packed)) >= size
+        assert decompress(codec, memoryview(packed)) == data
+    frames = [some(chance, 3_000) for _ in range(3)]
+    if codec in (3, 4):
+        skipped = struct.pack("<II", 0x184D2A53, 4) + b"note"
+        packed = skipped + b"".join(map(PACK[codec], frames))
+        assert most_inflated(codec, memoryview(packed)) >= len(decompress(codec, memoryview(packed)))
+
+
+@pytest.mark.parametrize("codec", PACK)
+def test_damaged_bytes_stay_within_the_bound(codec: int) -> None:
+    chance = random.Random(100 + codec)
+    for _ in range(300):
+        packed = bytearray(PACK[codec](some(chance, chance.choice(SIZES[:5]))))
+        for _ in range(chance.randint(1, 4)):
+            packed[chance.randrange(min(len(packed), chance.choice([12, 1 << 20])))] = chance.randrange(256)
+        cut = bytes(packed[: chance.choice([len(packed), chance.randrange(len(packed) + 1)])])
+        try:
+            found = decompress(codec, memoryview(cut))
+        except AdapterError:
+            continue
+        assert len(found) <= most_inflated(codec, memoryview(cut))
+
+
+@pytest.mark.parametrize("codec", PACK)
+def test_a_bomb_takes_no_more_memory_than_there_is(codec: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(codecs, "MOST_INFLATED", 1 << 20)
+    packed = PACK[codec](bytes(50 << 20))
+    tracemalloc.start()
+    with pytest.raises(TooLarge, match="would unpack to more than 1 MiB"):
+        decompress(codec, memoryview(packed))
+    assert tracemalloc.get_traced_memory()[1] < 4 << 20
+    tracemalloc.stop()
+    assert len(decompress(codec, memoryview(PACK[codec](bytes(1 << 20))))) == 1 << 20
+    with pytest.raises(TooLarge):
+        decompress(codec, memoryview(PACK[codec](bytes((1 << 20) + 1))))
+
+
+def test_where_the_outline_leaves_it_open(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(codecs, "MOST_INFLATED", 1 << 20)
+    data = random.Random(1).randbytes(3_000) * 300
+    for codec in (1, 3, 4):
+        packed = PACK[codec](data)
+        monkeypatch.setattr(codecs, "most_inflated", lambda codec, data: 1 << 30)
+        assert decompress(codec, memoryview(packed)) == data
+        with pytest.raises(ProtocolError, match="cannot be read"):
+            decompress(codec, memoryview(packed[:-100]))
+
+
+def test_gzip_of_several_members_is_read_whole_where_it_is_small() -> None:
+    assert decompress(1, memoryview(gzip.compress(b"a") + gzip.compress(b"b"))) == b"ab"
+
+
+@pytest.mark.parametrize("magic", [1, 2])
+def test_a_batch_that_is_a_bomb(magic: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    records = [Made(7, 5, b"k", bytes(8 << 20), [])]
+    for codec in (1, 2, 3, 4) if magic > 1 else (1, 2, 3):
+        data = batch(records, codec=codec) if magic > 1 else legacy(records, magic=magic, codec=codec)
+        (one,) = walk(data, 0, len(data))
+        monkeypatch.setattr(codecs, "MOST_INFLATED", 1 << 20)
+        with pytest.raises(
+            ProtocolError, match="the batch at offset 7 was passed over: a compressed batch of"
+        ):
+            list(chunks_of(data, one))
+        monkeypatch.setattr(codecs, "MOST_INFLATED", MOST_INFLATED)
+        assert [len(chunk) for chunk in chunks_of(data, one)] == [1]

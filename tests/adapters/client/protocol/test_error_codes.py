@@ -1,0 +1,63 @@
+from __future__ import annotations
+
+import pytest
+from kio.schema.errors import ErrorCode as KioErrorCode
+
+from ktui.adapters.client.protocol.authorized_operations import NOT_TOLD, AclOperation, operations_of
+from ktui.adapters.client.protocol.error_codes import (
+    ErrorCode,
+    check,
+    is_retriable,
+    name_of,
+    refusal,
+    sentence_of,
+)
+from ktui.adapters.common.errors import AuthorizationError, RequestError
+
+
+def test_the_list_is_that_of_kio_and_of_kafka_4_4() -> None:
+    newer = {
+        "GROUP_DELETION_FAILED": 134,
+        "STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED": 135,
+        "CONTROLLER_ID_NOT_REGISTERED": 136,
+    }
+    of_kio = {code.name.upper(): int(code) for code in KioErrorCode}
+    assert {code.name: int(code) for code in ErrorCode} == of_kio | newer
+    assert {int(code) for code in ErrorCode if is_retriable(code)} == {
+        int(code) for code in KioErrorCode if code.retriable
+    }
+
+
+def test_codes_of_the_future_have_a_name_too() -> None:
+    assert (name_of(999), sentence_of(999), is_retriable(999)) == ("ERROR_999", "error 999", False)
+
+
+def test_every_code_has_words() -> None:
+    assert all(sentence_of(code) and "_" not in sentence_of(code) for code in ErrorCode)
+
+
+def test_refusals_say_why() -> None:
+    error = refusal(36, "Topic 'a' already exists.")
+    assert (str(error), error.code, error.name) == ("Topic 'a' already exists.", 36, "TOPIC_ALREADY_EXISTS")
+    assert not error.is_retriable
+    assert refusal(41).is_retriable
+    assert not isinstance(error, AuthorizationError)
+
+
+def test_missing_rights_name_the_right() -> None:
+    error = refusal(31, "Cluster authorization failed.", needs="Describe on Cluster")
+    assert isinstance(error, AuthorizationError)
+    assert str(error) == "needs Describe on Cluster"
+    assert str(refusal(29)) == "no right to do this with the topic"
+
+
+def test_no_error_raises_nothing() -> None:
+    check(0)
+    with pytest.raises(RequestError, match="not the controller"):
+        check(41)
+
+
+def test_operations() -> None:
+    assert operations_of(NOT_TOLD) is None
+    assert operations_of(0) == frozenset()
+    assert operations_of(1 << 3 | 1 << 15) == {AclOperation.READ, AclOperation.TWO_PHASE_COMMIT}

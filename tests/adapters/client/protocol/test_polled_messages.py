@@ -1,0 +1,98 @@
+"""Every version of what is polled, against kio's writers and readers."""
+
+from __future__ import annotations
+
+import io
+import random
+import uuid
+from collections.abc import Mapping
+from dataclasses import fields, is_dataclass
+from datetime import UTC, datetime, timedelta
+from typing import Any, get_args, get_origin
+
+import pytest
+from kio.index import load_request_schema, load_response_schema
+from kio.schema.index import api_key_map, schema_name_map
+from kio.serial import entity_reader, entity_writer
+
+from ktui.adapters.client.protocol.polled_messages import BY_KEY
+
+VERSIONS = [(key, version) for key, message in BY_KEY.items() for version in message.versions]
+ANSWERS = [(key, version) for key, version in VERSIONS if BY_KEY[key].answer]
+
+
+def made_up(cls: Any, rng: random.Random) -> Any:
+    """An entity with a value in every field."""
+    return cls(**{field.name: _value(field, field.type, rng) for field in fields(cls)})
+
+
+def _value(field: Any, kind: Any, rng: random.Random) -> Any:
+    for part in (kind, *get_args(kind)):
+        if get_origin(part) is tuple:
+            return tuple(_value(field, get_args(part)[0], rng) for _ in range(rng.randrange(4)))
+    if is_dataclass(kind):
+        return made_up(kind, rng)
+    match field.metadata["kafka_type"]:
+        case "string":
+            return rng.choice(["", "päss", "x" * 200])
+        case "bool":
+            return rng.random() < 0.5
+        case "uuid":
+            return uuid.UUID(int=rng.getrandbits(128) | 1)
+        case "timedelta_i32":
+            return timedelta(milliseconds=rng.randrange(1 << 31))
+        case "datetime_i64":
+            return datetime.fromtimestamp(rng.randrange(1 << 31), UTC)
+        case "error_code":
+            from kio.schema.errors import ErrorCode
+
+            return rng.choice(list(ErrorCode))
+        case number:
+            return rng.randrange(1 << int(number.removeprefix("u").removeprefix("int")) - 1)
+
+
+def plain(entity: Any) -> Any:
+    """As mappings, tuples and simple values."""
+    if is_dataclass(entity):
+        return {field.name: plain(getattr(entity, field.name)) for field in fields(entity)}
+    if isinstance(entity, tuple):
+        return tuple(map(plain, entity))
+    if isinstance(entity, uuid.UUID):
+        return entity.bytes
+    if hasattr(entity, "__dict__") and not isinstance(entity, int | str):
+        return {name: plain(value) for name, value in vars(entity).items() if name != "__version__"}
+    return entity
+
+
+def written(entity: Any) -> bytes:
+    stream = io.BytesIO()
+    entity_writer(type(entity))(stream, entity)
+    return stream.getvalue()
+
+
+def test_all_versions_that_kio_knows_are_there() -> None:
+    for key, message in BY_KEY.items():
+        assert list(message.versions) == sorted(schema_name_map[api_key_map[key]])
+
+
+@pytest.mark.parametrize(("key", "version"), VERSIONS)
+def test_requests_are_written_as_kio_writes_them(key: int, version: int) -> None:
+    request, rng = load_request_schema(key, version), random.Random(version)
+    assert (
+        BY_KEY[key].flexible_from <= version if request.__flexible__ else BY_KEY[key].flexible_from > version
+    )
+    for _ in range(20):
+        entity = made_up(request, rng)
+        values = plain(entity)
+        assert isinstance(values, Mapping)
+        assert BY_KEY[key].encode(version, values) == written(entity)
+
+
+@pytest.mark.parametrize(("key", "version"), ANSWERS)
+def test_answers_are_read_as_kio_reads_them(key: int, version: int) -> None:
+    response, rng = load_response_schema(key, version), random.Random(version)
+    for _ in range(20):
+        data = written(made_up(response, rng))
+        answer = BY_KEY[key].decode(version, data)
+        assert plain(answer) == plain(entity_reader(response)(data, 0)[0])
+        assert answer.__version__ == version

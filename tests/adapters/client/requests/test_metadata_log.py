@@ -1,0 +1,103 @@
+"""What is asked of controllers, and what they answer, in every version, as kio reads and writes it."""
+
+from __future__ import annotations
+
+from typing import Any
+
+import pytest
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.requests.log_messages import FETCH, FETCH_SNAPSHOT, NOBODY
+from ktui.adapters.client.requests.metadata_log import (
+    FetchedLog,
+    Leader,
+    LeaderMoved,
+    SnapshotId,
+    SnapshotSlice,
+    fetch_log,
+    fetch_snapshot,
+)
+from ktui.adapters.common.errors import NotSupported, ProtocolError
+from tests.adapters.client.connections.scripted_link import ScriptedLink, scripted
+
+RECORDS = bytes(range(256)) * 40
+
+
+async def fetched(link: ScriptedLink, cluster_id: str | None = "a-cluster") -> FetchedLog:
+    return await fetch_log(
+        link, 70, last_epoch=3, leader_epoch=4, high_watermark=60, cluster_id=cluster_id, wait_s=0.5
+    )
+
+
+async def sliced(link: ScriptedLink) -> SnapshotSlice:
+    return await fetch_snapshot(link, SnapshotId(500, 4), 90, leader_epoch=4, cluster_id="a-cluster")
+
+
+def log_answer(**more: Any) -> dict[str, Any]:
+    partition = {"high_watermark": 80, "log_start_offset": 7, "records": RECORDS, **more}
+    return {"responses": [{"partitions": [partition]}]}
+
+
+@pytest.mark.parametrize("version", FETCH.versions)
+async def test_the_log(version: int) -> None:
+    link = scripted(ApiKey.FETCH, version, log_answer())
+    log = await fetched(link)
+    assert (log.records, log.high_watermark, log.log_start) == (RECORDS, 80, 7)
+    assert (log.snapshot, log.diverging, log.leader.id) == (None, None, None)
+    asked = link.sent[0].read()
+    (topic,) = asked.topics
+    (partition,) = topic.partitions
+    assert (asked.cluster_id, asked.min_bytes, asked.max_wait.total_seconds()) == ("a-cluster", 1, 0.5)
+    assert getattr(asked, "replica_id", NOBODY) == NOBODY
+    assert topic.topic_id.int == 1
+    assert (partition.fetch_offset, partition.last_fetched_epoch, partition.current_leader_epoch) == (
+        70,
+        3,
+        4,
+    )
+    assert getattr(partition, "high_watermark", 60) == 60
+
+
+@pytest.mark.parametrize("version", FETCH.versions)
+async def test_where_to_read_on(version: int) -> None:
+    told = {
+        "current_leader": {"leader_id": 101, "leader_epoch": 5},
+        "snapshot_id": {"end_offset": 500, "epoch": 4},
+        "diverging_epoch": {"end_offset": 20, "epoch": 2},
+        "records": None,
+    }
+    log = await fetched(scripted(ApiKey.FETCH, version, log_answer(**told)), cluster_id=None)
+    assert (log.snapshot, log.diverging) == (SnapshotId(500, 4), SnapshotId(20, 2))
+    assert log.leader == Leader(101, 5, {})
+    assert not log.records
+
+
+@pytest.mark.parametrize("version", FETCH_SNAPSHOT.versions)
+async def test_a_snapshot(version: int) -> None:
+    part = {
+        "size": 20_000, "position": 90, "unaligned_records": RECORDS, "snapshot_id": {"end_offset": 500, "epoch": 4},
+        "current_leader": {"leader_id": 101, "leader_epoch": 5},
+    }  # fmt: skip
+    link = scripted(ApiKey.FETCH_SNAPSHOT, version, {"topics": [{"partitions": [part]}]})
+    told = await sliced(link)
+    assert (told.size, told.position, told.records) == (20_000, 90, RECORDS)
+    asked = link.sent[0].read()
+    (partition,) = asked.topics[0].partitions
+    assert (asked.topics[0].name, asked.replica_id, partition.position) == ("__cluster_metadata", NOBODY, 90)
+    assert (partition.snapshot_id.end_offset, partition.snapshot_id.epoch) == (500, 4)
+
+
+async def test_another_one_leads() -> None:
+    moved = {"error_code": 74, "current_leader": {"leader_id": 102, "leader_epoch": 9}}
+    with pytest.raises(LeaderMoved) as raised:
+        await fetched(scripted(ApiKey.FETCH, 17, log_answer(**moved)))
+    assert raised.value.leader == Leader(102, 9, {})
+
+
+async def test_older_controllers_and_broken_answers() -> None:
+    with pytest.raises(NotSupported, match="Fetch"):
+        await fetched(scripted(ApiKey.FETCH, 12, log_answer()))
+    link = scripted(ApiKey.FETCH, 17, log_answer())
+    link.answers = [link.answers[0][:100]]
+    with pytest.raises(ProtocolError, match="Fetch"):
+        await fetched(link)

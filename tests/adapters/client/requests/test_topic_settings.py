@@ -1,0 +1,102 @@
+"""Settings of many topics, against kio on the same bytes."""
+
+from __future__ import annotations
+
+import random
+from typing import Any
+
+import pytest
+from kio.index import load_response_schema
+from kio.serial import entity_reader
+
+from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
+from ktui.adapters.client.requests.topic_settings import decode_response, fetch_topic_settings
+from ktui.adapters.cluster.topics import TopicSettings
+from ktui.adapters.common.errors import AuthorizationError, NotSupported, ProtocolError, RequestError
+from tests.adapters.client.connections.scripted_link import response, scripted
+from tests.support.calls import calls_of
+
+VERSIONS = range(1, 5)
+LATEST = 4
+CALLS_A_TOPIC = 10
+"""Field by field four settings of a topic take a hundred."""
+
+
+def of_topic(name: str, *values: str | None, error: int = 0) -> dict[str, Any]:
+    configs = [
+        {"name": key, "value": value, "config_source": 5, "config_type": 3}
+        for key, value in zip(TOPIC_NAMES, values, strict=False)
+    ]
+    return {"resource_type": 2, "resource_name": name, "configs": configs, "error_code": error}
+
+
+def set_at_random(rng: random.Random, count: int) -> list[dict[str, Any]]:
+    return [
+        of_topic(
+            f"topic-{number}" + "x" * rng.choice((0, 0, 0, 125, 130)),
+            rng.choice(("1", "2", "none")),
+            str(rng.choice((1, 604800000, rng.randrange(10**9)))),
+            rng.choice(("-1", None)),
+            rng.choice(("delete", "compact", "compact,delete")),
+            error=rng.choice((0, 0, 0, 0, 3, 29)),
+        )
+        for number in range(count)
+    ]
+
+
+def number(text: str | None) -> int | None:
+    return int(text) if text is not None and text.lstrip("-").isdigit() else None
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+async def test_all_that_kio_reads_is_told(version: int) -> None:
+    rng = random.Random(version)
+    topics = set_at_random(rng, 300)
+    link = scripted(32, version, {"results": topics})
+    told = await fetch_topic_settings(link, [topic["resource_name"] for topic in topics], TOPIC_NAMES)
+    asked = link.sent[0].read()
+    assert [one.resource_name for one in asked.resources] == [topic["resource_name"] for topic in topics]
+    assert {(one.resource_type, one.configuration_keys) for one in asked.resources} == {(2, TOPIC_NAMES)}
+    answer, _ = entity_reader(load_response_schema(32, version))(
+        response(32, version, {"results": topics}), 0
+    )
+    for one in answer.results:
+        if one.error_code:
+            assert told.refusals[one.resource_name].code == one.error_code
+            assert one.resource_name not in told.settings
+        else:
+            min_isr, kept_ms, kept_bytes, policy = (value.value for value in one.configs)
+            expected = TopicSettings(number(min_isr), number(kept_ms), number(kept_bytes), policy)
+            assert told.settings[one.resource_name] == expected
+
+
+async def test_refusals_say_why() -> None:
+    told = await fetch_topic_settings(
+        scripted(32, 4, {"results": [of_topic("secret", error=29), of_topic("gone", error=3)]}),
+        ["secret"],
+        ["k"],
+    )
+    assert isinstance(told.refusals["secret"], AuthorizationError)
+    assert str(told.refusals["secret"]) == "needs DescribeConfigs on topic secret"
+    assert isinstance(told.refusals["gone"], RequestError)
+
+
+async def test_a_server_that_does_not_know_the_question() -> None:
+    with pytest.raises(NotSupported):
+        await fetch_topic_settings(scripted(3, 1), ["a"], TOPIC_NAMES)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+def test_a_broken_answer_is_none(version: int) -> None:
+    data = response(32, version, {"results": [of_topic(name, "1", "2", "3", "delete") for name in "abc"]})
+    for end in range(len(data)):
+        with pytest.raises(ProtocolError):
+            decode_response(version, data[:end])
+    with pytest.raises(ProtocolError):
+        decode_response(version, data + b"\0")
+
+
+def test_topics_that_are_set_alike_cost_next_to_nothing() -> None:
+    topics = [of_topic(f"topic-{number}", "2", "604800000", "-1", "delete") for number in range(500)]
+    data = response(32, LATEST, {"results": topics})
+    assert calls_of(lambda: decode_response(LATEST, data)) < CALLS_A_TOPIC * len(topics)

@@ -1,0 +1,91 @@
+"""Who has written to a partition, and the transactions that one coordinator keeps."""
+
+from __future__ import annotations
+
+import struct
+from datetime import UTC, datetime, timedelta
+
+import pytest
+
+from ktui.adapters.client.requests.describe_producers import ActiveProducer, describe_producers
+from ktui.adapters.client.requests.transactions import (
+    Transaction,
+    describe_transactions,
+    transactional_ids,
+    transactions_of,
+)
+from ktui.adapters.common.errors import AuthorizationError, NotSupported, RequestError
+from tests.adapters.client.connections.scripted_link import scripted
+
+AT = datetime(2026, 1, 31, 12, tzinfo=UTC)
+
+
+async def test_producers_of_two_partitions() -> None:
+    told = {
+        "producer_id": 7,
+        "producer_epoch": 2,
+        "last_sequence": 4,
+        "last_timestamp": 1_000,
+        "coordinator_epoch": 3,
+    }
+    open_one = {**told, "current_txn_start_offset": 12}
+    idle = {**told, "producer_id": 8, "current_txn_start_offset": -1}
+    parts = [
+        {"partition_index": 0, "active_producers": [open_one, idle]},
+        {"partition_index": 1, "error_code": 29, "active_producers": []},
+    ]
+    link = scripted(61, 0, {"topics": [{"name": "orders", "partitions": parts}]})
+    found = await describe_producers(link, {"orders": [0, 1]})
+    assert found["orders", 0] == (
+        ActiveProducer(7, 2, 4, 1_000, 12, 3),
+        ActiveProducer(8, 2, 4, 1_000, None, 3),
+    )
+    refused = found["orders", 1]
+    assert isinstance(refused, AuthorizationError)
+    assert "Read on topic orders" in str(refused)
+
+
+async def test_transactions_of_producers() -> None:
+    link = scripted(66, 1, {"transaction_states": [{"transactional_id": "billing", "producer_id": 7}]})
+    assert await transactional_ids(link, {7}) == ("billing",)
+    assert link.sent[0].read().producer_id_filters == (7,)
+
+    seen = {
+        "transactional_id": "billing",
+        "producer_id": 7,
+        "producer_epoch": 2,
+        "transaction_state": "Ongoing",
+        "transaction_timeout": timedelta(minutes=1),
+        "transaction_start_time": AT,
+        "topics": [{"topic": "orders", "partitions": (0, 2)}],
+    }
+    gone = {**seen, "transactional_id": "gone", "error_code": 105}
+    link = scripted(65, 0, {"transaction_states": [seen, gone]})
+    assert await describe_transactions(link, ["billing", "gone"]) == (
+        Transaction(
+            "billing", 7, 2, "Ongoing", 60.0, AT.timestamp(), frozenset({("orders", 0), ("orders", 2)})
+        ),
+    )
+
+
+async def test_a_producer_that_has_not_begun_a_transaction_has_no_start_time() -> None:
+    empty = {"transactional_id": "billing", "transaction_state": "Empty", "transaction_start_time": AT}
+    link = scripted(65, 0, {"transaction_states": [empty]})
+    start_time = struct.pack(">q", round(AT.timestamp() * 1000))
+    link.answers[0] = link.answers[0].replace(start_time, struct.pack(">q", -1))
+    (found,) = await describe_transactions(link, ["billing"])
+    assert (found.state, found.started_at) == ("Empty", None)
+
+
+async def test_errors_of_a_coordinator_are_raised() -> None:
+    loading = scripted(66, 1, {"error_code": 14})
+    with pytest.raises(RequestError, match="the transaction coordinator is still loading"):
+        await transactions_of([loading], {7})
+    denied = {"transactional_id": "billing", "error_code": 53, "transaction_start_time": AT}
+    with pytest.raises(AuthorizationError, match="Describe on TransactionalId"):
+        await describe_transactions(scripted(65, 0, {"transaction_states": [denied]}), ["billing"])
+
+
+async def test_brokers_that_are_too_old() -> None:
+    with pytest.raises(NotSupported):
+        await describe_producers(scripted(1, 4), {"orders": [0]})
