@@ -3,6 +3,9 @@
 One JSON object a line. A batch is written down, and flushed to the disk, before its transaction is committed, with the
 place of one of its records in the target. The next line says how it ended. Where that line is missing, the
 target says it.
+
+Format 2 adds "targets" to each batch: `[topic, count]` pairs that cover its letters in order. A batch without that key
+is in format 1: its letters count as sent, to an unknown topic.
 """
 
 from __future__ import annotations
@@ -15,6 +18,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 from enum import Enum
 from hashlib import sha256
+from itertools import groupby, zip_longest
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
@@ -45,6 +49,8 @@ class Batch:
     letters: tuple[LetterId, ...]
     written: Written | None = None
     """None: it is not a transaction."""
+    targets: tuple[str, ...] = ()
+    """The target topic of each letter; empty if the journal did not record them."""
 
 
 class Ending(Enum):
@@ -63,10 +69,14 @@ class Sent:
     letters: set[LetterId] = field(default_factory=set)
     last: Batch | None = None
     """The batch of which it does not say how it ended."""
+    by_target: dict[str | None, set[LetterId]] = field(default_factory=dict)
+    """The same letters by the topic that they were sent to; None if the journal did not record it."""
 
     def end_last(self, *, is_stored: bool) -> None:
         if self.last is not None and is_stored:
             self.letters.update(self.last.letters)
+            for letter, target in zip_longest(self.last.letters, self.last.targets):
+                self.by_target.setdefault(target, set()).add(letter)
         self.last = None
 
 
@@ -101,12 +111,19 @@ def _take(sent: Sent, entry: Mapping[str, Any]) -> None:
         sent.end_last(is_stored=bool(entry["stored"]))
         return
     letters = tuple((int(partition), int(offset), int(at)) for partition, offset, at in entry["letters"])
-    sent.last = Batch(letters, entry["written"] and Written(**entry["written"]))
+    runs = entry.get("targets", ())
+    if runs and (sum(count for _, count in runs) != len(letters) or min(count for _, count in runs) < 1):
+        raise ValueError("the targets do not match the letters")
+    targets = tuple(str(topic) for topic, count in runs for _ in range(count))
+    sent.last = Batch(letters, entry["written"] and Written(**entry["written"]), targets)
 
 
 async def ending_of(brokers: Brokers, batch: Batch) -> Ending:
     """As a reader of committed records would find it. AdapterError."""
-    topic = batch.written and await brokers.topic(batch.written.topic)
+    try:
+        topic = batch.written and await brokers.topic(batch.written.topic)
+    except AuthorizationError:
+        return Ending.UNTOLD
     if batch.written is None or topic is None or batch.written.partition >= len(topic.partitions):
         return Ending.UNTOLD
     _, partition, offset, producer_id = batch.written
@@ -145,10 +162,12 @@ class Journal:
     def renew(self, firsts: Mapping[int, int]) -> None:
         """Write it anew, without a line that was cut off and without letters before these offsets."""
         self.sent.letters = {each for each in self.sent.letters if each[1] >= firsts.get(each[0], 0)}
-        entries: list[Mapping[str, object]] = [
-            _entry(Batch(tuple(sorted(self.sent.letters)))),
-            {"stored": True},
-        ]
+        entries: list[Mapping[str, object]] = []
+        for target, letters in self.sent.by_target.items():
+            letters.intersection_update(self.sent.letters)
+            targets = () if target is None else (target,) * len(letters)
+            if letters:
+                entries += [_entry(Batch(tuple(sorted(letters)), targets=targets)), {"stored": True}]
         if self.sent.last is not None:
             entries.append(_entry(self.sent.last))
         new = self._path.with_suffix(".new")
@@ -170,7 +189,11 @@ class Journal:
 
 
 def _entry(batch: Batch) -> dict[str, object]:
-    return {"letters": batch.letters, "written": batch.written and batch.written._asdict()}
+    return {
+        "letters": batch.letters,
+        "written": batch.written and batch.written._asdict(),
+        "targets": [(topic, len(list(run))) for topic, run in groupby(batch.targets)],
+    }
 
 
 def _write(path: Path, mode: str, *entries: Mapping[str, object]) -> None:

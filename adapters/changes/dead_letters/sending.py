@@ -164,26 +164,23 @@ class Sending:
         return written
 
     async def _store(self, batch: Sequence[Outgoing]) -> Written:
-        letters = tuple(each.letter.id for each in batch)
         is_plain = self._writer.transactional_id is None
-        written = await (self._store_plainly if is_plain else self._store_in_transaction)(batch, letters)
+        written = await (self._store_plainly if is_plain else self._store_in_transaction)(batch)
         self._tally.sent += len(batch)
         await self._note(partial(self._journal.end, is_stored=True))
         return written
 
-    async def _store_plainly(self, batch: Sequence[Outgoing], letters: tuple[LetterId, ...]) -> Written:
-        await self._note(partial(self._journal.begin, Batch(letters)))
+    async def _store_plainly(self, batch: Sequence[Outgoing]) -> Written:
+        await self._note(partial(self._journal.begin, _journal_batch(batch)))
         try:
             return await self._writer.write(batch)
         except AdapterError as error:
             raise _unknown(error, batch, "The same command sends them again, and then the rest.") from None
 
-    async def _store_in_transaction(
-        self, batch: Sequence[Outgoing], letters: tuple[LetterId, ...]
-    ) -> Written:
+    async def _store_in_transaction(self, batch: Sequence[Outgoing]) -> Written:
         try:
             written = await self._writer.write(batch)
-            await self._note(partial(self._journal.begin, Batch(letters, written)))
+            await self._note(partial(self._journal.begin, _journal_batch(batch, written)))
         except AdapterError:
             await self._writer.abort()
             raise
@@ -191,7 +188,7 @@ class Sending:
             await self._writer.commit()
         except AdapterError as error:
             within_s = self._context.patience.wait_s + self._context.timeout_s
-            ending = await best_effort(self._ending_of(Batch(letters, written)), within_s=within_s)
+            ending = await best_effort(self._ending_of(_journal_batch(batch, written)), within_s=within_s)
             if ending is Ending.ABORTED:
                 raise
             if ending is not Ending.COMMITTED:
@@ -203,6 +200,10 @@ class Sending:
             await asyncio.to_thread(write)
         except OSError as error:
             raise ConfigError(f"{self._choice.journal} cannot be written: {error.strerror}.") from None
+
+
+def _journal_batch(batch: Sequence[Outgoing], written: Written | None = None) -> Batch:
+    return Batch(tuple(each.letter.id for each in batch), written, tuple(each.topic for each in batch))
 
 
 def _unknown(error: AdapterError, batch: Sequence[Outgoing], then: str) -> UnknownOutcome:

@@ -1,0 +1,53 @@
+"""The send-back journal records each target, and still reads format 1."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+
+from ktui.adapters.common.errors import AuthorizationError, ConfigError
+from ktui.adapters.dead_letters.journal import Batch, Ending, Journal, Written, ending_of, read_journal
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_letters import NOW_MS
+
+FORMAT_1 = Path(__file__).with_name("journal-format-1.jsonl")
+"""Written by the last release with format 1: it sent three dead letters, then lost the commit of two more."""
+IDS = [(0, offset, NOW_MS + offset) for offset in range(6)]
+
+
+def test_targets_survive_a_rewrite(tmp_path: Path) -> None:
+    path = tmp_path / "journal"
+    journal = Journal(path)
+    for batch in (Batch(tuple(IDS[:4]), None, ("a", "b", "b", "a")), Batch((IDS[1],), None, ("a",))):
+        journal.begin(batch)
+        journal.end(is_stored=True)
+    journal.begin(Batch((IDS[5],), None, ("c",)))
+    assert read_journal(path).by_target == {"a": {IDS[0], IDS[1], IDS[3]}, "b": {IDS[1], IDS[2]}}
+    Journal(path).renew({0: 2})
+    sent = read_journal(path)
+    assert (sent.letters, sent.by_target) == (set(IDS[2:4]), {"a": {IDS[3]}, "b": {IDS[2]}})
+    assert sent.last == Batch((IDS[5],), None, ("c",))
+
+
+def test_format_1_is_read_whole_and_survives_a_rewrite(tmp_path: Path) -> None:
+    path = tmp_path / "journal"
+    path.write_bytes(FORMAT_1.read_bytes())
+    for _ in range(2):
+        sent = read_journal(path)
+        assert (sent.letters, sent.by_target) == (set(IDS[:3]), {None: set(IDS[:3])})
+        assert sent.last == Batch(tuple(IDS[3:5]), Written("orders", 1, 1, 7))
+        Journal(path).renew({})
+
+
+@pytest.mark.parametrize("targets", ['[["a",2]]', '[["a",2],["b",-1]]', '"a"', '[["a","1"]]'])
+def test_targets_that_do_not_match_the_letters_are_damage(tmp_path: Path, targets: str) -> None:
+    path = tmp_path / "journal"
+    path.write_text(f'{{"letters":[[0,0,0]],"written":null,"targets":{targets}}}\n')
+    with pytest.raises(ConfigError, match="line 1"):
+        read_journal(path)
+
+
+async def test_the_last_batch_is_unknown_without_describe_on_its_target() -> None:
+    admin = FakeAdmin(look_error=AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "denied"))
+    assert await ending_of(admin, Batch((IDS[0],), Written("orders", 0, 0, 7))) is Ending.UNTOLD
