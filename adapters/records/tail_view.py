@@ -206,7 +206,10 @@ class TailSnapshot:
     filter_revision: int = 0
     """Goes up when another filter, or another start, is in force: the window was made anew."""
     is_read_through: bool = False
-    """Whether all has been looked at that was there when it began, of the partitions that are read."""
+    """Whether all has been looked at that was there when it began, of the partitions that are read.
+
+    False without a match while partitions are skipped on the strength of the evidence.
+    """
     topics: tuple[TailSnapshot, ...] = ()
     """Of a search in several topics one for each, without a window. Places and evidence are theirs then."""
 
@@ -216,9 +219,11 @@ class TailSnapshot:
 
     @property
     def is_complete(self) -> bool:
-        """Whether nothing that the filter could match was left out: false while a learned partitioner is trusted."""
-        return self.evidence.partition is None and all(
-            topic.is_complete and topic.stopped is not StopReason.FAILED for topic in self.topics
+        """Whether no possible match was skipped, either by a partition guess or behind an open transaction."""
+        return (
+            self.evidence.partition is None
+            and not self.counts.held_back
+            and all(topic.is_complete and topic.stopped is not StopReason.FAILED for topic in self.topics)
         )
 
     @property

@@ -108,7 +108,8 @@ def followed(servers: str, key: bytes) -> Timed:
     assert [record["topic"] for record in records] == [topic for topic in TOPICS if topic != GAPS[key]]
     assert {(record["key"], record["value"]) for record in records} == {(key.decode(), VALUE.decode())}
     assert summary["no_match_in"] == [GAPS[key]]
-    assert [len(topic["partitions_read"]) for topic in summary["topics"]] == [1] * len(TOPICS)
+    read = [len(topic["partitions_read"]) for topic in summary["topics"]]
+    assert read == [PARTITIONS if topic == GAPS[key] else 1 for topic in TOPICS]
     return ran
 
 

@@ -48,7 +48,7 @@ def test_a_key_a_trace_and_all_records(cluster: Sandbox, steps: list[str]) -> No
     assert [line.split()[1:3] for line in by_key.stdout.splitlines()][1:] == [["+1.5s", first]]
     assert by_key.stdout.split()[1] == last
     assert f"Found in 2 of 3 topics; not in {gap} since 2" in by_key.stderr
-    assert "3 of 12 partitions in 3 topics" in by_key.stderr
+    assert "6 of 12 partitions in 3 topics" in by_key.stderr
 
     by_trace = run(cluster, *steps, "--trace", TRACE, "--where", "order = 43", "--json")
     assert [json.loads(line)["topic"] for line in by_trace.stdout.splitlines()] == [last, first]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import re
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
@@ -39,25 +40,35 @@ def traces_of(headers: Iterable[tuple[str, bytes | None]]) -> Iterator[Trace]:
         if not value:
             continue
         if folded in _TRACES:
-            found = _TRACES[folded].fullmatch(value.decode("ascii", "replace"))
+            found = _TRACES[folded].fullmatch(_unquote(value.decode("ascii", "replace")))
             if found is not None and found[1].strip("0"):
                 yield Trace(name, found[1])
-        elif folded.replace("-", "").replace("_", "") in _CORRELATIONS:
-            yield Trace(name, _id_in(_as_text(value)))
+        elif folded.replace("-", "").replace("_", "") in _CORRELATIONS and (id := _id_in(_as_text(value))):
+            yield Trace(name, id)
 
 
 def typed_id(text: str) -> str:
     """Of an id, or of a whole header that was pasted. ValueError."""
-    if not text.strip().strip("0"):
+    if not _unquote(text.strip()).strip().strip("0"):
         raise ValueError(f"{text!r} is not the id of a trace")
     return _id_in(text)
 
 
 def _id_in(text: str) -> str:
     """Some applications put a whole `traceparent` into their header for correlation ids."""
-    bare = text.strip()
+    bare = _unquote(text.strip()).strip()
     whole = (form.fullmatch(bare) for form in _TRACES.values() if form is not _TRACES["uber-trace-id"])
     return next((found[1] for found in whole if found is not None), bare)
+
+
+def _unquote(text: str) -> str:
+    """Decode a JSON string, which Spring's header mapper can write. Return any other text unchanged."""
+    if not (text.startswith('"') and text.endswith('"')):
+        return text
+    try:
+        return str(json.loads(text)).encode().decode()  # Rejects the escape of a lone surrogate.
+    except ValueError:
+        return text
 
 
 def is_same(one: str, other: str) -> bool:
@@ -70,7 +81,8 @@ def written_forms(id: str) -> tuple[bytes, ...]:
     if _BYTES.fullmatch(id):
         return id.encode(), bytes.fromhex(id[2:])
     if not (_NUMBER.fullmatch(id) or _UUID.fullmatch(id)):
-        return (id.encode("utf-8", "surrogateescape"),)
+        escaped = (json.dumps(id, ensure_ascii=is_ascii)[1:-1] for is_ascii in (False, True))
+        return tuple(text.encode("utf-8", "surrogateescape") for text in dict.fromkeys([id, *escaped]))
     folded = _folded(id)
     forms = [text.encode() for text in (folded, folded.upper(), id[-len(folded) :])]
     return tuple(dict.fromkeys([*forms, UUID(id).bytes] if _UUID.fullmatch(id) else forms))

@@ -114,6 +114,7 @@ class Engine:
             if run.stopped is None and self._must_learn():
                 await self._learn()
             run.choose()
+            run.widen_after_miss()
             self._staff()
             self._finish_if_done()
             self.name_state()
@@ -261,7 +262,7 @@ class Engine:
         read = [cursor for cursor in run.cursors.values() if cursor.is_read]
         left = [cursor for cursor in read if not cursor.is_done or cursor.pending_from is not None]
         if not left and not run.is_handing_on:
-            run.finish(StopReason.END, how_it_ended(run.damaged))
+            run.finish(StopReason.END, how_it_ended(run.damaged, run.counts().held_back))
         elif left and all(cursor.is_cut_short or self._is_troubled(cursor) for cursor in left):
             self._idle_since = now if self._idle_since is None else self._idle_since
             if now - self._idle_since > _PATIENCE_S:
@@ -323,11 +324,14 @@ class Engine:
             reader.abandon()
 
 
-def how_it_ended(unreadable: int) -> str:
+def how_it_ended(unreadable: int, held_back: int = 0) -> str:
     """What a tail says that has reached its end."""
+    what = "one batch" if unreadable == 1 else f"{unreadable:,} batches"
+    if held_back:
+        also = f", and {what} could not be read" if unreadable else ""
+        return f"Records behind an open transaction were not read{also}."
     if not unreadable:
         return "Everything up to the end was read."
-    what = "one batch" if unreadable == 1 else f"{unreadable:,} batches"
     return f"The end was reached, but {what} could not be read."
 
 

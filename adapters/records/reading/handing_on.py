@@ -52,6 +52,8 @@ def _awaited(run: TailContext, *, is_in_the_way: bool) -> list[int]:
         silent = [at for at, cursor in run.cursors.items() if cursor.is_left_out(now)]
         if silent:
             run.note_once(left_out(sorted(silent), run.patience_s))
+    if run.is_guess_unconfirmed and not any(cursor.is_left_out(now) for cursor in run.cursors.values()):
+        return list(run.cursors)  # The skipped partitions may still be read, and hold older records.
     return [at for at, cursor in run.cursors.items() if cursor.is_awaited(now)]
 
 

@@ -36,7 +36,7 @@ class PartitionCursor:
     end: int | None = None
     """What can be read now: the high watermark, or the last stable offset when only committed records are read."""
     first_end: int | None = None
-    """What that was when the reading began."""
+    """The high watermark when reading began. An open transaction can keep `end` below it."""
     high_watermark: int | None = None
     log_start: int | None = None
     last_epoch: int = NOTHING
@@ -87,6 +87,12 @@ class PartitionCursor:
         return reached is not None and self.first_end is not None and reached >= self.first_end
 
     @property
+    def is_caught_up(self) -> bool:
+        """Whether the initial records have been scanned, except for any behind an open transaction."""
+        has_no_more = self.position is not None and self.pending_from is None and not self.behind
+        return has_no_more or self.is_read_through
+
+    @property
     def is_cut_short(self) -> bool:
         """Whether the log ends before the place where it is to stop, and all up to there has been read.
 
@@ -110,7 +116,9 @@ class PartitionCursor:
         """Offsets behind an open transaction."""
         if not self.is_read or self.end is None or self.high_watermark is None:
             return 0
-        return max(0, self.high_watermark - self.end)
+        if self.stop is None or self.first_end is None:
+            return max(0, self.high_watermark - self.end)
+        return max(0, min(self.high_watermark, self.first_end) - self.end)
 
     def is_awaited(self, now: float) -> bool:
         """Whether records may come soon that are older than what other partitions gave."""

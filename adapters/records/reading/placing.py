@@ -53,9 +53,9 @@ async def place(run: TailContext, lookup: Lookup) -> None:
     committed = run.spec.isolation is Isolation.READ_COMMITTED
     # Before anything is fetched: over the connections that fetches will need anyway.
     lane = Lane.TAIL if len(cursors) == len(run.cursors) else Lane.READ
-    earliest, latest, since = await asyncio.gather(
+    earliest, (watermarks, latest), since = await asyncio.gather(
         lookup.offsets(leaders, OffsetSpec.EARLIEST, lane=lane),
-        lookup.offsets(leaders, OffsetSpec.LATEST, reads_committed=committed, lane=lane),
+        _ends(lookup, leaders, lane, reads_committed=committed),
         _since(lookup, leaders, start, lane),
     )
     empty = [of for of, offset in since.items() if offset == _NONE and earliest.get(of) != latest.get(of)]
@@ -65,7 +65,7 @@ async def place(run: TailContext, lookup: Lookup) -> None:
     if untimed:
         run.note(f"{named(untimed)}: no record has a time, so none is found by one; {_BEGIN_ELSEWHERE}.")
     for cursor in cursors:
-        _put(run, cursor, (earliest, latest, since), start)
+        _put(run, cursor, (earliest, watermarks, latest, since), start)
     run.is_dirty = True
 
 
@@ -102,6 +102,20 @@ def _put_in_range(run: TailContext, cursor: PartitionCursor, first: int, end: in
     run.is_dirty = True
 
 
+async def _ends(
+    lookup: Lookup, leaders: Mapping[int, int], lane: Lane, *, reads_committed: bool
+) -> tuple[PartitionEnds, PartitionEnds]:
+    """Return the high watermarks and the ends of what can be read.
+
+    The high watermarks come first, so that a record produced between the requests does not look held back.
+    """
+    watermarks = await lookup.offsets(leaders, OffsetSpec.LATEST, lane=lane)
+    if not reads_committed:
+        return watermarks, watermarks
+    responsive = {one: leader for one, leader in leaders.items() if isinstance(watermarks.get(one), int)}
+    return watermarks, await lookup.offsets(responsive, OffsetSpec.LATEST, reads_committed=True, lane=lane)
+
+
 async def _since(lookup: Lookup, leaders: Mapping[int, int], start: Start, lane: Lane) -> PartitionEnds:
     return await lookup.offsets(leaders, start.at_ms, lane=lane) if isinstance(start, Since) else {}
 
@@ -115,7 +129,7 @@ async def _without_times(lookup: Lookup, leaders: Mapping[int, int]) -> list[int
 def _put(
     run: TailContext,
     cursor: PartitionCursor,
-    told: tuple[PartitionEnds, PartitionEnds, PartitionEnds],
+    told: tuple[PartitionEnds, PartitionEnds, PartitionEnds, PartitionEnds],
     start: Start,
 ) -> None:
     values = [one.get(cursor.partition) for one in told]
@@ -126,16 +140,16 @@ def _put(
     if isinstance(error, RequestError) and error.code == ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT:
         run.fail(NoTimes(run.spec.topic))
         return
-    earliest, latest, since = (value if isinstance(value, int) else None for value in values)
-    if error is not None or earliest is None or latest is None:
+    earliest, watermark, latest, since = (value if isinstance(value, int) else None for value in values)
+    if error is not None or earliest is None or watermark is None or latest is None:
         cursor.needs_leader = True
         cursor.failed(
             asyncio.get_running_loop().time(), str(error or "its offsets were not told"), pause_s=_RETRY_S
         )
         return
     cursor.works()
-    cursor.log_start, cursor.end, cursor.high_watermark = earliest, latest, latest
-    cursor.first_end = latest
+    cursor.log_start, cursor.end = earliest, latest
+    cursor.high_watermark = cursor.first_end = max(watermark, latest)
     wanted = earliest if cursor.is_added else _first(start, cursor.partition, earliest, latest, since)
     cursor.start = cursor.position = min(max(wanted, earliest), max(latest, earliest))
     cursor.reaches_back = isinstance(start, Back) and earliest < cursor.start < latest

@@ -237,6 +237,9 @@ class BrokerReader:
         if (cursor.end, cursor.high_watermark) != (end, part.high_watermark):
             cursor.end, cursor.high_watermark = end, part.high_watermark
             run.is_dirty = True
+        if cursor.stop is not None and cursor.first_end is not None:
+            # A transaction that was open at the start may have ended, which makes more records readable.
+            cursor.stop = max(cursor.stop, min(end, cursor.first_end))
         cursor.log_start = part.log_start if part.log_start >= 0 else cursor.log_start
         if part.preferred >= 0 and part.preferred != self.node:
             cursor.preferred = part.preferred
@@ -315,6 +318,6 @@ class BrokerReader:
                 cursor.pending_from = None
                 run.order.passed(job.partition, max(batch.max_timestamp for batch in job.batches))
                 run.look_for_older()
-                if cursor.is_done:
+                if cursor.is_done or (cursor.is_caught_up and run.is_guess_unconfirmed):
                     run.wake.set()
         give_back(jobs[0].data)

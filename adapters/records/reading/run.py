@@ -48,6 +48,8 @@ class TailContext:
         self.learner: Learner | None = None
         self.why_distrusted: str | None = None
         """Why no evidence is sought any more; None: it is."""
+        self.confirms_absence = False
+        """Whether to read all partitions when the key is not in the one that its hash points to."""
         self.evidence = Evidence()
         self.state = TailState.STARTING
         self.stopped: StopReason | None = None
@@ -77,6 +79,23 @@ class TailContext:
     def is_trusting(self) -> bool:
         """Whether partitions are left out on the strength of the evidence."""
         return self.evidence.partition is not None
+
+    @property
+    def is_guess_unconfirmed(self) -> bool:
+        """Whether the skipped partitions will be read unless the guessed one turns out to have a match."""
+        if not (self.confirms_absence and self.is_trusting) or self.matched or len(self.order):
+            return False
+        skipped = (cursor for cursor in self.cursors.values() if not cursor.is_read)
+        # Following from the end has nothing to catch up on, and is not worth the traffic of every partition.
+        return not self.spec.follows or any(not cursor.is_read_through for cursor in skipped)
+
+    def widen_after_miss(self) -> None:
+        """Read all partitions if the guessed one has no match: samples can miss a producer or an expansion."""
+        if self.is_guess_unconfirmed and all(
+            one.is_caught_up for one in self.cursors.values() if one.is_read
+        ):
+            self.distrust(f"no match in partition {self.evidence.partition}, where the key was expected")
+            self.choose()
 
     def looks(self, records: int) -> int:
         return self.learner.looks(records) if self.learner is not None and self.is_trusting else 0
@@ -276,6 +295,8 @@ class TailContext:
     def _is_read_through(self) -> bool:
         is_first_under_way = len(self.order) > 0 and not self.matched
         read = [cursor for cursor in self.cursors.values() if cursor.is_read]
+        if self.is_trusting and not self.matched:
+            return False
         if not read or self.lost or self.damaged or self.has_undecoded or is_first_under_way:
             return False
         return all(cursor.is_read_through for cursor in read)

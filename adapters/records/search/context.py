@@ -33,6 +33,7 @@ class SearchContext(TailContext):
         for name in names:
             topic = TailContext(replace(self.spec, topic=name, max_records=None), Keeper(0, None))
             topic.found, topic.budget = self.found, self.budget
+            topic.confirms_absence = True
             topic.order = TimeOrder(min(MOST_HELD, _HELD_BY_ALL // len(names)))
             self.topics[name] = topic
 

@@ -121,7 +121,9 @@ class Search:
         if run.stopped is not None:
             return
         if not broken:
-            run.finish(StopReason.END, how_it_ended(sum(topic.damaged for topic in run.topics.values())))
+            counts = [topic.counts() for topic in run.topics.values()]
+            damaged, held_back = sum(one.damaged for one in counts), sum(one.held_back for one in counts)
+            run.finish(StopReason.END, how_it_ended(damaged, held_back))
             return
         run.error = next((topic.error for topic in broken if topic.error is not None), None)
         reason = StopReason.DELETED if run.error is None else StopReason.FAILED

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from uuid import UUID
 
 import pytest
@@ -40,6 +41,20 @@ def is_found(typed: str, name: str, value: bytes | None) -> bool:
 )
 def test_a_trace(typed: str, name: str, value: str) -> None:
     assert is_found(typed, name, value.encode())
+    assert is_found(typed, name, json.dumps(value).encode())
+
+
+@pytest.mark.parametrize("is_ascii", [False, True])
+@pytest.mark.parametrize("id", ["order-1", "zürich-7", "shop\\7"])
+def test_an_id_in_a_json_string_is_offered_bare_and_found(id: str, is_ascii: bool) -> None:
+    header = ("correlationId", json.dumps(id, ensure_ascii=is_ascii).encode())
+    assert list(traces_of([header])) == [Trace("correlationId", id)]
+    assert is_found(id, *header)
+
+
+@pytest.mark.parametrize("value", ['"', '"a"b"', r'"\ud800"'])
+def test_quotes_around_invalid_json_are_part_of_the_id(value: str) -> None:
+    assert list(traces_of([("correlationId", value.encode())])) == [Trace("correlationId", value)]
 
 
 @pytest.mark.parametrize(

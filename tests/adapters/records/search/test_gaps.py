@@ -1,0 +1,111 @@
+"""A topic is reported as having no match only after all of it was read."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import defaultdict
+
+import pytest
+
+from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.partitioning.partitioners import partition_of
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.search.start import searched
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import Earliest, Latest, Start
+from ktui.adapters.records.tail_view import TailSnapshot
+from tests.support.clusters.fake_cluster import NOW_MS, FakeCluster
+from tests.support.virtual_time import run_virtual
+
+KEY = b"c43"
+PARTITIONS = 4
+EXPECTED = partition_of("murmur2", KEY, PARTITIONS)
+OTHER = (EXPECTED + 1) % PARTITIONS
+
+
+def fill(cluster: FakeCluster, topic: str, prefix: bytes) -> None:
+    by_partition = defaultdict(list)
+    for key in (b"%s%d" % (prefix, number) for number in range(600)):
+        by_partition[partition_of("murmur2", key, PARTITIONS)].append((key, b"x"))
+    for partition, records in by_partition.items():
+        cluster.topics[topic][partition].append(records)
+
+
+def two_topics(*, payment_in: int | None) -> FakeCluster:
+    """The payment is older than the order, and lies where no sample sees it."""
+    cluster = FakeCluster()
+    cluster.create("orders")[0].append([(KEY, b"ordered")], timestamp=NOW_MS + 200)
+    payments = cluster.create("payments", PARTITIONS)
+    fill(cluster, "payments", b"a")
+    if payment_in is not None:
+        payments[payment_in].append([(KEY, b"paid")])
+    fill(cluster, "payments", b"b")
+    return cluster
+
+
+def search(
+    cluster: FakeCluster,
+    monkeypatch: pytest.MonkeyPatch,
+    *,
+    follows: bool = False,
+    start: Start | None = None,
+) -> tuple[list[bytes | None], TailSnapshot]:
+    async def run() -> tuple[list[bytes | None], TailSnapshot]:
+        spec = TailSpec("orders,payments", start or Earliest(), parse_filter("key=c43", 0), follows=follows)
+        found: list[Record] = []
+        async with searched(cluster, spec) as (running, records):
+            asyncio.get_running_loop().call_later(3, records.close)
+            async for some in records:
+                found += some
+        return [record.value for record in found], running.view
+
+    return run_virtual(run(), monkeypatch)
+
+
+@pytest.mark.parametrize("follows", [False, True])
+def test_a_key_outside_its_expected_partition_is_found_in_order(
+    monkeypatch: pytest.MonkeyPatch, follows: bool
+) -> None:
+    values, view = search(two_topics(payment_in=OTHER), monkeypatch, follows=follows)
+    assert (values, view.topics_without) == ([b"paid", b"ordered"], ())
+    assert view.topics[1].evidence.why_all == f"no match in partition {EXPECTED}, where the key was expected"
+
+
+def test_a_match_in_the_expected_partition_spares_the_others(monkeypatch: pytest.MonkeyPatch) -> None:
+    values, view = search(two_topics(payment_in=EXPECTED), monkeypatch)
+    assert (values, view.topics[1].partitions_read) == ([b"paid", b"ordered"], (EXPECTED,))
+
+
+def test_a_gap_is_named_after_all_partitions_were_read(monkeypatch: pytest.MonkeyPatch) -> None:
+    _, view = search(two_topics(payment_in=None), monkeypatch)
+    assert (view.topics_without, view.topics[1].counts.seen, view.is_complete) == (("payments",), 1_200, True)
+
+
+def test_following_one_partition_from_the_end_names_no_gap(monkeypatch: pytest.MonkeyPatch) -> None:
+    _, view = search(two_topics(payment_in=None), monkeypatch, follows=True, start=Latest())
+    assert (view.topics[1].partitions_read, view.topics_without) == ((EXPECTED,), ("orders",))
+
+
+@pytest.mark.parametrize("earlier_records", [0, 1])
+def test_records_behind_an_open_transaction_are_not_a_gap(
+    monkeypatch: pytest.MonkeyPatch, earlier_records: int
+) -> None:
+    cluster = two_topics(payment_in=None)
+    (log,) = cluster.create("payments")
+    for _ in range(earlier_records):
+        log.append([(b"other", b"x")])
+    log.begin_transaction()
+    log.append([(KEY, b"paid")])
+    _, view = search(cluster, monkeypatch)
+    assert (view.topics_without, view.counts.held_back, view.is_complete) == ((), 2, False)
+    assert view.sentence == "Records behind an open transaction were not read."
+
+
+def test_a_transaction_that_commits_during_the_search_is_read(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = two_topics(payment_in=None)
+    (log,) = cluster.create("payments")
+    log.append([(b"other", b"x")])
+    log.begin_transaction(KEY, b"paid")
+    cluster.on_next_fetch = lambda: log.end_transaction(commit=True)
+    values, view = search(cluster, monkeypatch)
+    assert (values, view.counts.held_back, view.is_complete) == ([b"paid", b"ordered"], 0, True)

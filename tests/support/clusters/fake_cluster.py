@@ -1,0 +1,243 @@
+"""In-memory brokers behind the `Link` interface, with the faults that every reader must handle."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import timedelta
+from typing import Any, Final, NamedTuple
+from uuid import UUID
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.connections.link import Lane, VersionRange
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import ConnectionBroke
+from tests.adapters.client.connections.scripted_link import Sent, response
+from tests.adapters.records.reading.made_batches import Headers, Made, batch
+
+NOW_MS: Final = 1_798_000_000_000
+BROKERS: Final = (1, 2)
+ZSTD: Final = 4
+_TRANSACTIONAL: Final = 0x10
+_CONTROL: Final = 0x20
+_PRODUCER: Final = 7
+_VERSIONS: Final[Mapping[int, VersionRange]] = {
+    ApiKey.METADATA: VersionRange(12, 12),
+    ApiKey.LIST_OFFSETS: VersionRange(7, 7),
+    ApiKey.FETCH: VersionRange(16, 16),
+}
+
+
+class StoredBatch(NamedTuple):
+    offsets: range
+    data: bytes
+
+
+@dataclass
+class FakePartition:
+    """The log of one partition. A record's timestamp is `NOW_MS` plus its offset, unless it is given."""
+
+    leader: int = 1
+    leader_epoch: int = 0
+    log_start: int = 0
+    batches: list[StoredBatch] = field(default_factory=list)
+    open_from: int | None = None
+    aborted: list[range] = field(default_factory=list)
+
+    @property
+    def high_watermark(self) -> int:
+        return self.batches[-1].offsets.stop if self.batches else 0
+
+    @property
+    def last_stable(self) -> int:
+        return self.high_watermark if self.open_from is None else self.open_from
+
+    def append(
+        self,
+        records: Iterable[tuple[bytes | None, bytes | None]],
+        headers: Headers | None = None,
+        *,
+        codec: int = 0,
+        attributes: int = 0,
+        timestamp: int | None = None,
+    ) -> None:
+        """Append one batch of keys and values."""
+        made = [
+            Made(offset, timestamp or NOW_MS + offset, key, value, headers or [])
+            for offset, (key, value) in enumerate(records, self.high_watermark)
+        ]
+        data = batch(made, codec=codec, attributes=attributes, producer_id=_PRODUCER if attributes else -1)
+        self.batches.append(StoredBatch(range(made[0].offset, made[-1].offset + 1), data))
+
+    def begin_transaction(self, key: bytes | None = None, value: bytes | None = b"uncommitted") -> None:
+        """Append one record in a transaction that stays open."""
+        self.open_from = self.high_watermark
+        self.append([(key, value)], attributes=_TRANSACTIONAL)
+
+    def end_transaction(self, *, commit: bool) -> None:
+        assert self.open_from is not None
+        self.append([(bytes([0, 0, 0, commit]), b"")], attributes=_TRANSACTIONAL | _CONTROL)
+        if not commit:
+            self.aborted.append(range(self.open_from, self.high_watermark))
+        self.open_from = None
+
+
+class FakeCluster:
+    """Two brokers. Implements `TailedCluster`."""
+
+    def __init__(self) -> None:
+        self.topics: dict[str, list[FakePartition]] = {}
+        self.topic_ids: dict[str, bytes] = {}
+        self.pool: BrokerPool = _FakePool(self)
+        self.target = ConnectionConfig((_address(1),))
+        self.throttled_until = 0.0
+        """Until this loop time, Fetch returns the remaining throttle time and no partitions."""
+        self.on_next_fetch: Callable[[], None] | None = None
+        self.silent: set[int] = set()
+        """Brokers that never respond to Fetch."""
+        self.denied: set[str] = set()
+        """Topics without the Read permission."""
+        self.fetches: list[Any] = []
+
+    def create(self, name: str, partitions: int = 1) -> list[FakePartition]:
+        self.topics[name] = [FakePartition() for _ in range(partitions)]
+        self.topic_ids[name] = (max(map(int.from_bytes, self.topic_ids.values()), default=1) + 1).to_bytes(16)
+        return self.topics[name]
+
+    def throttle(self, seconds: float) -> None:
+        self.throttled_until = asyncio.get_running_loop().time() + seconds
+
+    def move_leaders(self) -> None:
+        """Move every partition to the other broker."""
+        for log in (log for logs in self.topics.values() for log in logs):
+            log.leader, log.leader_epoch = sum(BROKERS) - log.leader, log.leader_epoch + 1
+
+    async def respond(self, broker: int, api: int, request: Any, timeout_s: float) -> Mapping[str, Any]:
+        await asyncio.sleep(0)
+        if api == ApiKey.METADATA:
+            return self._metadata(request)
+        if api == ApiKey.LIST_OFFSETS:
+            return {"topics": [self._list_offsets(broker, request, topic) for topic in request.topics]}
+        self.fetches.append(request)
+        if (action := self.on_next_fetch) is not None:
+            self.on_next_fetch = None
+            action()
+        if broker in self.silent:
+            await asyncio.sleep(timeout_s)
+            raise ConnectionBroke(f"broker {broker} did not respond within {timeout_s:g} s")
+        return await self._fetch(broker, request)
+
+    def _metadata(self, request: Any) -> Mapping[str, Any]:
+        names = self.topics if request.topics is None else [topic.name for topic in request.topics]
+        return {
+            "brokers": [{"node_id": one, "host": "127.0.0.1", "port": one} for one in BROKERS],
+            "cluster_id": "fake",
+            "controller_id": 1,
+            "topics": [self._describe(name) for name in names],
+        }
+
+    def _describe(self, name: str) -> Mapping[str, Any]:
+        if name not in self.topics:
+            return {"name": name, "error_code": ErrorCode.UNKNOWN_TOPIC_OR_PARTITION}
+        partitions = [
+            {"partition_index": index, "leader_id": one.leader, "leader_epoch": one.leader_epoch}
+            | {"replica_nodes": BROKERS, "isr_nodes": BROKERS}
+            for index, one in enumerate(self.topics[name])
+        ]
+        return {"name": name, "topic_id": UUID(bytes=self.topic_ids[name]), "partitions": partitions}
+
+    def _list_offsets(self, broker: int, request: Any, topic: Any) -> Mapping[str, Any]:
+        def offset(wanted: Any) -> Mapping[str, int]:
+            log = self.topics[topic.name][wanted.partition_index]
+            if log.leader != broker:
+                return {"error_code": ErrorCode.NOT_LEADER_OR_FOLLOWER}
+            if wanted.timestamp == OffsetSpec.LATEST:
+                return {"offset": log.last_stable if request.isolation_level else log.high_watermark}
+            found = max(log.log_start, wanted.timestamp - NOW_MS)
+            return {"offset": found if wanted.timestamp < 0 or found < log.high_watermark else -1}
+
+        partitions = [{"partition_index": one.partition_index, **offset(one)} for one in topic.partitions]
+        return {"name": topic.name, "partitions": partitions}
+
+    async def _fetch(self, broker: int, request: Any) -> Mapping[str, Any]:
+        if (throttle_s := self.throttled_until - asyncio.get_running_loop().time()) > 0:
+            return {"throttle_time": timedelta(milliseconds=int(throttle_s * 1000) + 1)}
+        (topic,) = request.topics
+        name = next((name for name, id in self.topic_ids.items() if id == topic.topic_id.bytes), None)
+        parts = [
+            {"partition_index": one.partition, **self._read(broker, name, one, request.isolation_level)}
+            for one in topic.partitions
+        ]
+        if not any(part.get("records") or part.get("error_code") for part in parts):
+            await asyncio.sleep(request.max_wait.total_seconds())
+        return {"responses": [{"topic_id": topic.topic_id, "partitions": parts}]}
+
+    def _read(self, broker: int, name: str | None, wanted: Any, is_committed: int) -> Mapping[str, Any]:
+        if name is None:
+            return {"error_code": ErrorCode.UNKNOWN_TOPIC_ID}
+        log, offset = self.topics[name][wanted.partition], wanted.fetch_offset
+        if name in self.denied:
+            return {"error_code": ErrorCode.TOPIC_AUTHORIZATION_FAILED}
+        if log.leader != broker:
+            return {"error_code": ErrorCode.NOT_LEADER_OR_FOLLOWER}
+        if not log.log_start <= offset <= log.high_watermark:
+            return {"error_code": ErrorCode.OFFSET_OUT_OF_RANGE}
+        end = log.last_stable if is_committed else log.high_watermark
+        batches = [one.data for one in log.batches if offset < one.offsets.stop <= end]
+        aborted = [one for one in log.aborted if is_committed and offset < one.stop]
+        return {
+            "high_watermark": log.high_watermark,
+            "last_stable_offset": log.last_stable,
+            "log_start_offset": log.log_start,
+            "aborted_transactions": [
+                {"producer_id": _PRODUCER, "first_offset": one.start} for one in aborted
+            ],
+            "records": _limit(batches, wanted.partition_max_bytes),
+        }
+
+
+def _limit(batches: Sequence[bytes], max_bytes: int) -> bytes:
+    """Cut the record set off at the limit, as a broker does, but keep the first batch whole."""
+    return b"".join(batches)[: max(max_bytes, len(batches[0]))] if batches else b""
+
+
+def _address(broker: int) -> Address:
+    return Address("127.0.0.1", broker)
+
+
+class _FakeLink:
+    def __init__(self, cluster: FakeCluster, broker: int, timeout_s: float) -> None:
+        self.address = _address(broker)
+        self._cluster, self._broker, self._timeout_s = cluster, broker, timeout_s
+
+    async def versions(self) -> Mapping[int, VersionRange]:
+        return _VERSIONS
+
+    async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
+        request = Sent(api_key, version, body, is_flexible).read()
+        return response(
+            api_key, version, await self._cluster.respond(self._broker, api_key, request, self._timeout_s)
+        )
+
+
+class _FakePool(BrokerPool):
+    """Hands out fake links, so it never opens a connection."""
+
+    def __init__(self, cluster: FakeCluster) -> None:
+        super().__init__([_address(1)])
+        self._cluster = cluster
+        self.learn({broker: _address(broker) for broker in BROKERS})
+
+    def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Any:
+        return _FakeLink(self._cluster, node if isinstance(node, int) else node.port, timeout_s)
+
+    def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Any:
+        return _FakeLink(self._cluster, 2, timeout_s)
+
+    def sibling(self) -> BrokerPool:
+        return _FakePool(self._cluster)
