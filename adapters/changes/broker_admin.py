@@ -8,7 +8,7 @@ from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
 from typing import Final, Protocol, TypeVar
 
-from ktui.adapters.changes.admin_client import Defaults, Identity, TopicSeen, TopicWriter
+from ktui.adapters.changes.admin import Defaults, Identity, TopicWriter
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.extras import asked_first, best_effort, or_none
 from ktui.adapters.changes.groups.coordinators import find_group
@@ -21,7 +21,7 @@ from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.protocol import error_codes
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.api_versions import api_versions, mode_of
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
@@ -33,6 +33,7 @@ from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import partitions
@@ -49,7 +50,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.common.steps import in_steps
 from ktui.adapters.groups.requests.describe_groups import group_operations
-from ktui.adapters.polling.releases import mode_of, release_of
+from ktui.adapters.polling.releases import release_of
 
 _RETRY_S: Final = 0.3
 """Between two questions for a controller that is moving."""
@@ -124,10 +125,10 @@ class BrokerAdmin:
             release_of(versions.ranges),
         )
 
-    async def topic(self, name: str) -> TopicSeen | None:
+    async def topic(self, name: str) -> TopicDescription | None:
         return await self._topic_at(self._any(Lane.READ), name)
 
-    async def topics_named(self, names: Sequence[str]) -> Mapping[str, TopicSeen]:
+    async def topics_named(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
         wanted = [name for name in names if name_fault(name) is None]
         if not wanted:
             return {}
@@ -136,7 +137,7 @@ class BrokerAdmin:
             state.name: _seen(state) for state in answer.topics if not answer.topic_errors.get(state.name)
         }
 
-    async def views(self, name: str) -> Sequence[TopicSeen | None]:
+    async def views(self, name: str) -> Sequence[TopicDescription | None]:
         header = await self._header(self._any(Lane.READ))
         # The controller tells the others: it is the first to know.
         brokers = sorted(header.brokers, key=lambda broker: broker.id != header.controller_id)
@@ -154,7 +155,7 @@ class BrokerAdmin:
             raise unexpected
         return views or [await self.topic(name)]
 
-    async def _topic_at(self, link: Link, name: str) -> TopicSeen | None:
+    async def _topic_at(self, link: Link, name: str) -> TopicDescription | None:
         if name_fault(name) is not None:
             return None
         raw = await fetch_metadata(link, [name])
@@ -192,7 +193,7 @@ class BrokerAdmin:
                 last = error
         raise last
 
-    async def bytes_on_disk(self, topic: TopicSeen) -> int | None:
+    async def bytes_on_disk(self, topic: TopicDescription) -> int | None:
         if self._known_size is not None:
             return self._known_size(topic.name)
         if topic.leaderless:
@@ -225,7 +226,7 @@ class BrokerAdmin:
 
         return await self.answer_at_controller(send, timeout_s)
 
-    async def writer(self, topic: TopicSeen) -> TopicWriter:
+    async def writer(self, topic: TopicDescription) -> TopicWriter:
         from ktui.adapters.records.writing.producer import RecordWriter  # aiokafka's producer takes a while
 
         header, largest = await asyncio.gather(
@@ -340,8 +341,8 @@ class BrokerAdmin:
         return self._pool.bootstrap_link(lane, timeout_s=self._timeout_s)
 
 
-def _seen(state: TopicState) -> TopicSeen:
-    return TopicSeen(state.name, state.id, state.is_internal, tuple(partitions(state.table)))
+def _seen(state: TopicState) -> TopicDescription:
+    return TopicDescription(state.name, state.id, state.is_internal, tuple(partitions(state.table)))
 
 
 def _receiver(mode: Mode, header: MetadataHeader, addresses: Mapping[int, str]) -> str:

@@ -6,8 +6,8 @@ from collections.abc import Awaitable, Callable
 from dataclasses import KW_ONLY
 from typing import Final, Generic, TypeVar
 
-from ktui.adapters.changes.admin_client import TopicSeen
 from ktui.adapters.changes.plan import Outcome, OutcomeState
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import AdapterError, UnknownOutcome
 from ktui.frozen import frozen
 
@@ -46,7 +46,7 @@ class Evidence:
     is_whole: bool = True
     """False: a part was refused, or what was made does not work."""
     notes: tuple[str, ...] = ()
-    topic: TopicSeen | None = None
+    topic: TopicDescription | None = None
 
     @property
     def is_unknown(self) -> bool:

@@ -8,7 +8,7 @@ from dataclasses import field
 from pathlib import Path
 from typing import ClassVar, Final, Generic, TypeVar, cast
 
-from ktui.adapters.changes.admin_client import AdminClient, Identity
+from ktui.adapters.changes.admin import AdminClient, Identity
 from ktui.adapters.changes.audit import default_state_folder
 from ktui.adapters.changes.change import (
     NO_CONFIRMATION,

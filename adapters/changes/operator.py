@@ -9,7 +9,7 @@ from dataclasses import field, replace
 from pathlib import Path
 from typing import Any, Final
 
-from ktui.adapters.changes.admin_client import AdminClient, Defaults, Identity
+from ktui.adapters.changes.admin import AdminClient, Defaults, Identity
 from ktui.adapters.changes.audit import Audit, Intent, default_audit_path, default_state_folder
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.endings import ended, with_sentence

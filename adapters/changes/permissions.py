@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Collection, Sequence
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Need, Right, SubjectKind
 from ktui.adapters.changes.extras import best_effort, or_none
 from ktui.adapters.changes.guard import GuardName, Refusal

@@ -5,10 +5,10 @@ from __future__ import annotations
 from enum import StrEnum
 from pathlib import Path
 
-from ktui.adapters.changes.admin_client import TopicSeen
 from ktui.adapters.changes.change import Change, Confirmation, Subject
 from ktui.adapters.changes.guard import Refusal
 from ktui.adapters.changes.topics.definition import Definition
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.frozen import frozen
 
@@ -104,7 +104,7 @@ class Outcome:
 
     state: OutcomeState
     sentence: str
-    topic: TopicSeen | None = None
+    topic: TopicDescription | None = None
     """Creation: the topic with its leaders as last seen. Deletion: another topic of that name, made meanwhile."""
     saved_to: tuple[Path, ...] = ()
     """Deletion: where the definitions are."""

@@ -4,17 +4,18 @@ from __future__ import annotations
 
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC, UNKNOWN_TOPIC_ID
 from ktui.adapters.changes.topics.definition import topic_id_text
 from ktui.adapters.changes.watch import Patience
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 
 _AGREE: Final = Patience(wait_s=10.0)
 """For brokers that learn of a new topic one after the other; late, when the controller has just moved."""
 
 
-async def topic_there(admin: AdminClient, name: str, topic_id: bytes | None = None) -> TopicSeen:
+async def topic_there(admin: AdminClient, name: str, topic_id: bytes | None = None) -> TopicDescription:
     """Raises RequestError if the topic is missing or was recreated, and AuthorizationError without Describe."""
     topic = await admin.topic(name)
     if topic is None:
@@ -57,7 +58,7 @@ def _not_agreed(name: str) -> RequestError:
     return RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
 
 
-def made_anew(name: str, topic_id: bytes | None, other: TopicSeen) -> RequestError:
+def made_anew(name: str, topic_id: bytes | None, other: TopicDescription) -> RequestError:
     return RequestError(
         UNKNOWN_TOPIC_ID,
         "UNKNOWN_TOPIC_ID",
@@ -66,7 +67,7 @@ def made_anew(name: str, topic_id: bytes | None, other: TopicSeen) -> RequestErr
     )
 
 
-def id_text(topic: TopicSeen) -> str:
+def id_text(topic: TopicDescription) -> str:
     return topic_id_text(topic.id) or "not known"
 
 

@@ -8,10 +8,11 @@ from collections.abc import Awaitable, Callable, Collection
 from functools import partial
 from typing import TypeVar
 
-from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.topics.warnings import missing_brokers, named_brokers
 from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.frozen import frozen
@@ -50,7 +51,7 @@ class Patience:
 class Created:
     """The last look at a new topic. `reason` is None when every partition has a leader."""
 
-    topic: TopicSeen | None
+    topic: TopicDescription | None
     reason: str | None
     is_final: bool = False
     """Whether looking again would tell nothing else."""
@@ -90,7 +91,7 @@ class Deleted:
     """Why it is not gone, or why that cannot be seen."""
     is_queued: bool = False
     """Marked for deletion (ZooKeeper mode): it will finish by itself."""
-    successor: TopicSeen | None = None
+    successor: TopicDescription | None = None
     """Another topic of the same name."""
 
 
@@ -129,7 +130,7 @@ async def _look_created(
     return Created(worst, None, is_final=True)
 
 
-def _leaderless_reason(topic: TopicSeen, live: Collection[int]) -> str:
+def _leaderless_reason(topic: TopicDescription, live: Collection[int]) -> str:
     indexes = topic.leaderless
     shown = ", ".join(map(str, indexes[:10])) + (", …" if len(indexes) > 10 else "")
     holders = {broker for p in topic.partitions if p.index in indexes for broker in p.replicas}
@@ -175,5 +176,5 @@ async def _look_deleted(
     return Deleted(False, why, is_queued=True)
 
 
-def _is_other(topic: TopicSeen, topic_id: bytes | None) -> bool:
+def _is_other(topic: TopicDescription, topic_id: bytes | None) -> bool:
     return topic_id is not None and topic.id is not None and topic.id != topic_id

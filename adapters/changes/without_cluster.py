@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any, cast
 
-from ktui.adapters.changes.admin_client import AdminClient, Identity
+from ktui.adapters.changes.admin import AdminClient, Identity
 from ktui.adapters.changes.operator import Operator
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import Mode

@@ -12,10 +12,11 @@ from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.fetch import FetchedTopic
 from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connectors.model import Connector
-from ktui.adapters.groups.model import PartitionOffset, PartKey
+from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.one_look import GroupReader
 from ktui.adapters.records.reading.lookup import Lookup
 from ktui.adapters.records.reading.next_record import fetched_records
@@ -80,7 +81,7 @@ async def failed_record(
     return FailedAt(PartitionOffset(one.topic.name, one.partition, one.first), is_exact=False)
 
 
-async def _committed(pool: BrokerPool, snapshot: ClusterSnapshot, group: str) -> Mapping[PartKey, int]:
+async def _committed(pool: BrokerPool, snapshot: ClusterSnapshot, group: str) -> Mapping[TopicPartition, int]:
     reader = GroupReader(pool, snapshot, timeout_s=_ANSWER_S)
     listed = (await reader.list_all()).get(group)
     details = {} if listed is None else await reader.details([listed])

@@ -10,6 +10,7 @@ from itertools import chain, islice
 from typing import Final, NamedTuple, TypeVar
 
 from ktui import old_names_of
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.common.garbage import kept
 from ktui.adapters.common.steps import StepPace, Steps, at_once, in_full_steps, in_steps, portions
@@ -26,7 +27,6 @@ from ktui.adapters.groups.model import (
     GroupPart,
     LastActive,
     PartitionOffset,
-    PartKey,
     TopicReaders,
     continued,
 )
@@ -76,7 +76,7 @@ class GroupStore:
         """Groups to be shown anew, and whether their lag is a new one."""
         self._heard: dict[str, _Heard] = {}
         self._ranges = Ranges()
-        self._series: dict[str, dict[PartKey, Series]] = {}
+        self._series: dict[str, dict[TopicPartition, Series]] = {}
         self._behind_since: dict[str, float] = {}
         self._stopped: dict[str, LastActive] = {}
         self._parts_kept = 0
@@ -219,9 +219,9 @@ class GroupStore:
     def take_ends(
         self,
         committed: Mapping[str, CommittedOffsets],
-        asked: Iterable[PartKey],
-        ends: Mapping[PartKey, tuple[int, float]],
-        starts: Mapping[PartKey, int],
+        asked: Iterable[TopicPartition],
+        ends: Mapping[TopicPartition, tuple[int, float]],
+        starts: Mapping[TopicPartition, int],
     ) -> None:
         """End offsets with `time.monotonic()` of each, and first ones; what was asked for and is absent is unknown now.
 
@@ -232,9 +232,9 @@ class GroupStore:
     def ends_in_steps(
         self,
         committed: Mapping[str, CommittedOffsets],
-        asked: Iterable[PartKey],
-        ends: Mapping[PartKey, tuple[int, float]],
-        starts: Mapping[PartKey, int],
+        asked: Iterable[TopicPartition],
+        ends: Mapping[TopicPartition, tuple[int, float]],
+        starts: Mapping[TopicPartition, int],
     ) -> Steps[None]:
         """The same."""
         self._begin_anew_after_sleep()
@@ -304,13 +304,13 @@ class GroupStore:
         self._show_soon((name,))
         yield
 
-    def keys_of(self, name: str) -> set[PartKey]:
+    def keys_of(self, name: str) -> set[TopicPartition]:
         """Every partition that it committed or holds."""
         return at_once(self.keys_in_steps((name,)))
 
-    def keys_in_steps(self, names: Iterable[str]) -> Steps[set[PartKey]]:
+    def keys_in_steps(self, names: Iterable[str]) -> Steps[set[TopicPartition]]:
         """The same of several."""
-        keys: set[PartKey] = set()
+        keys: set[TopicPartition] = set()
         for told in [self._heard[name].told for name in names if name in self._heard]:
             held = () if told.seen is None else (key for key, _ in told.seen.assignments())
             for some in portions(chain(told.offsets or (), held)):

@@ -9,10 +9,11 @@ from typing import Final, NamedTuple, TypeVar
 from ktui.adapters.client.requests.offsets.pieces import in_pieces
 from ktui.adapters.client.requests.offsets.table import decode
 from ktui.adapters.client.requests.offsets.wire import EARLIEST, LATEST, MOST_PARTITIONS
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.steps import StepPace, Steps, at_once, in_steps, portions
-from ktui.adapters.groups.model import PartitionOffset, PartKey
+from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.rates.sampling.offsets_line import OffsetsLine, OffsetsLinks, Request
 
@@ -24,17 +25,17 @@ Parts = dict[str, list[int]]
 """Partition indexes by topic."""
 
 
-def by_leader(topics: TopicMap, keys: Iterable[PartKey]) -> dict[int, Parts]:
+def by_leader(topics: TopicMap, keys: Iterable[TopicPartition]) -> dict[int, Parts]:
     """The partitions by the broker that leads them; those without a leader, or of no topic, are left out."""
     return at_once(_by_leader(topics, keys))
 
 
-async def by_leaders(topics: TopicMap, keys: Iterable[PartKey]) -> dict[int, Parts]:
+async def by_leaders(topics: TopicMap, keys: Iterable[TopicPartition]) -> dict[int, Parts]:
     """The same, however many they are; nobody may add to the keys meanwhile."""
     return await in_steps(_by_leader(topics, keys))
 
 
-def _by_leader(topics: TopicMap, keys: Iterable[PartKey]) -> Steps[dict[int, Parts]]:
+def _by_leader(topics: TopicMap, keys: Iterable[TopicPartition]) -> Steps[dict[int, Parts]]:
     found: defaultdict[int, Parts] = defaultdict(dict)
     wanted: defaultdict[str, set[int]] = defaultdict(set)
     for some in portions(keys):
@@ -56,7 +57,7 @@ def _by_leader(topics: TopicMap, keys: Iterable[PartKey]) -> Steps[dict[int, Par
     return dict(found)
 
 
-def keys_in(*several: Parts) -> Iterator[PartKey]:
+def keys_in(*several: Parts) -> Iterator[TopicPartition]:
     """The same, one by one."""
     return ((name, index) for parts in several for name, indexes in parts.items() for index in indexes)
 
@@ -79,16 +80,16 @@ def _places_in(
 class LeaderRanges(NamedTuple):
     """Of partitions of one leader, or of several; those with an error are absent."""
 
-    ends: Mapping[PartKey, tuple[int, float]]
+    ends: Mapping[TopicPartition, tuple[int, float]]
     """The next record's offset, and `time.monotonic()` of the answer."""
-    starts: Mapping[PartKey, int]
+    starts: Mapping[TopicPartition, int]
     """The first offset that is kept."""
 
 
 def joined(answers: Iterable[LeaderRanges | None]) -> LeaderRanges:
     """Those of several leaders; None: one that did not answer."""
-    ends: dict[PartKey, tuple[int, float]] = {}
-    starts: dict[PartKey, int] = {}
+    ends: dict[TopicPartition, tuple[int, float]] = {}
+    starts: dict[TopicPartition, int] = {}
     for answer in answers:
         if answer is not None:
             ends |= answer.ends
@@ -111,13 +112,15 @@ async def ranges_of_late(
     return LeaderRanges(ends, await start_offsets(pool, leader, late) if late else {})
 
 
-def in_both(one: Collection[PartKey], other: Collection[PartKey]) -> Iterator[PartKey]:
+def in_both(one: Collection[TopicPartition], other: Collection[TopicPartition]) -> Iterator[TopicPartition]:
     """One by one: a set of them would be made in one piece."""
     fewer, more = sorted((one, other), key=len)
     return filter(more.__contains__, fewer)
 
 
-def _unread(committed: Iterable[CommittedOffsets], ends: Mapping[PartKey, tuple[int, float]]) -> Steps[Parts]:
+def _unread(
+    committed: Iterable[CommittedOffsets], ends: Mapping[TopicPartition, tuple[int, float]]
+) -> Steps[Parts]:
     late: defaultdict[str, set[int]] = defaultdict(set)
     pace = StepPace()
     for offsets in committed:
@@ -130,21 +133,23 @@ def _unread(committed: Iterable[CommittedOffsets], ends: Mapping[PartKey, tuple[
     return {topic: sorted(late[topic]) for topic in sorted(late)}
 
 
-async def end_offsets(pool: OffsetsLinks, leader: int, parts: Parts) -> dict[PartKey, tuple[int, float]]:
+async def end_offsets(
+    pool: OffsetsLinks, leader: int, parts: Parts
+) -> dict[TopicPartition, tuple[int, float]]:
     """The next record's offset, and `time.monotonic()` of the answer; partitions with an error are absent."""
     return await _offsets(pool, leader, parts, LATEST, lambda offset, at: (offset, at))
 
 
-async def start_offsets(pool: OffsetsLinks, leader: int, parts: Parts) -> dict[PartKey, int]:
+async def start_offsets(pool: OffsetsLinks, leader: int, parts: Parts) -> dict[TopicPartition, int]:
     """The first offset that is kept; partitions with an error are absent."""
     return await _offsets(pool, leader, parts, EARLIEST, lambda offset, _: offset)
 
 
 async def _offsets(
     pool: OffsetsLinks, leader: int, parts: Parts, at: int, value: Callable[[int, float], T]
-) -> dict[PartKey, T]:
+) -> dict[TopicPartition, T]:
     line = OffsetsLine(pool, leader, timeout_s=ANSWER_S)
-    found: dict[PartKey, T] = {}
+    found: dict[TopicPartition, T] = {}
     for piece in in_pieces(parts, MOST_PARTITIONS):
         told = await line.ask(Request(tuple(piece), at))
         answer = (await in_steps(decode(told.version, told.data))).answer

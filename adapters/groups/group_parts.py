@@ -6,6 +6,7 @@ from collections.abc import Collection, Mapping
 from operator import itemgetter
 from typing import Final
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import StepPace, Steps, portions, sorted_in_steps
 from ktui.adapters.groups.lag import Series, with_busy_members
 from ktui.adapters.groups.model import (
@@ -14,7 +15,6 @@ from ktui.adapters.groups.model import (
     GroupPart,
     GroupType,
     Member,
-    PartKey,
     SummedParts,
     summed,
 )
@@ -26,7 +26,7 @@ _KEY: Final = itemgetter(0, 1)
 
 
 def parts_of(
-    told: GroupTold, listed: GroupListed | None, series: Mapping[PartKey, Series], ranges: Ranges
+    told: GroupTold, listed: GroupListed | None, series: Mapping[TopicPartition, Series], ranges: Ranges
 ) -> Steps[SummedParts | None]:
     """By topic and index; None: not read."""
     seen, offsets = told.seen, told.offsets or {}
@@ -35,7 +35,7 @@ def parts_of(
         return None  # What members hold is told with them alone.
     # Without an assignment nobody knows who holds what.
     is_told = seen is not None and all(member.assigned is not None for member in seen.members)
-    keys, owners = list(offsets), dict[PartKey, Member]()
+    keys, owners = list(offsets), dict[TopicPartition, Member]()
     for some in portions(() if seen is None else seen.assignments()):
         keys += {key for key, _ in some if key not in offsets and key not in owners}
         owners.update(some)
@@ -61,7 +61,7 @@ def parts_of(
 
 
 def _unjudged(
-    key: PartKey, committed: int | None, owner: Member | None, ranges: Ranges, hidden: Collection[str]
+    key: TopicPartition, committed: int | None, owner: Member | None, ranges: Ranges, hidden: Collection[str]
 ) -> GroupPart:
     end, start = ranges.ends.get(key), ranges.starts.get(key)
     return GroupPart(*key, committed, end, owner, start=start, is_hidden=key[0] in hidden)

@@ -16,18 +16,10 @@ from math import inf
 from operator import gt
 from typing import Final, NamedTuple
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import StepPace, Steps, portions
 from ktui.adapters.groups.judgement import settled, usual_pause_s
-from ktui.adapters.groups.model import (
-    CLOCK_SKEW_S,
-    STILL,
-    GroupPart,
-    LagStatus,
-    Member,
-    Pace,
-    PartKey,
-    Standing,
-)
+from ktui.adapters.groups.model import CLOCK_SKEW_S, STILL, GroupPart, LagStatus, Member, Pace, Standing
 from ktui.adapters.groups.off_by_one import was_at_end
 from ktui.adapters.groups.ranges import Ranges, Written
 from ktui.adapters.groups.unread import FirstRecord
@@ -238,7 +230,13 @@ class Series:
         )
 
     def part(
-        self, key: PartKey, owner: Member | None, ranges: Ranges, *, is_held: bool, reaches_end: bool = True
+        self,
+        key: TopicPartition,
+        owner: Member | None,
+        ranges: Ranges,
+        *,
+        is_held: bool,
+        reaches_end: bool = True,
     ) -> GroupPart:
         """As it is shown; `is_held`: whether a member has it. `reaches_end`: whether commits of its group do."""
         at, committed, end, lag, start = self._numbers[-_WIDTH:]
@@ -363,7 +361,7 @@ class Series:
             return False
         return self.has_unread and read.record.stable <= read.record.offset
 
-    def _age(self, key: PartKey, ranges: Ranges) -> tuple[float | None, bool]:
+    def _age(self, key: TopicPartition, ranges: Ranges) -> tuple[float | None, bool]:
         """Return the age of the first unread record, None if unknown, and whether it is only a lower bound."""
         now, offset = time.monotonic(), self.first_unread
         read = self._read if self._read is not None and self._read.asked <= offset else None

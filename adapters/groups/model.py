@@ -9,11 +9,9 @@ from operator import attrgetter
 from typing import Final, NamedTuple
 
 from ktui import old_names_of
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps, at_once, portions
 from ktui.frozen import frozen
-
-PartKey = tuple[str, int]
-"""A topic's name and the index of a partition."""
 
 
 class PartitionOffset(NamedTuple):
@@ -107,11 +105,11 @@ class GroupDescription:
         """Whether it has members now."""
         return bool(self.members) or self.state not in EMPTY_STATES
 
-    def owners(self) -> dict[PartKey, Member]:
+    def owners(self) -> dict[TopicPartition, Member]:
         """Whom each partition is assigned to; the first of several in a share group."""
         return dict(self.assignments())
 
-    def assignments(self) -> Iterator[tuple[PartKey, Member]]:
+    def assignments(self) -> Iterator[tuple[TopicPartition, Member]]:
         """The same one by one, from the last member to the first."""
         return (
             ((topic, index), member)

@@ -9,8 +9,8 @@ from itertools import filterfalse
 from math import inf
 from typing import Any, Final, NamedTuple
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import StepPace, Steps, portions
-from ktui.adapters.groups.model import PartKey
 
 WATCHED_S: Final = 600.0
 
@@ -63,15 +63,15 @@ class Ranges:
     """Of all partitions that were asked for. A start that is not asked for again stays: it only grows."""
 
     def __init__(self) -> None:
-        self.ends: dict[PartKey, int] = {}
-        self.starts: dict[PartKey, int] = {}
-        self._times: dict[PartKey, EndTimes] = {}
+        self.ends: dict[TopicPartition, int] = {}
+        self.starts: dict[TopicPartition, int] = {}
+        self._times: dict[TopicPartition, EndTimes] = {}
 
     def take(
         self,
-        ends: Mapping[PartKey, tuple[int, float]],
-        starts: Mapping[PartKey, int],
-        asked: Iterable[PartKey],
+        ends: Mapping[TopicPartition, tuple[int, float]],
+        starts: Mapping[TopicPartition, int],
+        asked: Iterable[TopicPartition],
     ) -> Steps[None]:
         """What was asked for and is absent is unknown now."""
         for some in portions(asked):
@@ -96,9 +96,9 @@ class Ranges:
         """Partitions of which anything is known."""
         return max(len(self.ends), len(self.starts), len(self._times))
 
-    def keep(self, keys: Collection[PartKey]) -> Steps[None]:
+    def keep(self, keys: Collection[TopicPartition]) -> Steps[None]:
         """Forget all others."""
-        tables: tuple[dict[PartKey, Any], ...] = (self.ends, self.starts, self._times)
+        tables: tuple[dict[TopicPartition, Any], ...] = (self.ends, self.starts, self._times)
         for table in tables:
             yield from keep_only(table, keys)
 
@@ -106,18 +106,18 @@ class Ranges:
         """When they ended where."""
         self._times.clear()
 
-    def written(self, key: PartKey, offset: int) -> Written | None:
+    def written(self, key: TopicPartition, offset: int) -> Written | None:
         """When the record there was written, if its partition was watched then."""
         times = self._times.get(key)
         return None if times is None else times.written(offset)
 
-    def seen_at(self, key: PartKey, offset: int) -> float:
+    def seen_at(self, key: TopicPartition, offset: int) -> float:
         """Return a time at which the record there already existed, or infinity."""
         times = self._times.get(key)
         return inf if times is None else times.seen_at(offset)
 
 
-def keep_only(table: dict[PartKey, Any], keys: Collection[PartKey]) -> Steps[None]:
+def keep_only(table: dict[TopicPartition, Any], keys: Collection[TopicPartition]) -> Steps[None]:
     for some in portions(list(table)):
         for key in filterfalse(keys.__contains__, some):
             del table[key]

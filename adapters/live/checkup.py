@@ -18,7 +18,7 @@ from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.reasons import first_request_failed
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.api_versions import api_versions, mode_of
 from ktui.adapters.client.requests.cluster_id import read_cluster_id
 from ktui.adapters.client.requests.describe_cluster import ClusterDescription, describe_cluster
 from ktui.adapters.cluster.model import Mode
@@ -31,7 +31,7 @@ from ktui.adapters.common.errors import (
     ConnectStep,
     LoginHeldBack,
 )
-from ktui.adapters.polling.releases import mode_of, release_of
+from ktui.adapters.polling.releases import release_of
 from ktui.frozen import frozen
 
 BOOTSTRAP: Final = "bootstrap"

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION
 from ktui.adapters.cluster.events import (
     AclsChanged,
     BrokersChanged,
@@ -18,7 +19,7 @@ from ktui.adapters.cluster.model import Controller
 from ktui.adapters.metadata_log.journal import ConfigResource, Journal
 from ktui.adapters.metadata_log.state import ClusterState
 from ktui.adapters.metadata_log.topics_image import TopicsChange
-from ktui.adapters.polling.releases import METADATA_VERSION, metadata_version_text
+from ktui.adapters.polling.releases import metadata_version_text
 
 
 def events_of(

@@ -8,8 +8,9 @@ from itertools import groupby
 from operator import attrgetter
 from typing import Final
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.groups.model import MOVING_STATES, GroupDetail, GroupPart, GroupType, Member, PartKey
+from ktui.adapters.groups.model import MOVING_STATES, GroupDetail, GroupPart, GroupType, Member
 from ktui.adapters.groups.view import GroupsView
 from ktui.adapters.metrics.text import Family, PageWriter, Subject, labels
 
@@ -37,7 +38,11 @@ _NOBODY: Final = labels(member_host="unknown", consumer_id="unknown", client_id=
 
 
 def write_groups(
-    writer: PageWriter, view: GroupsView, topics: TopicMap, starts: Mapping[PartKey, int], read_after: float
+    writer: PageWriter,
+    view: GroupsView,
+    topics: TopicMap,
+    starts: Mapping[TopicPartition, int],
+    read_after: float,
 ) -> None:
     """Those without members too. `read_after`: what was read before that is not known any more."""
     for listed in view.listed:
@@ -52,7 +57,12 @@ def write_groups(
 
 class _Group:
     def __init__(
-        self, writer: PageWriter, detail: GroupDetail, starts: Mapping[PartKey, int], *, is_shared: bool
+        self,
+        writer: PageWriter,
+        detail: GroupDetail,
+        starts: Mapping[TopicPartition, int],
+        *,
+        is_shared: bool,
     ) -> None:
         self._writer = writer
         self._detail = detail

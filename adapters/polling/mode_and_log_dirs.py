@@ -12,14 +12,14 @@ from typing import Final
 
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.connections.response_times import timed
-from ktui.adapters.client.requests.api_versions import ApiVersions, api_versions
+from ktui.adapters.client.requests.api_versions import ApiVersions, api_versions, mode_of
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.reassignments import list_reassignments
 from ktui.adapters.cluster.events import ClusterIdentified, LogDirsObserved, MovingChanged, VersionsInferred
 from ktui.adapters.cluster.model import REASSIGNMENTS, VERSIONS, ClusterSnapshot, Mode
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, ConnectFailed, NoResponseError
 from ktui.adapters.polling.poller import QUICK_S, Poller, PollState
-from ktui.adapters.polling.releases import metadata_version_text, mode_of, release_of
+from ktui.adapters.polling.releases import metadata_version_text, release_of
 
 MOVING_PERIOD_S: Final = 5.0
 KIND_PERIOD_S: Final = 30.0

@@ -9,12 +9,10 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
+from ktui import old_names_of
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.client.requests.api_versions import ApiVersions
-from ktui.adapters.cluster.model import Mode
 
-METADATA_VERSION: Final = "metadata.version"
 _VOTE: Final = 52
 """Only controllers serve it."""
 
@@ -138,10 +136,4 @@ def metadata_version_text(level: int) -> str:
     return _LEVELS[level - 1] if 1 <= level <= len(_LEVELS) else f"level {level}"
 
 
-def mode_of(versions: ApiVersions) -> Mode:
-    """What kind of cluster one node thinks it is in. While migrating, brokers of both kinds are there at once."""
-    if ApiKey.LEADER_AND_ISR in versions.ranges or ApiKey.UPDATE_METADATA in versions.ranges:
-        return Mode.ZOOKEEPER
-    if ApiKey.DESCRIBE_QUORUM in versions.ranges or METADATA_VERSION in versions.finalized_features:
-        return Mode.KRAFT
-    return Mode.UNKNOWN
+__getattr__ = old_names_of(__name__)

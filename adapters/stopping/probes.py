@@ -11,13 +11,12 @@ from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.api_versions import api_versions, mode_of
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.cluster.model import MIN_ISR, ClusterSnapshot, Mode
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NotSupported
 from ktui.adapters.polling.hidden_topics import hidden_count, sort_missing, unlisted_names
-from ktui.adapters.polling.releases import mode_of
 from ktui.adapters.stopping.model import Unseen
 from ktui.adapters.stopping.preconditions import (
     VERIFIED,

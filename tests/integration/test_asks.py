@@ -14,7 +14,7 @@ from confluent_kafka import Producer
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION, api_versions, mode_of
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigType
 from ktui.adapters.client.requests.create_topics import NewTopic, create_topics
@@ -44,7 +44,7 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import NotSupported, RequestError
-from ktui.adapters.polling.releases import METADATA_VERSION, metadata_version_text, mode_of, release_of
+from ktui.adapters.polling.releases import metadata_version_text, release_of
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.support.clients.independent import (
     ClusterSeen,

@@ -10,15 +10,13 @@ from functools import cached_property
 from itertools import accumulate
 from typing import Final, Protocol
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import Chunk, Topic, TopicMap
 from ktui.tui.lists.name_order import NameOrder
 from ktui.tui.lists.slices import Steps
 
 SLICE: Final = 1_000
 """Partitions looked at between two pauses."""
-
-PartitionKey = tuple[str, int]
-"""Topic name and partition index."""
 
 
 class PartitionIndex(Protocol):
@@ -29,7 +27,7 @@ class PartitionIndex(Protocol):
 
     def at(self, row: int) -> tuple[Topic, int]: ...
 
-    def row_of(self, key: PartitionKey) -> int | None: ...
+    def row_of(self, key: TopicPartition) -> int | None: ...
 
 
 class AllPartitions:
@@ -46,7 +44,7 @@ class AllPartitions:
     def at(self, row: int) -> tuple[Topic, int]:
         return self.topics.partition_row(self._order.place(row))
 
-    def row_of(self, key: PartitionKey) -> int | None:
+    def row_of(self, key: TopicPartition) -> int | None:
         place = self.topics.row_of(*key)
         return None if place is None else self._order.row(place)
 
@@ -114,7 +112,7 @@ class SomePartitions:
         before = part.ends[inside - 1] if inside else 0
         return part.topics[inside], part.indexes[inside][rest - before]
 
-    def row_of(self, key: PartitionKey) -> int | None:
+    def row_of(self, key: TopicPartition) -> int | None:
         name, index = key
         position = bisect_right(self.parts, name, key=lambda part: part.names[0]) - 1
         if position < 0:

@@ -19,7 +19,7 @@ from ktui.adapters.acls.model import (
 )
 from ktui.adapters.acls.requests.acls import describe_acls
 from ktui.adapters.changes.acls.rule_fields import rule_words
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import ConfigError

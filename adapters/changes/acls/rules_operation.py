@@ -10,7 +10,7 @@ from typing import ClassVar, TypeVar
 from ktui.adapters.acls.model import AclEntry
 from ktui.adapters.changes.acls.rule_fields import RULE_FIELDS, rules_asked
 from ktui.adapters.changes.acls.rules import check_entries, principals, rules_now
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation

@@ -11,7 +11,7 @@ from collections.abc import Mapping
 from functools import partial
 from typing import ClassVar, Final, TypeVar
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     NO_CONFIRMATION,
     Change,

@@ -9,7 +9,7 @@ from pathlib import Path
 from threading import Event
 from typing import Final, NamedTuple
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.dead_letters.targets import TargetTopic, target_of
 from ktui.adapters.common.decoded_text import RecordPart

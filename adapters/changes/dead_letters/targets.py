@@ -9,12 +9,13 @@ from itertools import takewhile
 from math import log2
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.dead_letters.letter import times_sent_back
 from ktui.adapters.dead_letters.logs import TopicLog
 from ktui.adapters.records.partitioning.partitioners import PARTITIONERS, partition_of
@@ -32,7 +33,7 @@ _SURE_BITS: Final = 10
 class TargetTopic:
     """As it was when the change was planned."""
 
-    topic: TopicSeen
+    topic: TopicDescription
     largest_batch: int | None = None
     """None: its settings could not be read."""
     is_compacted: bool | None = None
@@ -60,7 +61,7 @@ class TargetTopic:
         return choose(number, count) != came_from and any(choose(number, n) == came_from for n in earlier)
 
 
-async def target_of(admin: AdminClient, topic: TopicSeen) -> TargetTopic:
+async def target_of(admin: AdminClient, topic: TopicDescription) -> TargetTopic:
     """With what can be found out in a short time."""
     ask = partial(describe_topic_configs_all, name=topic.name)
     settings, newest, rights = await asyncio.gather(
@@ -80,7 +81,7 @@ async def target_of(admin: AdminClient, topic: TopicSeen) -> TargetTopic:
     )
 
 
-async def _newest(admin: AdminClient, topic: TopicSeen) -> Sequence[Record]:
+async def _newest(admin: AdminClient, topic: TopicDescription) -> Sequence[Record]:
     return await TopicLog(admin, topic).newest(_SAMPLED) if len(topic.partitions) > 1 else ()
 
 

@@ -8,15 +8,16 @@ from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
 from typing import Final, TypeVar
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, asked_first, best_effort
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.find_coordinator import find_coordinator
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import AuthorizationError, ConnectFailed, RequestError, WrongCluster
-from ktui.adapters.groups.model import GroupDescription, GroupListed, GroupType, PartKey
+from ktui.adapters.groups.model import GroupDescription, GroupListed, GroupType
 from ktui.adapters.groups.past.partition_of import OFFSETS
 from ktui.adapters.groups.reading import read_groups
 from ktui.adapters.groups.requests.group_offsets import hidden_topics
@@ -42,7 +43,7 @@ class GroupThere:
 
     listed: GroupListed
     seen: GroupDescription
-    offsets: Mapping[PartKey, int]
+    offsets: Mapping[TopicPartition, int]
     """Committed ones."""
     is_new: bool = False
     """It does not exist: it will when offsets are committed for it."""
@@ -206,9 +207,9 @@ def refuse_share(there: GroupThere, undone: str) -> None:
         raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
 
 
-def code_set(told: Mapping[PartKey, ChangeResult]) -> set[int]:
+def code_set(told: Mapping[TopicPartition, ChangeResult]) -> set[int]:
     return {one.code for one in told.values()}
 
 
-def part_text(key: PartKey) -> str:
+def part_text(key: TopicPartition) -> str:
     return f"{key[0]} {key[1]}"

@@ -12,17 +12,17 @@ from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
 from typing import Final
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.text_files import read_text
-from ktui.adapters.groups.model import PartKey
 
-GroupOffsets = dict[str, dict[PartKey, int]]
+GroupOffsets = dict[str, dict[TopicPartition, int]]
 _FIELDS: Final = ("group", "topic", "partition", "offset")
 _SEPARATORS: Final = (",", ";", "\t")
 """Excel writes the one of the user's country."""
 
 
-def offsets_text(offsets: Mapping[str, Mapping[PartKey, int]]) -> str:
+def offsets_text(offsets: Mapping[str, Mapping[TopicPartition, int]]) -> str:
     """By group; the group's name is written where there is not just one."""
     stream = io.StringIO()
     writer = csv.writer(stream, lineterminator="\n")
@@ -89,7 +89,7 @@ def _is_heading(cells: Sequence[str]) -> bool:
     )
 
 
-def _entry(cells: Sequence[str], groups: Sequence[str]) -> tuple[str, PartKey, int]:
+def _entry(cells: Sequence[str], groups: Sequence[str]) -> tuple[str, TopicPartition, int]:
     """ValueError says what is wrong."""
     if len(cells) == len(_FIELDS):
         group, topic, partition, offset = cells

@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import ClassVar, TypeVar
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence, Proof, acknowledged
 from ktui.adapters.changes.groups.coordinators import at_coordinator, code_set, part_text
@@ -17,8 +17,8 @@ from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import RequestError
-from ktui.adapters.groups.model import PartKey
 from ktui.frozen import frozen
 
 
@@ -45,11 +45,11 @@ class OffsetsOperation(Operation[O]):
     def topics(self, change: O) -> Collection[str]: ...
 
     @abstractmethod
-    def keys(self, change: O) -> Collection[PartKey]:
+    def keys(self, change: O) -> Collection[TopicPartition]:
         """The partitions whose offsets change; none: nothing is sent."""
 
     @abstractmethod
-    async def send(self, link: Link, change: O) -> Mapping[PartKey, ChangeResult]:
+    async def send(self, link: Link, change: O) -> Mapping[TopicPartition, ChangeResult]:
         """To the coordinator."""
 
     @abstractmethod
@@ -61,7 +61,7 @@ class OffsetsOperation(Operation[O]):
         """What was done, when it is."""
 
     @abstractmethod
-    def why(self, key: PartKey, told: ChangeResult) -> str | None:
+    def why(self, key: TopicPartition, told: ChangeResult) -> str | None:
         """Words of our own for a refusal; None: the cluster's."""
 
     async def apply(self, context: ApplyContext, plan: Plan, change: O) -> Evidence:
@@ -89,7 +89,7 @@ class OffsetsOperation(Operation[O]):
         some = f"{len(keys) - len(refused)} of {counted(len(keys), 'offset')}"
         return acknowledged(f"{some} {self.did}; {part_text(key)}: {error}", is_whole=False)
 
-    def _refusal(self, change: O, key: PartKey, told: ChangeResult) -> RequestError:
+    def _refusal(self, change: O, key: TopicPartition, told: ChangeResult) -> RequestError:
         undone = f"{change.group} was not changed"
         why = self.why(key, told)
         on_group, on_topic = self.uses[0].rights

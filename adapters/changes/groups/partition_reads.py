@@ -9,7 +9,7 @@ from datetime import tzinfo
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.groups.coordinators import part_text
 from ktui.adapters.client.connections.link import Lane
@@ -17,10 +17,10 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
 from ktui.adapters.client.requests.fetch import FetchedTopic
 from ktui.adapters.client.requests.last_write import last_write_ms
 from ktui.adapters.client.requests.list_offsets import OffsetSpec, list_offsets
+from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import NotSupported, RequestError
 from ktui.adapters.common.masking import Masks
-from ktui.adapters.groups.model import PartKey
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.keys import has_schema_prefix
 from ktui.adapters.records.reading.next_record import next_record
@@ -34,13 +34,16 @@ _LONGEST_KEY: Final = 40
 
 
 async def listed_offsets(
-    admin: AdminClient, keys: Sequence[PartKey], leaders: Mapping[PartKey, int], at: OffsetSpec | int
-) -> dict[PartKey, int]:
+    admin: AdminClient,
+    keys: Sequence[TopicPartition],
+    leaders: Mapping[TopicPartition, int],
+    at: OffsetSpec | int,
+) -> dict[TopicPartition, int]:
     """`at` as in `list_offsets`. AdapterError when one is not told."""
     by_leader: dict[int, dict[str, list[int]]] = {}
     for topic, index in keys:
         by_leader.setdefault(leaders[topic, index], {}).setdefault(topic, []).append(index)
-    found: dict[PartKey, int] = {}
+    found: dict[TopicPartition, int] = {}
     asking = (
         admin.at_broker(leader, partial(list_offsets, partitions=parts, at=at), Lane.READ)
         for leader, parts in by_leader.items()
@@ -55,7 +58,7 @@ async def listed_offsets(
 
 
 async def unread_record(
-    admin: AdminClient, topic: TopicSeen, index: int, offset: int, end: int
+    admin: AdminClient, topic: TopicDescription, index: int, offset: int, end: int
 ) -> Record | None:
     """None: nothing is there to read now. AdapterError."""
     fetched = FetchedTopic(topic.name, topic.id)
@@ -63,17 +66,17 @@ async def unread_record(
     return await admin.at_broker(_leader(topic, index), ask, Lane.BULK)
 
 
-def _leader(topic: TopicSeen, index: int) -> int:
+def _leader(topic: TopicDescription, index: int) -> int:
     return next(partition.leader for partition in topic.partitions if partition.index == index)
 
 
 async def unread_words(
     admin: AdminClient,
-    topics: Mapping[str, TopicSeen],
-    places: Mapping[PartKey, int],
-    ends: Mapping[PartKey, int],
+    topics: Mapping[str, TopicDescription],
+    places: Mapping[TopicPartition, int],
+    ends: Mapping[TopicPartition, int],
     words: Callable[[Record], str],
-) -> dict[PartKey, str]:
+) -> dict[TopicPartition, str]:
     """What is said of the next records in the first partitions, as far as they can be read in a short time."""
     keys = [key for key, offset in places.items() if offset < ends[key]][:_MOST_READ]
     told = await asyncio.gather(
@@ -88,9 +91,9 @@ async def unread_words(
 
 async def refuse_without_times(
     admin: AdminClient,
-    topics: Mapping[str, TopicSeen],
-    starts: Mapping[PartKey, int],
-    ends: Mapping[PartKey, int],
+    topics: Mapping[str, TopicDescription],
+    starts: Mapping[TopicPartition, int],
+    ends: Mapping[TopicPartition, int],
     undone: str,
 ) -> None:
     """Raises RequestError if records have no time, as of old clients: brokers find none as new as any moment."""
@@ -106,7 +109,7 @@ async def refuse_without_times(
         raise RequestError(ErrorCode.INVALID_TIMESTAMP, name_of(ErrorCode.INVALID_TIMESTAMP), text)
 
 
-async def _have_times(admin: AdminClient, topic: TopicSeen, index: int, first: int, end: int) -> bool:
+async def _have_times(admin: AdminClient, topic: TopicDescription, index: int, first: int, end: int) -> bool:
     """By the newest time that the leader tells; where it tells none, by the first record (needs the right Read)."""
     ask = partial(last_write_ms, topic=topic.name, indexes=[index])
     with contextlib.suppress(NotSupported):
@@ -126,7 +129,7 @@ def record_words(record: Record, masks: Masks, zone: tzinfo | None) -> str:
 
 
 async def record_to_skip(
-    admin: AdminClient, group: str, topic: TopicSeen, index: int, offset: int | None, end: int
+    admin: AdminClient, group: str, topic: TopicDescription, index: int, offset: int | None, end: int
 ) -> Record:
     """The record that the group would read next; Raises RequestError if there is none."""
     record = None if offset is None else await unread_record(admin, topic, index, offset, end)

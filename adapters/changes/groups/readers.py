@@ -8,10 +8,11 @@ from contextlib import suppress
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.changes.topics.extent import Extent, extents_of
+from ktui.adapters.changes.topics.extent import extents_of
 from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.adapters.groups.model import EMPTY_STATES, GroupListed, Member
 from ktui.adapters.groups.past.partition_of import OFFSETS
@@ -35,7 +36,7 @@ class ReadingGroup:
     """On this topic; None: not known, nothing committed, or committed beyond the end."""
 
 
-async def readers_of(admin: AdminClient, topic: TopicSeen) -> tuple[ReadingGroup, ...]:
+async def readers_of(admin: AdminClient, topic: TopicDescription) -> tuple[ReadingGroup, ...]:
     """Return the groups that consume the topic, those with the most members first.
 
     Raises AdapterError if a broker does not respond.
@@ -52,7 +53,7 @@ async def readers_of(admin: AdminClient, topic: TopicSeen) -> tuple[ReadingGroup
     return tuple(sorted(readers, key=lambda reader: (-reader.members, reader.group)))
 
 
-async def readers_before_deletion(admin: AdminClient, topic: TopicSeen) -> tuple[ReadingGroup, ...]:
+async def readers_before_deletion(admin: AdminClient, topic: TopicDescription) -> tuple[ReadingGroup, ...]:
     """Like `readers_of`, but raise AdapterError if no active consumer was found while some groups are offline.
 
     No broker lists a group whose offsets partition has no leader. Seeing that needs Describe on `__consumer_offsets`.
@@ -84,7 +85,7 @@ def _text(reader: ReadingGroup) -> str:
     return f"{reader.group} ({counted(reader.members, 'member')}{lag})"
 
 
-async def _at_one(link: Link, broker: int, topic: TopicSeen) -> dict[str, GroupTold]:
+async def _at_one(link: Link, broker: int, topic: TopicDescription) -> dict[str, GroupTold]:
     groups = await list_groups(link, broker)
     indexes = [partition.index for partition in topic.partitions]
     found: list[GroupListed] = []
@@ -95,7 +96,9 @@ async def _at_one(link: Link, broker: int, topic: TopicSeen) -> dict[str, GroupT
     return await read_groups(link, found[:_DESCRIBED])
 
 
-def _reader(name: str, told: GroupTold, topic: TopicSeen, extents: Mapping[int, Extent]) -> ReadingGroup:
+def _reader(
+    name: str, told: GroupTold, topic: TopicDescription, extents: Mapping[int, OffsetRange]
+) -> ReadingGroup:
     members = told.seen.members if told.seen is not None else ()
     reading = sum(member.assigned is None or _holds(member, topic) for member in members)
     offsets = {index: one for (of, index), one in (told.offsets or {}).items() if of == topic.name}
@@ -106,6 +109,6 @@ def _reader(name: str, told: GroupTold, topic: TopicSeen, extents: Mapping[int, 
     return ReadingGroup(name, reading, sum(lags) if is_known else None)
 
 
-def _holds(member: Member, topic: TopicSeen) -> bool:
+def _holds(member: Member, topic: TopicDescription) -> bool:
     """A task of Kafka Streams may have a number that this topic has no partition for."""
     return any(index < len(topic.partitions) for index in (member.assigned or {}).get(topic.name, ()))

@@ -10,8 +10,8 @@ from enum import StrEnum
 from typing import Final
 
 from ktui.adapters.changes.groups.offsets_operation import OffsetsChange
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError
-from ktui.adapters.groups.model import PartKey
 from ktui.adapters.typed.fields import Field, Now, OneOf, moment, signed_number, whole_number
 from ktui.adapters.typed.moments import written
 from ktui.frozen import frozen
@@ -57,20 +57,20 @@ class ResetOffsets(OffsetsChange):
     only: tuple[tuple[str, tuple[int, ...] | None], ...] = ()
     moves: tuple[Move, ...] = ()
     """Known once it is planned; partitions that are there already are left out."""
-    stays: Mapping[PartKey, int] = field(default_factory=dict, hash=False)
+    stays: Mapping[TopicPartition, int] = field(default_factory=dict, hash=False)
     """Those, with their offsets."""
     zone: tzinfo | None = UTC
     """In which a time is written for people. None: this machine's."""
     file: str = ""
     """Where the offsets of `listed` come from."""
-    listed: Mapping[PartKey, int] = field(default_factory=dict, hash=False)
+    listed: Mapping[TopicPartition, int] = field(default_factory=dict, hash=False)
 
     @property
     def time_text(self) -> str:
         return written(self.value, self.zone) if self.aim is ResetTarget.TIME else ""
 
     @property
-    def offsets(self) -> dict[PartKey, int]:
+    def offsets(self) -> dict[TopicPartition, int]:
         """All that the group has afterwards in the partitions that it is about."""
         return {**self.stays, **{(move.topic, move.index): move.after for move in self.moves}}
 
@@ -80,7 +80,7 @@ class ResetOffsets(OffsetsChange):
         return tuple(dict.fromkeys(names))
 
 
-def reset_to_file(group: str, file: str, offsets: Mapping[PartKey, int]) -> ResetOffsets:
+def reset_to_file(group: str, file: str, offsets: Mapping[TopicPartition, int]) -> ResetOffsets:
     """To what stands in a file."""
     indexes: dict[str, list[int]] = {}
     for topic, index in sorted(offsets):

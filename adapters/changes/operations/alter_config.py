@@ -7,7 +7,7 @@ from dataclasses import field, replace
 from decimal import Decimal
 from functools import partial
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,

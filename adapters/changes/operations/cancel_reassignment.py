@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator, Mapping
 from dataclasses import field
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
@@ -26,7 +26,7 @@ from ktui.adapters.changes.operations.elect_leaders import (
 )
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.reassignments.move_throttle import brokers_of
-from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
+from ktui.adapters.changes.reassignments.planner import Replicas
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.throttle import CLEAR, Throttled, look_at
 from ktui.adapters.changes.topic_checks import counted
@@ -36,6 +36,7 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.alter_reassignments import alter_reassignments
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
 from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen
@@ -44,7 +45,7 @@ from ktui.frozen import frozen
 @frozen
 class CancelReassignment(Change):
     partitions: PartitionsToElect
-    moves: Mapping[PartitionKey, Reassignment] = field(default_factory=dict, hash=False)
+    moves: Mapping[TopicPartition, Reassignment] = field(default_factory=dict, hash=False)
     """As they were when it was planned."""
 
 
@@ -158,24 +159,26 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
         return Evidence(lost, True, done=text, is_whole=not refused, notes=notes)
 
 
-def _why(key: PartitionKey, told: ChangeResult) -> str:
+def _why(key: TopicPartition, told: ChangeResult) -> str:
     return f"{key[0]}-{key[1]} was not cancelled: {told.sentence}."
 
 
-async def _ended_by_themselves(context: ApplyContext, change: CancelReassignment) -> set[PartitionKey] | None:
+async def _ended_by_themselves(
+    context: ApplyContext, change: CancelReassignment
+) -> set[TopicPartition] | None:
     """After a lost answer: the partitions that arrived before the cancellation did. None: that cannot be seen."""
 
-    async def look() -> set[PartitionKey] | None:
+    async def look() -> set[TopicPartition] | None:
         return or_none(await best_effort(_arrived(context.admin, change)))
 
     return await context.patience.until(look, lambda found: found is not None)
 
 
-async def _arrived(admin: AdminClient, change: CancelReassignment) -> set[PartitionKey] | None:
+async def _arrived(admin: AdminClient, change: CancelReassignment) -> set[TopicPartition] | None:
     """Those that are where they were moved to; None: not all are there, or back on the brokers that they had."""
     topics = await admin.topics_named(list(change.partitions))
     now = {(name, p.index): set(p.replicas) for name, topic in topics.items() for p in topic.partitions}
-    arrived: set[PartitionKey] = set()
+    arrived: set[TopicPartition] = set()
     for key, move in change.moves.items():
         if now.get(key) == set(move.replicas) - set(move.removing):
             arrived.add(key)
@@ -184,7 +187,7 @@ async def _arrived(admin: AdminClient, change: CancelReassignment) -> set[Partit
     return arrived
 
 
-async def _moving(context: ApplyContext, asked: set[PartitionKey]) -> set[PartitionKey] | Unknown:
+async def _moving(context: ApplyContext, asked: set[TopicPartition]) -> set[TopicPartition] | Unknown:
     """Those that are still being moved."""
     running = await best_effort(running_moves(context.admin, context.timeout_s))
     return UNKNOWN if running is UNKNOWN else asked & running.keys()
@@ -198,7 +201,7 @@ def _warnings(involved: Collection[int], now: Throttled | Unknown) -> Iterator[s
         yield f"{named} throttled. Where no ktui waits for the end of the move, that stays on until: {CLEAR}"
 
 
-def _facts(moves: Mapping[PartitionKey, Reassignment]) -> Iterator[str]:
+def _facts(moves: Mapping[TopicPartition, Reassignment]) -> Iterator[str]:
     for (topic, index), move in moves.items():
         staying = tuple(broker for broker in move.replicas if broker not in move.adding)
         yield f"{topic}-{index}   no more to {_ids(move.adding)}   stays on {_ids(staying)}"

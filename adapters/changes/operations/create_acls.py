@@ -18,7 +18,7 @@ from ktui.adapters.changes.acls.rules import (
     texts,
 )
 from ktui.adapters.changes.acls.rules_operation import RulesChange, RulesOperation
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, Grant, SubjectKind
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.operation import PlanContext
@@ -27,9 +27,9 @@ from ktui.adapters.changes.shell import ktui_line
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
-from ktui.adapters.client.requests.api_versions import api_versions
+from ktui.adapters.client.requests.api_versions import METADATA_VERSION, api_versions
 from ktui.adapters.common.errors import NothingToDo
-from ktui.adapters.polling.releases import METADATA_VERSION, metadata_version_text, release_of
+from ktui.adapters.polling.releases import metadata_version_text, release_of
 from ktui.frozen import frozen
 
 

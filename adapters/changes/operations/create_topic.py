@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from ktui.adapters.changes.admin_client import AdminClient, Defaults, Identity, TopicSeen
+from ktui.adapters.changes.admin import AdminClient, Defaults, Identity
 from ktui.adapters.changes.change import DocumentedChange, Grant, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import best_effort, or_none
@@ -41,6 +41,7 @@ from ktui.adapters.changes.topics.warnings import (
 from ktui.adapters.changes.watch import Created, watch_created
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.min_isr import is_strict
 from ktui.adapters.cluster.model import ClusterSnapshot, Mode
 from ktui.adapters.common.errors import AuthorizationError, RequestError
@@ -195,7 +196,7 @@ def _evidence(change: CreateTopic, seen: Created, lost: str | None, waited_s: fl
     )
 
 
-def _is_as_asked(topic: TopicSeen, change: CreateTopic) -> bool:
+def _is_as_asked(topic: TopicDescription, change: CreateTopic) -> bool:
     if change.assignment is not None:
         rows = sorted(topic.partitions, key=lambda partition: partition.index)
         return tuple(row.replicas for row in rows) == change.assignment

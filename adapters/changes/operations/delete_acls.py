@@ -15,7 +15,7 @@ from ktui.adapters.changes.acls.rules import (
     texts,
 )
 from ktui.adapters.changes.acls.rules_operation import RulesChange, RulesOperation
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Confirmation, DocumentedChange, Grant, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import Draft

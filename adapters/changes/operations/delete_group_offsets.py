@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Collection, Mapping
 from dataclasses import replace
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Confirmation, DocumentedChange, Grant, SubjectKind
 from ktui.adapters.changes.groups.coordinators import GroupThere, group_there, refuse_hidden, refuse_share
 from ktui.adapters.changes.groups.offsets_operation import OffsetsChange, OffsetsOperation
@@ -16,8 +16,8 @@ from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError, RequestError
-from ktui.adapters.groups.model import PartKey
 from ktui.adapters.groups.requests.delete_groups import delete_offsets
 from ktui.adapters.typed.fields import Field
 from ktui.frozen import frozen
@@ -95,10 +95,10 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
     def topics(self, change: DeleteGroupOffsets) -> Collection[str]:
         return change.topics
 
-    def keys(self, change: DeleteGroupOffsets) -> Collection[PartKey]:
+    def keys(self, change: DeleteGroupOffsets) -> Collection[TopicPartition]:
         return [(topic, index) for topic, index, _ in change.offsets]
 
-    async def send(self, link: Link, change: DeleteGroupOffsets) -> Mapping[PartKey, ChangeResult]:
+    async def send(self, link: Link, change: DeleteGroupOffsets) -> Mapping[TopicPartition, ChangeResult]:
         return await delete_offsets(link, change.group, self.keys(change))
 
     async def has_taken_effect(self, admin: AdminClient, change: DeleteGroupOffsets) -> bool:
@@ -108,7 +108,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
     def sentence(self, change: DeleteGroupOffsets) -> str:
         return f"{change.group} has forgotten {counted(len(change.offsets), 'offset')}."
 
-    def why(self, key: PartKey, told: ChangeResult) -> str | None:
+    def why(self, key: TopicPartition, told: ChangeResult) -> str | None:
         is_read = told.code in (ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, ErrorCode.NON_EMPTY_GROUP)
         return f"its members read {key[0]} now; stop them first" if is_read else None
 

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from ktui.adapters.acls.quota_limits import BY_KEY, in_order, name_of
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Confirmation, DocumentedChange, Grant, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import Draft

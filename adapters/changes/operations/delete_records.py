@@ -8,7 +8,7 @@ from dataclasses import field, replace
 from datetime import UTC, tzinfo
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
@@ -23,8 +23,8 @@ from ktui.adapters.client.protocol.error_codes import ErrorCode, is_retriable
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.delete_records import DeletedRecords, delete_records
 from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, NothingToDo, RequestError
-from ktui.adapters.groups.model import PartKey
 from ktui.adapters.typed.fields import Field, OneOf, Values, moment, whole_number
 from ktui.adapters.typed.moments import iso_utc, remark_of_future, written
 from ktui.frozen import frozen
@@ -193,7 +193,7 @@ _Bounds = dict[int, tuple[int, int, int]]
 """By partition: the first offset now, the first that stays, the end."""
 
 
-def _leaders(topic: TopicSeen, change: DeleteRecords) -> dict[PartKey, int]:
+def _leaders(topic: TopicDescription, change: DeleteRecords) -> dict[TopicPartition, int]:
     """The leader of each partition; Raises RequestError if one has no leader or does not exist."""
     by_index = {partition.index: partition for partition in topic.partitions}
     wanted = by_index if change.partitions is None else change.partitions
@@ -207,7 +207,9 @@ def _leaders(topic: TopicSeen, change: DeleteRecords) -> dict[PartKey, int]:
     return {(topic.name, index): by_index[index].leader for index in wanted}
 
 
-async def _bounds(admin: AdminClient, change: DeleteRecords, leaders: Mapping[PartKey, int]) -> _Bounds:
+async def _bounds(
+    admin: AdminClient, change: DeleteRecords, leaders: Mapping[TopicPartition, int]
+) -> _Bounds:
     first = await _offsets(admin, leaders, OffsetSpec.EARLIEST)
     end = await _offsets(admin, leaders, OffsetSpec.LATEST)
     found = {} if change.time_ms is None else await _offsets(admin, leaders, change.time_ms)
@@ -221,7 +223,7 @@ async def _bounds(admin: AdminClient, change: DeleteRecords, leaders: Mapping[Pa
 
 
 async def _offsets(
-    admin: AdminClient, leaders: Mapping[PartKey, int], at: OffsetSpec | int
+    admin: AdminClient, leaders: Mapping[TopicPartition, int], at: OffsetSpec | int
 ) -> dict[int, int]:
     found = await listed_offsets(admin, list(leaders), leaders, at)
     return {index: offset for (_, index), offset in found.items()}

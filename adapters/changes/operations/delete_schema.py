@@ -11,7 +11,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Confirmation, DocumentedChange
 from ktui.adapters.changes.endings import Evidence, Proof, acknowledged
 from ktui.adapters.changes.extras import UNKNOWN, best_effort

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Mapping
 
-from ktui.adapters.changes.admin_client import AdminClient, Defaults, TopicSeen
+from ktui.adapters.changes.admin import AdminClient, Defaults
 from ktui.adapters.changes.change import Confirmation, DocumentedChange, Grant, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
@@ -31,6 +31,7 @@ from ktui.adapters.changes.topics.warnings import delete_warnings, replica_broke
 from ktui.adapters.changes.watch import Deleted, watch_deleted
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.typed.fields import Field
 
@@ -120,7 +121,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         return await send_deletion(context, change, plan.definitions[0])
 
 
-def definition_of(topic: TopicSeen, overrides: Mapping[str, str] | None) -> Definition:
+def definition_of(topic: TopicDescription, overrides: Mapping[str, str] | None) -> Definition:
     rows = sorted(topic.partitions, key=lambda partition: partition.index)
     return Definition(topic.name, topic.id, tuple(row.replicas for row in rows), overrides)
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Mapping
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext

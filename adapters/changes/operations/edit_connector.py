@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import field, replace
 from typing import Any, Final
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
 from ktui.adapters.changes.connectors.configured import has_values, refuse_invalid
 from ktui.adapters.changes.connectors.connector_operation import (

@@ -7,7 +7,7 @@ from collections.abc import AsyncIterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient, TopicSeen, TopicWriter
+from ktui.adapters.changes.admin import AdminClient, TopicWriter
 from ktui.adapters.changes.change import Change, DocumentedChange, Grant, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence, acknowledged
 from ktui.adapters.changes.extras import best_effort
@@ -15,6 +15,7 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangeStage, Draft, Impact, Plan
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -103,7 +104,7 @@ class Produce(Change):
     tally: Tally = field(compare=False, default_factory=Tally)
     origin: str = "standard input"
     """Where the records come from, for the audit."""
-    seen: TopicSeen | None = field(compare=False, default=None)
+    seen: TopicDescription | None = field(compare=False, default=None)
     """The topic as it was when this was planned."""
     largest_record: int = JAVA_LIMIT
     """Bytes, where the topic's own limit may not be read."""
@@ -236,7 +237,7 @@ def _written(tally: Tally) -> str:
     return f"Wrote {tally.records:,} record{'' if tally.records == 1 else 's'}"
 
 
-async def _topic_there(admin: AdminClient, change: Produce) -> TopicSeen:
+async def _topic_there(admin: AdminClient, change: Produce) -> TopicDescription:
     topic = await admin.topic(change.topic)
     if topic is None:
         text = f"There is no topic {change.topic}, or this principal may not see it; nothing was written."

@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Change,
@@ -25,7 +25,7 @@ from ktui.adapters.changes.reassignments.arrival import watch_moves, why_left
 from ktui.adapters.changes.reassignments.copies import copy_warnings
 from ktui.adapters.changes.reassignments.hidden import Hidden, hidden_on
 from ktui.adapters.changes.reassignments.move_throttle import MoveThrottle, brokers_of
-from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
+from ktui.adapters.changes.reassignments.planner import Replicas
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.replicas_now import refuse_other_replicas, replicas_now
 from ktui.adapters.changes.reassignments.throttle import CLEAR, Throttled, look_at
@@ -36,6 +36,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.alter_reassignments import alter_reassignments
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -61,7 +62,7 @@ _STAYS_ON: Final = f"The throttle stays on until it is taken off: {CLEAR}"
 class Reassign(Change):
     """`moves`: the brokers that each partition is to have, the preferred leader first."""
 
-    moves: Mapping[PartitionKey, Replicas]
+    moves: Mapping[TopicPartition, Replicas]
     throttle: int | None = None
     """Bytes a second for each broker; None: as fast as it goes."""
     waits: bool = True
@@ -70,7 +71,7 @@ class Reassign(Change):
     """The broker that is to hold nothing afterwards, where that is what the moves are for."""
     wanted: WantedMoves = NOTHING_WANTED
     """What was typed, as long as the moves are still to be worked out from it."""
-    before: Mapping[PartitionKey, Replicas] | None = None
+    before: Mapping[TopicPartition, Replicas] | None = None
     """Where the partitions were when it was planned."""
 
 
@@ -217,7 +218,7 @@ class ReassignOperation(Operation[Reassign]):
 
     async def _send(
         self, context: ApplyContext, change: Reassign
-    ) -> tuple[dict[PartitionKey, ChangeResult] | None, str | None]:
+    ) -> tuple[dict[TopicPartition, ChangeResult] | None, str | None]:
         moves: dict[str, dict[int, Replicas | None]] = {}
         for (topic, index), new in change.moves.items():
             moves.setdefault(topic, {})[index] = new
@@ -242,7 +243,7 @@ def _nothing(hidden: Hidden | None) -> RequestError:
 async def _arrival(
     context: ApplyContext,
     change: Reassign,
-    asked: Mapping[PartitionKey, Replicas],
+    asked: Mapping[TopicPartition, Replicas],
     throttle: MoveThrottle,
     lost: str | None,
 ) -> Evidence:
@@ -275,7 +276,7 @@ async def _arrival(
     )
 
 
-def _involved(change: Reassign, now: Mapping[PartitionKey, Replicas]) -> set[int]:
+def _involved(change: Reassign, now: Mapping[TopicPartition, Replicas]) -> set[int]:
     """The brokers that send or take replicas, or could."""
     return {broker for key, new in change.moves.items() for broker in (*now[key], *new)}
 
@@ -291,7 +292,7 @@ def _started(change: Reassign, count: int, lost: str | None) -> Evidence:
     )
 
 
-def _facts(change: Reassign, now: Mapping[PartitionKey, Replicas]) -> Iterator[str]:
+def _facts(change: Reassign, now: Mapping[TopicPartition, Replicas]) -> Iterator[str]:
     for key, new in list(change.moves.items())[:_MOST_FACTS]:
         before = ",".join(map(str, now[key]))
         yield f"{key[0]}-{key[1]}   {before} → {','.join(map(str, new))}"
@@ -300,7 +301,9 @@ def _facts(change: Reassign, now: Mapping[PartitionKey, Replicas]) -> Iterator[s
 
 
 def _warnings(
-    change: Reassign, now: Mapping[PartitionKey, Replicas], running: Mapping[PartitionKey, object] | Unknown
+    change: Reassign,
+    now: Mapping[TopicPartition, Replicas],
+    running: Mapping[TopicPartition, object] | Unknown,
 ) -> Iterator[str]:
     copies = sum(len(set(new) - set(now[key])) for key, new in change.moves.items())
     if copies and change.throttle is None:
@@ -327,7 +330,7 @@ def _rate(change: Reassign) -> str:
     return "" if change.throttle is None else f", at most {change.throttle:,} bytes a second for each broker"
 
 
-def _why(key: PartitionKey, told: ChangeResult) -> str:
+def _why(key: TopicPartition, told: ChangeResult) -> str:
     return f"{key[0]}-{key[1]}: {told.sentence}"
 
 

@@ -8,7 +8,7 @@ from functools import partial
 from typing import Final
 
 from ktui import old_names_of
-from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, Grant, SubjectKind
 from ktui.adapters.changes.groups.coordinators import (
     LIVE,
@@ -48,9 +48,9 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.dead_letters.masks import LetterMasks
-from ktui.adapters.groups.model import PartKey
 from ktui.adapters.groups.requests.commit_offsets import commit_offsets
 from ktui.adapters.groups.requests.group_offsets import fetch_offsets
 from ktui.adapters.records.record import Record
@@ -183,10 +183,10 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     def topics(self, change: ResetOffsets) -> Collection[str]:
         return change.topics
 
-    def keys(self, change: ResetOffsets) -> Collection[PartKey]:
+    def keys(self, change: ResetOffsets) -> Collection[TopicPartition]:
         return _wanted(change).keys()
 
-    async def send(self, link: Link, change: ResetOffsets) -> Mapping[PartKey, ChangeResult]:
+    async def send(self, link: Link, change: ResetOffsets) -> Mapping[TopicPartition, ChangeResult]:
         return await commit_offsets(link, change.group, _wanted(change))
 
     async def has_taken_effect(self, admin: AdminClient, change: ResetOffsets) -> bool:
@@ -196,16 +196,16 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         to = f" to {change.time_text}" if change.time_text else ""
         return f"Set the offsets of {change.group} in {counted(len(change.moves), 'partition')}{to}."
 
-    def why(self, key: PartKey, told: ChangeResult) -> str | None:
+    def why(self, key: TopicPartition, told: ChangeResult) -> str | None:
         del key
         return "it has members again" if told.code in LIVE else None
 
 
-def _wanted(change: ResetOffsets) -> dict[PartKey, int]:
+def _wanted(change: ResetOffsets) -> dict[TopicPartition, int]:
     return {(move.topic, move.index): move.after for move in change.moves}
 
 
-async def _offsets_now(admin: AdminClient, group: str) -> Mapping[PartKey, int]:
+async def _offsets_now(admin: AdminClient, group: str) -> Mapping[TopicPartition, int]:
     listed = await find_group(admin, group)
     told = await admin.at_broker(listed.coordinator, lambda link: fetch_offsets(link, [group]), Lane.GROUPS)
     offsets = told[group]
@@ -215,8 +215,8 @@ async def _offsets_now(admin: AdminClient, group: str) -> Mapping[PartKey, int]:
 
 
 async def _topics(
-    admin: AdminClient, change: ResetOffsets, offsets: Mapping[PartKey, int]
-) -> dict[str, TopicSeen]:
+    admin: AdminClient, change: ResetOffsets, offsets: Mapping[TopicPartition, int]
+) -> dict[str, TopicDescription]:
     """Those that are named must be there; of those that were committed some may be gone."""
     named = [name for name, _ in change.only]
     if named:
@@ -225,8 +225,8 @@ async def _topics(
 
 
 def _scope(
-    change: ResetOffsets, offsets: Mapping[PartKey, int], topics: Mapping[str, TopicSeen]
-) -> tuple[list[PartKey], list[str]]:
+    change: ResetOffsets, offsets: Mapping[TopicPartition, int], topics: Mapping[str, TopicDescription]
+) -> tuple[list[TopicPartition], list[str]]:
     """The partitions it is about, and why some are left out."""
     wanted = sorted(offsets) if not change.only else []
     for name, indexes in change.only:
@@ -245,18 +245,18 @@ def _scope(
 
 @frozen
 class _Aimed:
-    offsets: Mapping[PartKey, int]
-    ends: Mapping[PartKey, int]
-    skipped: Mapping[PartKey, Record]
+    offsets: Mapping[TopicPartition, int]
+    ends: Mapping[TopicPartition, int]
+    skipped: Mapping[TopicPartition, Record]
     warnings: tuple[str, ...]
 
 
 async def _aimed(
     admin: AdminClient,
     change: ResetOffsets,
-    keys: Sequence[PartKey],
-    topics: Mapping[str, TopicSeen],
-    offsets: Mapping[PartKey, int],
+    keys: Sequence[TopicPartition],
+    topics: Mapping[str, TopicDescription],
+    offsets: Mapping[TopicPartition, int],
 ) -> _Aimed:
     leaders = {(name, p.index): p.leader for name, topic in topics.items() for p in topic.partitions}
     first = await listed_offsets(admin, keys, leaders, OffsetSpec.EARLIEST)
@@ -266,12 +266,12 @@ async def _aimed(
     )
     unfound = {key: first[key] for key, offset in at_time.items() if offset == _NOT_FOUND}
     await refuse_without_times(admin, topics, unfound, end, f"{change.group} was not changed")
-    skipped: dict[PartKey, Record] = {}
+    skipped: dict[TopicPartition, Record] = {}
     if change.aim is ResetTarget.SKIP:
         for key in keys:
             at = max(offsets[key], first[key]) if key in offsets else None
             skipped[key] = await record_to_skip(admin, change.group, topics[key[0]], key[1], at, end[key])
-    aimed: dict[PartKey, int] = {}
+    aimed: dict[TopicPartition, int] = {}
     clamped: list[str] = []
     for key in keys:
         match change.aim:
@@ -307,7 +307,10 @@ def _gap(committed: int, skipped: int) -> str:
 
 
 def _facts(
-    moves: Sequence[Move], ends: Mapping[PartKey, int], scope: int, next_records: Mapping[PartKey, str]
+    moves: Sequence[Move],
+    ends: Mapping[TopicPartition, int],
+    scope: int,
+    next_records: Mapping[TopicPartition, str],
 ) -> Iterator[str]:
     for move in moves[:_MOST_FACTS]:
         before = "nothing" if move.before is None else f"{move.before:,}"

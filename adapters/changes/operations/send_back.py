@@ -10,7 +10,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import (
     YES,
     Confirmation,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange
 from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, PlanContext

@@ -9,7 +9,7 @@ from typing import Final
 from ktui.adapters.acls.model import Quota
 from ktui.adapters.acls.quota_limits import BY_KEY, limits_text, name_of
 from ktui.adapters.acls.quota_order import ADDRESS, USER, Entity, closer, is_for_others
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import YES, Confirmation, DocumentedChange, Grant, SubjectKind
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import Draft

@@ -12,7 +12,7 @@ from ktui.adapters.acls.model import Quota, exact
 from ktui.adapters.acls.quota_limits import BY_KEY, name_of, value_text
 from ktui.adapters.acls.quota_order import ADDRESS, CLIENT, USER, Entity, entity_text, instead, is_for_others
 from ktui.adapters.acls.requests.client_quotas import alter_quota, describe_quotas
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation

@@ -7,26 +7,27 @@ import time
 from collections.abc import Iterator, Mapping
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.reassignments.move_throttle import MoveThrottle
-from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
+from ktui.adapters.changes.reassignments.planner import Replicas
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import NoResponseError
 
 _SELDOM: Final = 5
 """A move takes its time: the pause between two looks is this many times the usual one."""
 _BLIND: Final = 20
 """While nobody tells whether anything moves, we wait this many times as long as for other changes."""
-Misplaced = Mapping[PartitionKey, Replicas | None]
+Misplaced = Mapping[TopicPartition, Replicas | None]
 """Partitions that are not where they should be, with the brokers that they are on; None: they are gone."""
 
 
 async def watch_moves(
-    context: ApplyContext, asked: Mapping[PartitionKey, Replicas], throttle: MoveThrottle
+    context: ApplyContext, asked: Mapping[TopicPartition, Replicas], throttle: MoveThrottle
 ) -> Misplaced | Unknown:
     """Wait as long as anything moves; then those that are not where they should be. NoResponseError."""
     deadline = context.patience.deadline()
@@ -46,7 +47,7 @@ async def watch_moves(
             return left
 
 
-async def _running(context: ApplyContext) -> Mapping[PartitionKey, Reassignment]:
+async def _running(context: ApplyContext) -> Mapping[TopicPartition, Reassignment]:
     """What is being moved. A move outlasts a controller, so they are asked for long; then NoResponseError."""
     until = time.monotonic() + _BLIND * context.patience.wait_s
     while True:
@@ -61,7 +62,7 @@ async def _running(context: ApplyContext) -> Mapping[PartitionKey, Reassignment]
         await asyncio.sleep(context.patience.poll_s * _SELDOM)
 
 
-async def _misplaced(admin: AdminClient, asked: Mapping[PartitionKey, Replicas]) -> Misplaced | Unknown:
+async def _misplaced(admin: AdminClient, asked: Mapping[TopicPartition, Replicas]) -> Misplaced | Unknown:
     topics = await best_effort(admin.topics_named(sorted({topic for topic, _ in asked})))
     if topics is UNKNOWN:
         return UNKNOWN

@@ -8,15 +8,16 @@ from collections.abc import Collection, Mapping
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
-from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
+from ktui.adapters.changes.reassignments.planner import Replicas
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
+from ktui.adapters.client.types import TopicPartition
 
 _MOST_BROKERS: Final = 5
 _UNITS: Final = ("bytes", "KiB", "MiB", "GiB", "TiB")
-Placement = Mapping[PartitionKey, Replicas]
+Placement = Mapping[TopicPartition, Replicas]
 
 
 async def copy_warnings(

@@ -10,7 +10,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.client.connections.link import Lane

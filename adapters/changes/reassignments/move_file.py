@@ -10,7 +10,8 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 
-from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
+from ktui.adapters.changes.reassignments.planner import Replicas
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.common.json_file import read_json
 from ktui.adapters.common.text_files import read_text
@@ -19,7 +20,7 @@ _ANY: Final = "any"
 _PROPOSED: Final = "Proposed partition reassignment configuration"
 
 
-def read_moves(path: Path, tell: Callable[[str], object] = lambda _: None) -> dict[PartitionKey, Replicas]:
+def read_moves(path: Path, tell: Callable[[str], object] = lambda _: None) -> dict[TopicPartition, Replicas]:
     """The brokers that each partition is to have; ConfigError says what is wrong, and where.
 
     `tell` gets a sentence on what in the file is not done.
@@ -38,7 +39,7 @@ def read_moves(path: Path, tell: Callable[[str], object] = lambda _: None) -> di
         raise ConfigError(f'{path} is not a file of moves: it has no list "partitions".')
     if document.get("version", 1) != 1:
         raise ConfigError(f"{path} has version {document['version']!r} of such files; ktui reads version 1.")
-    moves: dict[PartitionKey, Replicas] = {}
+    moves: dict[TopicPartition, Replicas] = {}
     for number, row in enumerate(rows, 1):
         try:
             key, replicas = _move(row)
@@ -54,7 +55,7 @@ def read_moves(path: Path, tell: Callable[[str], object] = lambda _: None) -> di
     return moves
 
 
-def _move(row: object) -> tuple[PartitionKey, Replicas]:
+def _move(row: object) -> tuple[TopicPartition, Replicas]:
     """ValueError says what is wrong."""
     if not isinstance(row, dict):
         raise ValueError("an object is wanted, with topic, partition and replicas")

@@ -6,9 +6,9 @@ import time
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
-from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
+from ktui.adapters.changes.reassignments.planner import Replicas
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.throttle import (
     CLEAR,
@@ -24,6 +24,7 @@ from ktui.adapters.changes.reassignments.throttled_replicas import kept_after, m
 from ktui.adapters.changes.topics.configs import ConfigOwner
 from ktui.adapters.changes.topics.warnings import named_brokers
 from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import AdapterError
 from ktui.frozen import frozen
 
@@ -46,8 +47,8 @@ class MoveThrottle:
     def __init__(
         self,
         admin: AdminClient,
-        now: Mapping[PartitionKey, Replicas],
-        moves: Mapping[PartitionKey, Replicas],
+        now: Mapping[TopicPartition, Replicas],
+        moves: Mapping[TopicPartition, Replicas],
         timeout_s: float,
     ) -> None:
         """`now`: the replicas that the partitions have before the move."""
@@ -85,7 +86,7 @@ class MoveThrottle:
             longer = {key: merged(before.get(key), added) for key, added in settings.items()}
             await self._alter(ConfigOwner.topic(topic), _changed(before, longer))
 
-    def see(self, running: Mapping[PartitionKey, Reassignment]) -> None:
+    def see(self, running: Mapping[TopicPartition, Reassignment]) -> None:
         """What is being moved now. Two that begin together find each other's throttle, and no move that it is for."""
         if time.monotonic() < self._began_at + SAME_MOMENT_S:
             self._busy |= brokers_of(one for key, one in running.items() if key not in self._moves)
@@ -167,7 +168,7 @@ def _changed(now: Values, wanted: Values) -> Values:
 
 
 def _entries(
-    now: Mapping[PartitionKey, Replicas], moves: Mapping[PartitionKey, Replicas]
+    now: Mapping[TopicPartition, Replicas], moves: Mapping[TopicPartition, Replicas]
 ) -> Mapping[str, Mapping[str, tuple[str, ...]]]:
     """By topic and setting: leaders are throttled for the replicas of now, followers for those that are added."""
     found: dict[str, dict[str, tuple[str, ...]]] = {}

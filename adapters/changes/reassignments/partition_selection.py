@@ -6,21 +6,16 @@ from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
-from ktui.adapters.changes.reassignments.planner import (
-    Brokers,
-    PartitionKey,
-    Replicas,
-    off_broker,
-    with_factor,
-)
+from ktui.adapters.changes.reassignments.planner import Brokers, Replicas, off_broker, with_factor
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
 from ktui.adapters.client.requests.reassignments import Reassignment
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partitions
 from ktui.adapters.cluster.problems.storage import AMBER_FROM
 from ktui.adapters.common.errors import ConfigError, RequestError
 
-Running = Mapping[PartitionKey, Reassignment]
+Running = Mapping[TopicPartition, Reassignment]
 """Moves that are under way (`moving.running_moves`)."""
 Topics = Collection[str] | Mapping[str, Collection[int]]
 """Their names; as a mapping, only the partitions with these indexes."""
@@ -28,7 +23,7 @@ Topics = Collection[str] | Mapping[str, Collection[int]]
 
 def rows_of(
     snapshot: ClusterSnapshot, topics: Topics | None = None
-) -> Iterator[tuple[PartitionKey, Partition]]:
+) -> Iterator[tuple[TopicPartition, Partition]]:
     """Of these topics, or of all. RequestError for a topic that is not there."""
     for name in topics or ():
         if snapshot.topics.get(name) is None:
@@ -60,14 +55,14 @@ def not_preferred(
 
 def moves_to_factor(
     snapshot: ClusterSnapshot, topics: Topics, factor: int, running: Running
-) -> Mapping[PartitionKey, Replicas]:
+) -> Mapping[TopicPartition, Replicas]:
     """So that each partition of these topics has this many replicas."""
     return with_factor(_as_they_will_be(rows_of(snapshot, topics), running), factor, takers(snapshot))
 
 
 def moves_off(
     snapshot: ClusterSnapshot, broker: int, topics: Topics | None, running: Running
-) -> Mapping[PartitionKey, Replicas]:
+) -> Mapping[TopicPartition, Replicas]:
     """So that the broker has nothing of these topics (None: of any) any more."""
     if snapshot.broker(broker) is None:
         raise ConfigError(f"There is no broker {broker} in this cluster.")
@@ -76,8 +71,8 @@ def moves_off(
 
 
 def _as_they_will_be(
-    rows: Iterable[tuple[PartitionKey, Partition]], running: Running
-) -> Iterator[tuple[PartitionKey, Partition]]:
+    rows: Iterable[tuple[TopicPartition, Partition]], running: Running
+) -> Iterator[tuple[TopicPartition, Partition]]:
     """While a partition is moved, Kafka tells of its old and its new replicas together."""
     for key, row in rows:
         move = running.get(key)

@@ -13,10 +13,10 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import ConfigError
 
-PartitionKey = tuple[str, int]
 Replicas = tuple[int, ...]
 _LARGE_SHARE: Final = 0.01
 """Of its broker's bytes. Many smaller ones are spread by their number, or all would go to one broker."""
@@ -67,14 +67,14 @@ class Brokers:
 
 
 def with_factor(
-    rows: Iterable[tuple[PartitionKey, Partition]], factor: int, brokers: Brokers
-) -> dict[PartitionKey, Replicas]:
+    rows: Iterable[tuple[TopicPartition, Partition]], factor: int, brokers: Brokers
+) -> dict[TopicPartition, Replicas]:
     """Moves after which each partition has this many replicas; ConfigError when there are too few brokers."""
     if not 1 <= factor <= len(brokers.racks):
         raise ConfigError(
             f"A replication factor of {factor} needs as many brokers; {len(brokers.racks)} are up."
         )
-    moves: dict[PartitionKey, Replicas] = {}
+    moves: dict[TopicPartition, Replicas] = {}
     for key, row in rows:
         replicas = row.replicas
         while len(replicas) > factor:
@@ -89,11 +89,11 @@ def with_factor(
 
 
 def off_broker(
-    rows: Iterable[tuple[PartitionKey, Partition]],
+    rows: Iterable[tuple[TopicPartition, Partition]],
     broker: int,
     brokers: Brokers,
     sizes: Mapping[str, Mapping[int, int]] | None = None,
-) -> dict[PartitionKey, Replicas]:
+) -> dict[TopicPartition, Replicas]:
     """Moves after which the broker has no replica; ConfigError when nobody can take one.
 
     `sizes`: the bytes of its replicas, by topic and index.
@@ -104,7 +104,7 @@ def off_broker(
     stuck = {key[0]: len(replicas) for key, replicas in held if others.racks.keys() <= set(replicas)}
     if stuck:
         raise ConfigError(_too_few(stuck, broker, len(others.racks)))
-    moves: dict[PartitionKey, Replicas] = {}
+    moves: dict[TopicPartition, Replicas] = {}
     for key, replicas in held:
         staying = tuple(other for other in replicas if other != broker)
         size = (sizes or {}).get(key[0], {}).get(key[1], 0)
@@ -128,7 +128,7 @@ def _too_few(stuck: Mapping[str, int], broker: int, left: int) -> str:
     )
 
 
-def _taken(brokers: Brokers, key: PartitionKey, replicas: Replicas, large: int = 0) -> int:
+def _taken(brokers: Brokers, key: TopicPartition, replicas: Replicas, large: int = 0) -> int:
     best = brokers.best(replicas, large)
     if best is None:
         raise ConfigError(f"No broker is left that could take a replica of {key[0]}-{key[1]}.")

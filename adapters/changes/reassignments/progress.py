@@ -5,12 +5,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Collection, Mapping
 
-from ktui.adapters.changes.admin_client import AdminClient
-from ktui.adapters.changes.reassignments.planner import PartitionKey
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.connections.response_times import timed
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.reassignments import Reassignment, list_reassignments
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import AdapterError
 from ktui.frozen import frozen
 
@@ -40,7 +40,7 @@ class Moving:
         return 1.0 if self.total_bytes <= 0 else min(1.0, self.copied_bytes / self.total_bytes)
 
 
-async def running_moves(admin: AdminClient, timeout_s: float) -> dict[PartitionKey, Reassignment]:
+async def running_moves(admin: AdminClient, timeout_s: float) -> dict[TopicPartition, Reassignment]:
     """By topic and partition; AuthorizationError needs Describe on Cluster."""
     told = await admin.at_controller(lambda link: list_reassignments(link, timeout_s=timeout_s), timeout_s)
     return {(topic, index): one for topic, rows in told.items() for index, one in rows.items()}
@@ -76,7 +76,7 @@ async def _sizes(admin: AdminClient, brokers: Collection[int]) -> _Sizes:
     return dict(zip(order, await asyncio.gather(*map(ask, order)), strict=True))
 
 
-def _moving(key: PartitionKey, one: Reassignment, leader: int, sizes: _Sizes, read_at: float) -> Moving:
+def _moving(key: TopicPartition, one: Reassignment, leader: int, sizes: _Sizes, read_at: float) -> Moving:
     topic, index = key
 
     def held(broker: int) -> int | None:

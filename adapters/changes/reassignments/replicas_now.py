@@ -4,13 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from ktui.adapters.changes.admin_client import AdminClient
-from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
+from ktui.adapters.changes.admin import AdminClient
+from ktui.adapters.changes.reassignments.planner import Replicas
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import RequestError
 
 
-async def replicas_now(admin: AdminClient, keys: Collection[PartitionKey]) -> dict[PartitionKey, Replicas]:
+async def replicas_now(
+    admin: AdminClient, keys: Collection[TopicPartition]
+) -> dict[TopicPartition, Replicas]:
     """RequestError for a partition that is not there."""
     topics = await admin.topics_named(sorted({topic for topic, _ in keys}))
     now = {(name, p.index): p.replicas for name, topic in topics.items() for p in topic.partitions}
@@ -21,7 +24,7 @@ async def replicas_now(admin: AdminClient, keys: Collection[PartitionKey]) -> di
     return {key: now[key] for key in keys}
 
 
-async def refuse_other_replicas(admin: AdminClient, planned: Mapping[PartitionKey, Replicas]) -> None:
+async def refuse_other_replicas(admin: AdminClient, planned: Mapping[TopicPartition, Replicas]) -> None:
     """A copy that somebody has added since would be taken away, and the plan did not show that."""
     for (topic, index), replicas in (await replicas_now(admin, planned)).items():
         if replicas != planned[topic, index]:

@@ -11,7 +11,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import field
 from typing import Final
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.reassignments.throttled_replicas import ALL, entries, is_damaged
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
 from ktui.adapters.client.connections.link import Lane

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from typing import Final
 
-from ktui.adapters.changes.reassignments.planner import PartitionKey
+from ktui.adapters.client.types import TopicPartition
 
 ALL: Final = "*"
 """Stands alone; whoever set it wants it to stay."""
@@ -36,7 +36,7 @@ def without(value: str | None, gone: Collection[str]) -> str | None:
     return ",".join(one for one in entries(value) if one not in gone) or None
 
 
-def kept_after(value: str | None, topic: str, moving: Collection[PartitionKey]) -> frozenset[str]:
+def kept_after(value: str | None, topic: str, moving: Collection[TopicPartition]) -> frozenset[str]:
     """Entries of before a move that stay after it. `moving`: partitions that it found on the move; theirs go."""
     moved = {str(index) for name, index in moving if name == topic}
     return frozenset(one for one in entries(value) if one.partition(":")[0] not in moved)

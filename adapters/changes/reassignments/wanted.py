@@ -13,7 +13,8 @@ from ktui.adapters.changes.reassignments.partition_selection import (
     moves_off,
     moves_to_factor,
 )
-from ktui.adapters.changes.reassignments.planner import PartitionKey, Replicas
+from ktui.adapters.changes.reassignments.planner import Replicas
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.typed.fields import Field, OneOf, bytes_a_second, whole_number
@@ -55,7 +56,7 @@ class WantedMoves:
         """The broker that is to hold nothing afterwards."""
         return None if self.topics else self.from_broker
 
-    def told(self, note: Callable[[str], object]) -> Mapping[PartitionKey, Replicas] | None:
+    def told(self, note: Callable[[str], object]) -> Mapping[TopicPartition, Replicas] | None:
         """The moves that were told one by one, of the topics asked for; None: they are to be chosen."""
         if self.file is None and not self.moves:
             return None
@@ -67,7 +68,7 @@ class WantedMoves:
                 raise ConfigError(f"No move is about topic {topic}. Those given are about: {names}.")
         return {key: replicas for key, replicas in told.items() if not self.topics or key[0] in self.topics}
 
-    def chosen(self, snapshot: ClusterSnapshot, running: Running) -> Mapping[PartitionKey, Replicas]:
+    def chosen(self, snapshot: ClusterSnapshot, running: Running) -> Mapping[TopicPartition, Replicas]:
         """The moves to another replication factor, or off a broker."""
         if self.factor is not None:
             return moves_to_factor(snapshot, self.topics, self.factor, running)
@@ -94,9 +95,9 @@ def parse_partitions(words: Sequence[str]) -> ChosenPartitions:
     return {topic: () if topic in whole else indexes for topic, indexes in chosen.items()}
 
 
-def parse_moves(words: Sequence[str]) -> dict[PartitionKey, Replicas]:
+def parse_moves(words: Sequence[str]) -> dict[TopicPartition, Replicas]:
     """`orders:0=1:2:3`; ConfigError says what is wrong."""
-    moves: dict[PartitionKey, Replicas] = {}
+    moves: dict[TopicPartition, Replicas] = {}
     for word in words:
         which, equals, brokers = word.partition("=")
         topic, colon, index = which.partition(":")

@@ -9,7 +9,7 @@ from decimal import Decimal, InvalidOperation
 from functools import partial
 from typing import Any, Final
 
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Subject, SubjectKind
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.client.connections.link import Lane, Link

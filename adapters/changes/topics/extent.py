@@ -5,23 +5,15 @@ from __future__ import annotations
 import asyncio
 from functools import partial
 
-from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
+from ktui import old_names_of
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.requests.list_offsets import OffsetSpec, list_offsets
+from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.common.errors import RequestError
-from ktui.frozen import frozen
 
 
-@frozen
-class Extent:
-    """One partition, tiered storage included."""
-
-    first: int
-    end: int
-    """The offset of the next record."""
-
-
-async def extents_of(admin: AdminClient, topic: TopicSeen) -> dict[int, Extent]:
+async def extents_of(admin: AdminClient, topic: TopicDescription) -> dict[int, OffsetRange]:
     """By partition index; those without a leader, or whose leader refuses, are missing."""
     by_leader: dict[int, list[int]] = {}
     for partition in topic.partitions:
@@ -33,14 +25,16 @@ async def extents_of(admin: AdminClient, topic: TopicSeen) -> dict[int, Extent]:
     return {index: extent for some in told for index, extent in some.items()}
 
 
-def offsets_in(topic: TopicSeen, extents: dict[int, Extent]) -> int | None:
+def offsets_in(topic: TopicDescription, extents: dict[int, OffsetRange]) -> int | None:
     """Offsets of all partitions together, 0 where there is no record; None: one partition is not known."""
     if any(partition.index not in extents for partition in topic.partitions):
         return None
     return sum(extent.end - extent.first for extent in extents.values())
 
 
-async def _at_leader(admin: AdminClient, topic: str, leader: int, indexes: list[int]) -> dict[int, Extent]:
+async def _at_leader(
+    admin: AdminClient, topic: str, leader: int, indexes: list[int]
+) -> dict[int, OffsetRange]:
     first, end = [
         (
             await admin.at_broker(
@@ -49,7 +43,7 @@ async def _at_leader(admin: AdminClient, topic: str, leader: int, indexes: list[
         ).get(topic, {})
         for at in (OffsetSpec.EARLIEST, OffsetSpec.LATEST)
     ]
-    found: dict[int, Extent] = {}
+    found: dict[int, OffsetRange] = {}
     for index in indexes:
         begins, ends = first.get(index), end.get(index)
         if (
@@ -59,5 +53,8 @@ async def _at_leader(admin: AdminClient, topic: str, leader: int, indexes: list[
             or isinstance(ends, RequestError)
         ):
             continue
-        found[index] = Extent(begins, ends)
+        found[index] = OffsetRange(begins, ends)
     return found
+
+
+__getattr__ = old_names_of(__name__)

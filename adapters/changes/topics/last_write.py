@@ -5,13 +5,14 @@ from __future__ import annotations
 import asyncio
 from functools import partial
 
-from ktui.adapters.changes.admin_client import AdminClient, TopicSeen
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.requests.last_write import last_write_ms
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import NoResponseError
 
 
-async def last_write(admin: AdminClient, topic: TopicSeen) -> int | None:
+async def last_write(admin: AdminClient, topic: TopicDescription) -> int | None:
     """Milliseconds since the epoch. NoResponseError when a partition has no leader.
 
     None does not mean that it is empty: leaders look at their disks alone, and not into tiered storage.

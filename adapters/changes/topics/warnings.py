@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Collection, Iterable, Iterator
 
-from ktui.adapters.changes.admin_client import Defaults, Identity, TopicSeen
+from ktui.adapters.changes.admin import Defaults, Identity
 from ktui.adapters.changes.spec import CreateTopic
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 
 _SAFE_REPLICAS = 3
@@ -59,14 +60,19 @@ def _create_warnings(
 
 
 def delete_warnings(
-    topic: TopicSeen, identity: Identity, defaults: Defaults, *, has_overrides: bool, is_tiered: bool = False
+    topic: TopicDescription,
+    identity: Identity,
+    defaults: Defaults,
+    *,
+    has_overrides: bool,
+    is_tiered: bool = False,
 ) -> tuple[str, ...]:
     """About a topic to delete; `has_overrides` says whether its own configuration could be read."""
     return tuple(_delete_warnings(topic, identity, defaults, has_overrides, is_tiered))
 
 
 def _delete_warnings(
-    topic: TopicSeen, identity: Identity, defaults: Defaults, has_overrides: bool, is_tiered: bool
+    topic: TopicDescription, identity: Identity, defaults: Defaults, has_overrides: bool, is_tiered: bool
 ) -> Iterator[str]:
     if defaults.is_deletion_on is False:
         yield "The brokers' configuration has delete.topic.enable=false: the cluster will probably refuse."

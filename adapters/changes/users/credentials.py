@@ -8,7 +8,7 @@ from functools import partial
 from typing import ClassVar, Final, TypeVar
 
 from ktui.adapters.acls.requests.scram_users import SHA_256, SHA_512, describe_scram_users
-from ktui.adapters.changes.admin_client import AdminClient
+from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation

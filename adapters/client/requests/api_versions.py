@@ -5,12 +5,16 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import field
+from typing import Final
 
 from ktui import __version__
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link, VersionRange
 from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.cluster.model import Mode
 from ktui.frozen import frozen
+
+METADATA_VERSION: Final = "metadata.version"
 
 
 @frozen
@@ -49,3 +53,12 @@ async def api_versions(link: Link) -> ApiVersions:
         epoch if epoch >= 0 else None,
         bool(getattr(answer, "zk_migration_ready", False)),
     )
+
+
+def mode_of(versions: ApiVersions) -> Mode:
+    """Return the mode that one node runs in. During a migration, a cluster has brokers of both modes."""
+    if ApiKey.LEADER_AND_ISR in versions.ranges or ApiKey.UPDATE_METADATA in versions.ranges:
+        return Mode.ZOOKEEPER
+    if ApiKey.DESCRIBE_QUORUM in versions.ranges or METADATA_VERSION in versions.finalized_features:
+        return Mode.KRAFT
+    return Mode.UNKNOWN

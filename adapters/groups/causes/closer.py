@@ -16,13 +16,13 @@ from ktui.adapters.client.requests.describe_producers import describe_producers
 from ktui.adapters.client.requests.fetch import FetchedTopic
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.common.errors import AdapterError, RequestError
 from ktui.adapters.common.steps import StepPace, Steps, in_steps
 from ktui.adapters.groups.causes.facts import OpenTransaction, PartFacts
 from ktui.adapters.groups.causes.unread_records import Next, next_record, next_since
-from ktui.adapters.groups.model import PartKey
 from ktui.adapters.transactions.diagnosis import PartitionProducer, diagnose
 from ktui.adapters.transactions.verdict import TransactionStatus
 
@@ -67,19 +67,19 @@ class PartitionInspector:
     def __init__(self, pool: BrokerPool, *, timeout_s: float) -> None:
         self._pool = pool
         self._timeout_s = timeout_s
-        self._committed: dict[PartKey, int | None] = {}
-        self._next: dict[PartKey, tuple[_Held, Next]] = {}
-        self._read_at: dict[PartKey, float] = {}
-        self._holders: dict[PartKey, _Holder] = {}
+        self._committed: dict[TopicPartition, int | None] = {}
+        self._next: dict[TopicPartition, tuple[_Held, Next]] = {}
+        self._read_at: dict[TopicPartition, float] = {}
+        self._holders: dict[TopicPartition, _Holder] = {}
         self._kept: dict[str, Kept] = {}
         self._kept_at = -_KEPT_S
         self._kept_of: set[str] = set()
         """The topics that were asked about last."""
         self._not_kept: dict[str, str] = {}
         """Why their retention is not known."""
-        self._sizes: dict[PartKey, tuple[float, int | None]] = {}
+        self._sizes: dict[TopicPartition, tuple[float, int | None]] = {}
         self._begun_at: float | None = None
-        self._since: dict[PartKey, tuple[float, Next]] = {}
+        self._since: dict[TopicPartition, tuple[float, Next]] = {}
 
     async def look(
         self, snapshot: ClusterSnapshot, parts: Sequence[PartFacts], held_from: float | None
@@ -103,9 +103,9 @@ class PartitionInspector:
         by_key = {part.key: part for part in found}
         return [by_key.get(part.key, part) for part in parts], unknown
 
-    def _forget_others(self, keys: set[PartKey]) -> None:
+    def _forget_others(self, keys: set[TopicPartition]) -> None:
         """Topics come and go while a group is watched."""
-        notes: tuple[dict[PartKey, Any], ...] = (
+        notes: tuple[dict[TopicPartition, Any], ...] = (
             self._committed, self._next, self._read_at, self._holders, self._sizes, self._since
         )  # fmt: skip
         for some in notes:

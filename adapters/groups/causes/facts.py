@@ -11,7 +11,8 @@ from math import inf
 from statistics import median
 from typing import Final, NamedTuple
 
-from ktui.adapters.groups.model import CLOCK_SKEW_S, EMPTY_STATES, NEAR_START, Member, PartKey
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.groups.model import CLOCK_SKEW_S, EMPTY_STATES, NEAR_START, Member
 from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionVerdict
 
 HABIT: Final = 20
@@ -83,7 +84,7 @@ class BrokerTrouble(NamedTuple):
     """None: nobody leads."""
     reason: str
     since: float | None = None
-    part: PartKey | None = None
+    part: TopicPartition | None = None
     """The partition that cannot be read; None: the group itself is not coordinated."""
 
 
@@ -133,7 +134,7 @@ class PartFacts:
     """1 when its oldest records are deleted for its size; None: that never happens, or it was not asked for."""
 
     @property
-    def key(self) -> PartKey:
+    def key(self) -> TopicPartition:
         return self.topic, self.index
 
     @property

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from enum import StrEnum
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.groups.causes.facts import OpenTransaction
-from ktui.adapters.groups.model import PartKey
 from ktui.frozen import frozen
 
 
@@ -31,7 +31,7 @@ class StandsStill:
 
     unread: int
     client: str | None
-    waiting: tuple[PartKey, ...] = ()
+    waiting: tuple[TopicPartition, ...] = ()
     """Others of the same member, which stand still too."""
     at_once: int = 0
     """How many records it usually commits together: any of them may be the one. 0: not known."""

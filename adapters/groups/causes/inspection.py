@@ -12,6 +12,7 @@ from typing import Final, TypeVar
 
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.cluster.partitions import Column, column, partition_at
 from ktui.adapters.cluster.topics import Topic
@@ -23,7 +24,7 @@ from ktui.adapters.groups.causes.history import MemberHistory, PartHistory, name
 from ktui.adapters.groups.causes.offsets import Bounds, bounds, past_ends
 from ktui.adapters.groups.causes.unsettled import LONGEST_S, is_unsettled
 from ktui.adapters.groups.ends import Parts, by_leaders
-from ktui.adapters.groups.model import GroupListed, GroupType, Member, PartKey
+from ktui.adapters.groups.model import GroupListed, GroupType, Member
 from ktui.adapters.groups.one_look import GroupReader, no_such_group
 from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.log_reading import ReadLimits, read_past
@@ -52,8 +53,8 @@ class _Look:
 
     now: float
     snapshot: ClusterSnapshot
-    owners: Mapping[PartKey, Member] = field(default_factory=dict)
-    bounds: dict[PartKey, Bounds] = field(default_factory=dict)
+    owners: Mapping[TopicPartition, Member] = field(default_factory=dict)
+    bounds: dict[TopicPartition, Bounds] = field(default_factory=dict)
     troubles: list[BrokerTrouble] = field(default_factory=list)
     is_awaited: bool = False
 
@@ -72,7 +73,7 @@ class Inspection:
         self._began_at = self._looked_at = time.time()
         self._commits_from = self._began_at
         """From then on it is known what was committed."""
-        self._parts: dict[PartKey, PartHistory] = {}
+        self._parts: dict[TopicPartition, PartHistory] = {}
         self._members = MemberHistory()
         self._unknown: dict[str, str] = {}
         self._silent_since: dict[tuple[int | None, bool], float] = {}
@@ -188,7 +189,7 @@ class Inspection:
             return replace(one, seen=self._members.with_sessions(one.seen))
         return one
 
-    def _take(self, look: _Look, told: GroupTold) -> Steps[set[PartKey]]:
+    def _take(self, look: _Look, told: GroupTold) -> Steps[set[TopicPartition]]:
         """Keep what its coordinator says; gives the partitions that it committed or holds."""
         for what in (_MEMBERS, _OFFSETS):
             self._unknown.pop(what, None)
@@ -227,7 +228,7 @@ class Inspection:
 
     # The leaders
 
-    async def _ask_leaders(self, look: _Look, keys: set[PartKey]) -> None:
+    async def _ask_leaders(self, look: _Look, keys: set[TopicPartition]) -> None:
         leaders = await by_leaders(look.snapshot.topics, keys)
         await asyncio.gather(*(self._ask_leader(look, leader, parts) for leader, parts in leaders.items()))
         look.troubles += leaderless(look.snapshot, keys)
@@ -247,7 +248,7 @@ class Inspection:
             for key, moves in (before or {}).items():
                 self._parts[key].take_past_ends(moves)
 
-    def _take_ends(self, now: float, told: Mapping[PartKey, Bounds]) -> Steps[set[PartKey]]:
+    def _take_ends(self, now: float, told: Mapping[TopicPartition, Bounds]) -> Steps[set[TopicPartition]]:
         """Gives the partitions of which no end was known."""
         new, pace = set(), StepPace()
         for key, bound in told.items():
@@ -261,7 +262,7 @@ class Inspection:
         return new
 
     async def _asked(
-        self, look: _Look, broker: int, question: Awaitable[T], parts: list[PartKey] | None = None
+        self, look: _Look, broker: int, question: Awaitable[T], parts: list[TopicPartition] | None = None
     ) -> T | None:
         """What a broker does not answer is trouble of the partitions that it leads, or of the group."""
         try:
@@ -276,7 +277,7 @@ class Inspection:
             if self._may_be_busy(look, broker, is_coordinator=parts is None):
                 return None
             since = next((one.since for one in look.snapshot.brokers if one.id == broker), None)
-            of: Sequence[PartKey | None] = parts or [None]
+            of: Sequence[TopicPartition | None] = parts or [None]
             look.troubles += [BrokerTrouble(broker, str(error), since, part) for part in of]
             return None
 
@@ -287,7 +288,7 @@ class Inspection:
         look.is_awaited |= is_young
         return is_young
 
-    def _made_parts(self, look: _Look, told: GroupTold, keys: set[PartKey]) -> Steps[list[PartFacts]]:
+    def _made_parts(self, look: _Look, told: GroupTold, keys: set[TopicPartition]) -> Steps[list[PartFacts]]:
         parts, pace = [], StepPace()
         for key in sorted(keys):
             parts.append(self._part(look, told, key))
@@ -296,7 +297,7 @@ class Inspection:
                 pace.restart()
         return parts
 
-    def _part(self, look: _Look, told: GroupTold, key: PartKey) -> PartFacts:
+    def _part(self, look: _Look, told: GroupTold, key: TopicPartition) -> PartFacts:
         committed, history = (told.offsets or {}).get(key), self._parts[key]
         start, end, stable = look.bounds.get(key, (None, None, None))
         return PartFacts(
@@ -337,7 +338,7 @@ def past_sessions(past: GroupPast) -> dict[str, float]:
 
 
 # Brokers that a group needs and that are not there, as the picture of the cluster tells. Pure.
-def leaderless(snapshot: ClusterSnapshot, keys: Collection[PartKey]) -> Iterator[BrokerTrouble]:
+def leaderless(snapshot: ClusterSnapshot, keys: Collection[TopicPartition]) -> Iterator[BrokerTrouble]:
     """Partitions that nobody leads, each with the replica that is missing."""
     for name, some in groupby(sorted(keys), itemgetter(0)):
         topic = snapshot.topics.get(name)

@@ -7,9 +7,9 @@ from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.list_offsets import OffsetSpec, known_offsets
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.groups.causes.facts import OffsetMove
 from ktui.adapters.groups.ends import Parts
-from ktui.adapters.groups.model import PartKey
 
 BACK_S: Final = (320, 160, 80, 40, 20, 10, 5)
 """The moments, in seconds before now."""
@@ -24,7 +24,7 @@ class Bounds(NamedTuple):
     stable: int
 
 
-async def bounds(link: Link, parts: Parts) -> dict[PartKey, Bounds]:
+async def bounds(link: Link, parts: Parts) -> dict[TopicPartition, Bounds]:
     """Partitions with an error are absent. AdapterError.
 
     The end is asked for before the last stable offset: what is written between them would look like a transaction.
@@ -40,13 +40,13 @@ async def bounds(link: Link, parts: Parts) -> dict[PartKey, Bounds]:
 
 
 async def past_ends(
-    link: Link, parts: Parts, now: float, known: Mapping[PartKey, Bounds]
-) -> dict[PartKey, list[OffsetMove]]:
+    link: Link, parts: Parts, now: float, known: Mapping[TopicPartition, Bounds]
+) -> dict[TopicPartition, list[OffsetMove]]:
     """Where each ended at the moments, by the times of its records. AdapterError.
 
     Nothing is told of moments that may be older than what retention has kept.
     """
-    found: dict[PartKey, list[OffsetMove]] = {}
+    found: dict[TopicPartition, list[OffsetMove]] = {}
     for back_s in BACK_S:
         at = now - back_s
         for key, offset in (await known_offsets(link, parts, round(at * 1000))).items():

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from itertools import accumulate
 from typing import Final, NamedTuple, overload
 
-from ktui.adapters.groups.model import PartKey
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.records.decoding.internal_records import CONSUMER_OFFSETS, read_key, read_value
 
 _DELETED: Final = -1
@@ -100,7 +100,7 @@ class CommitColumns:
         return order
 
 
-def part_of(key: bytes) -> PartKey:
+def part_of(key: bytes) -> TopicPartition:
     """What a commit is about; ProtocolError."""
     told = read_key(CONSUMER_OFFSETS, key)
     assert told is not None

@@ -10,10 +10,11 @@ from math import inf
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.groups.judgement import LEFT_S, has_stopped_unseen, is_far_behind, is_quiet, lacks_habit
 from ktui.adapters.groups.lag import DENIED_AGAIN_S
-from ktui.adapters.groups.model import GroupDetail, LastActive, PartKey
+from ktui.adapters.groups.model import GroupDetail, LastActive
 from ktui.adapters.groups.past.commits import Commit, Commits
 from ktui.adapters.groups.past.model import GroupPast
 
@@ -47,7 +48,7 @@ class Habit(NamedTuple):
 class Habits(NamedTuple):
     """Of a group; empty where its log may not be read."""
 
-    of: Mapping[PartKey, Habit]
+    of: Mapping[TopicPartition, Habit]
     behind_since: float | None = None
     """In seconds since the epoch; None: it keeps up, or nobody knows."""
     has_failed: bool = False
@@ -97,7 +98,7 @@ def last_active(past: GroupPast) -> LastActive | None:
     return LastActive(at, tuple(topics) or None) if at else None
 
 
-def habits(past: GroupPast) -> Mapping[PartKey, Habit]:
+def habits(past: GroupPast) -> Mapping[TopicPartition, Habit]:
     """Of the partitions that the log tells of."""
     found = {key: _habit(commits, past.whole_from) for key, commits in past.commits.items()}
     return {key: habit for key, habit in found.items() if habit is not None}

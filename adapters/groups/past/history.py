@@ -12,11 +12,12 @@ from statistics import median
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.ends import by_leader
 from ktui.adapters.groups.lag import LATE_S
-from ktui.adapters.groups.model import CLOCK_SKEW_S, PartitionOffset, PartKey
+from ktui.adapters.groups.model import CLOCK_SKEW_S, PartitionOffset
 from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.log_reading import read_past
 from ktui.adapters.groups.past.model import GroupPast
@@ -48,7 +49,7 @@ class LagPoint(NamedTuple):
     """The lag at one moment."""
 
     at_ms: int
-    lags: Mapping[PartKey, int]
+    lags: Mapping[TopicPartition, int]
     """Partitions of which it is not known, or nothing was committed, are absent."""
     is_behind: bool
 
@@ -201,7 +202,7 @@ class _Lags:
             await asyncio.sleep(0)
         return tuple(points)
 
-    def late_at(self, at_ms: int) -> Collection[PartKey]:
+    def late_at(self, at_ms: int) -> Collection[TopicPartition]:
         """The partitions that were behind at a moment of which the lag was asked for."""
         before = self.ends.at(at_ms - self.grace_ms)
         return {
@@ -210,11 +211,13 @@ class _Lags:
             if self._following.after(PartitionOffset(*key, offset)) < before.get(key, 0)
         }
 
-    def has_committed(self, at_ms: int, keys: Collection[PartKey]) -> bool:
+    def has_committed(self, at_ms: int, keys: Collection[TopicPartition]) -> bool:
         """Whether it is known of all of these partitions how far they were read."""
         return all(self._commits[key][0].at_ms <= at_ms for key in keys)
 
-    async def is_behind(self, at_ms: int, keys: Collection[PartKey], grace_ms: int | None = None) -> bool:
+    async def is_behind(
+        self, at_ms: int, keys: Collection[TopicPartition], grace_ms: int | None = None
+    ) -> bool:
         """Whether one of these partitions was."""
         early = at_ms - (self.grace_ms if grace_ms is None else grace_ms)
         await self.ends.ask([early], keys)
@@ -242,7 +245,7 @@ class _Lags:
             any(offset < before.get(key, 0) for key, offset in unread.items()),
         )
 
-    def _positions(self, at_ms: int) -> Mapping[PartKey, int]:
+    def _positions(self, at_ms: int) -> Mapping[TopicPartition, int]:
         """Where the group went on reading. What is deleted by now is not lag now; when it was deleted nobody tells."""
         committed = {key: self._committed(key, at_ms) for key in self.ends.at(at_ms)}
         is_now = at_ms == self._now_ms
@@ -252,7 +255,7 @@ class _Lags:
             if offset is not None
         }
 
-    def _committed(self, key: PartKey, at_ms: int) -> int | None:
+    def _committed(self, key: TopicPartition, at_ms: int) -> int | None:
         commits = self._commits[key]
         place = bisect_right(commits.times, at_ms)
         return commits[place - 1].offset if place else None
@@ -296,7 +299,9 @@ async def _stretches(lags: _Lags, points: Sequence[LagPoint]) -> tuple[Behind, .
     return tuple(reversed(stretches))
 
 
-def _doubtful(positions: Mapping[PartKey, int], ends: Mapping[PartKey, int]) -> list[PartitionOffset]:
+def _doubtful(
+    positions: Mapping[TopicPartition, int], ends: Mapping[TopicPartition, int]
+) -> list[PartitionOffset]:
     """Where there may be nothing more than ends of transactions."""
     return [
         PartitionOffset(*key, offset)
@@ -305,7 +310,7 @@ def _doubtful(positions: Mapping[PartKey, int], ends: Mapping[PartKey, int]) -> 
     ]
 
 
-async def _turn(lags: _Lags, late: Collection[PartKey], before: int, after: int, steps: int) -> int:
+async def _turn(lags: _Lags, late: Collection[TopicPartition], before: int, after: int, steps: int) -> int:
     """When these partitions came to be as they were `after`, and were not `before`."""
     wanted = await lags.is_behind(after, late)
     for _ in range(steps):
@@ -332,7 +337,7 @@ class NextRecords:
         """Have the first records from these places on."""
         new = sorted({*places} - self._found.keys())[: _MOST_PLACES - len(self._found)]
         self._found |= dict.fromkeys(new)
-        by_part: defaultdict[PartKey, list[PartitionOffset]] = defaultdict(list)
+        by_part: defaultdict[TopicPartition, list[PartitionOffset]] = defaultdict(list)
         for place in new:
             by_part[place.topic, place.partition].append(place)
         leaders = by_leader(self._topics, by_part)

@@ -8,8 +8,8 @@ from typing import Final
 
 from ktui.adapters.client.batches.compiled_reader import Raw, body_of, chunks_of
 from ktui.adapters.client.batches.walk import LEGACY, RecordBatch
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import StepPace, Steps
-from ktui.adapters.groups.model import PartKey
 from ktui.adapters.groups.past.commits import CommitColumns, Commits, part_of, read_commit
 from ktui.adapters.groups.past.folding import OwnRecord
 
@@ -50,7 +50,7 @@ class LogScan:
         """Those of the group that are not commits, in the order of the log."""
         return self._records[::-1]
 
-    def commits(self) -> Steps[dict[PartKey, Commits]]:
+    def commits(self) -> Steps[dict[TopicPartition, Commits]]:
         """From where the log is whole, with those that were in force there."""
         found, pace = {}, StepPace()
         for key, columns in self._commits.items():

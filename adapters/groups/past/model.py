@@ -6,7 +6,8 @@ from collections.abc import Mapping
 from dataclasses import field
 from typing import NamedTuple
 
-from ktui.adapters.groups.model import GroupType, Member, PartKey
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.groups.model import GroupType, Member
 from ktui.adapters.groups.past.commits import Commits
 from ktui.frozen import frozen
 
@@ -30,7 +31,7 @@ class GroupPast:
     """What the log of its coordinator tells of a group."""
 
     group: str
-    commits: Mapping[PartKey, Commits] = field(default_factory=dict)
+    commits: Mapping[TopicPartition, Commits] = field(default_factory=dict)
     """In the order of the log. The first one may be older than `whole_from`: it was in force then."""
     generations: tuple[Generation, ...] = ()
     """The same."""

@@ -9,10 +9,10 @@ from typing import Final
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.list_offsets import OffsetSpec, known_offsets
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.ends import Parts, by_leader
-from ktui.adapters.groups.model import PartKey
 
 _ANSWER_S: Final = 5.0
 _NONE: Final = -1
@@ -22,12 +22,12 @@ _NONE: Final = -1
 class PastEnds:
     """Each moment is one question to each leader, and none is asked twice. Leaders that fail know nothing."""
 
-    def __init__(self, pool: BrokerPool, topics: TopicMap, keys: Iterable[PartKey]) -> None:
+    def __init__(self, pool: BrokerPool, topics: TopicMap, keys: Iterable[TopicPartition]) -> None:
         self._pool = pool
         self._leaders = by_leader(topics, keys)
-        self._first: dict[PartKey, int] = {}
-        self._last: dict[PartKey, int] = {}
-        self._found: dict[int, dict[PartKey, int]] = {}
+        self._first: dict[TopicPartition, int] = {}
+        self._last: dict[TopicPartition, int] = {}
+        self._found: dict[int, dict[TopicPartition, int]] = {}
         self._errors: dict[int, str] = {}
         self.asked = 0
         """Partitions times moments so far: each may have a broker read from its disk."""
@@ -37,19 +37,19 @@ class PastEnds:
         """Why leaders could not be asked."""
         return tuple(f"broker {leader}: {reason}" for leader, reason in self._errors.items())
 
-    def at(self, at_ms: int) -> Mapping[PartKey, int]:
+    def at(self, at_ms: int) -> Mapping[TopicPartition, int]:
         """Of a moment that was asked for; partitions of which it is not known are absent."""
         return self._found[at_ms]
 
-    def first(self, key: PartKey) -> int:
+    def first(self, key: TopicPartition) -> int:
         """Where a partition begins now, if its end is known of any moment."""
         return self._first[key]
 
-    def last(self, key: PartKey) -> int | None:
+    def last(self, key: TopicPartition) -> int | None:
         """Return the end offset now, whatever the timestamps of the records, or None if it is unknown."""
         return self._last.get(key) if key in self._first else None
 
-    async def ask(self, moments: Iterable[int], keys: Collection[PartKey] | None = None) -> None:
+    async def ask(self, moments: Iterable[int], keys: Collection[TopicPartition] | None = None) -> None:
         """Have the ends of these moments, in ms since the epoch; `keys`: of these partitions alone."""
         wanted = [at_ms for at_ms in moments if at_ms not in self._found]
         for at_ms in wanted:
@@ -73,7 +73,7 @@ class PastEnds:
         except AdapterError as error:
             self._errors[leader] = str(error)
 
-    def _take(self, at_ms: int, key: PartKey, offset: int) -> None:
+    def _take(self, at_ms: int, key: TopicPartition, offset: int) -> None:
         first, last = self._first.get(key), self._last.get(key)
         if first is None or last is None:
             return
@@ -82,11 +82,11 @@ class PastEnds:
         if end > first or not first:
             self._found[at_ms][key] = end
 
-    async def _offsets(self, leader: int, parts: Parts, at: OffsetSpec | int) -> dict[PartKey, int]:
+    async def _offsets(self, leader: int, parts: Parts, at: OffsetSpec | int) -> dict[TopicPartition, int]:
         link = self._pool.link(leader, Lane.TAIL, timeout_s=_ANSWER_S)
         return await known_offsets(link, parts, at)
 
 
-def _within(parts: Parts, keys: Collection[PartKey]) -> Parts:
+def _within(parts: Parts, keys: Collection[TopicPartition]) -> Parts:
     found = {name: [index for index in indexes if (name, index) in keys] for name, indexes in parts.items()}
     return {name: indexes for name, indexes in found.items() if indexes}

@@ -8,7 +8,7 @@ from typing import Final
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.groups.model import PartKey
+from ktui.adapters.client.types import TopicPartition
 
 _LOWEST: Final = 5
 """Before it a retention had to be given with each commit."""
@@ -19,8 +19,8 @@ _NO_MEMBER: Final = ""
 
 
 async def commit_offsets(
-    link: Link, group: str, offsets: Mapping[PartKey, int]
-) -> dict[PartKey, ChangeResult]:
+    link: Link, group: str, offsets: Mapping[TopicPartition, int]
+) -> dict[TopicPartition, ChangeResult]:
     """What the coordinator says to each partition; nothing is raised for these."""
     by_topic: dict[str, list[Mapping[str, object]]] = {}
     for (topic, index), offset in offsets.items():

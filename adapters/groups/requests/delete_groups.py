@@ -7,7 +7,7 @@ from collections.abc import Collection, Mapping
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.groups.model import PartKey
+from ktui.adapters.client.types import TopicPartition
 
 
 async def delete_group(link: Link, group: str) -> ChangeResult:
@@ -16,7 +16,9 @@ async def delete_group(link: Link, group: str) -> ChangeResult:
     return ChangeResult.by(answer.results[0])
 
 
-async def delete_offsets(link: Link, group: str, parts: Collection[PartKey]) -> dict[PartKey, ChangeResult]:
+async def delete_offsets(
+    link: Link, group: str, parts: Collection[TopicPartition]
+) -> dict[TopicPartition, ChangeResult]:
     """What the coordinator says to each partition; a code for the whole group stands for all of them."""
     by_topic: dict[str, list[Mapping[str, object]]] = {}
     for topic, index in parts:

@@ -17,11 +17,12 @@ from ktui.adapters.client.connections.codec import ApiKey, agreed_version, codec
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
 from ktui.adapters.client.protocol.primitive_types import WireReader, decoding
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.common.steps import StepPace, Steps, in_steps
-from ktui.adapters.groups.model import Committed, GroupType, PartKey
+from ktui.adapters.groups.model import Committed, GroupType
 
-CommittedOffsets = dict[PartKey, Committed]
+CommittedOffsets = dict[TopicPartition, Committed]
 """Partitions without one are absent."""
 
 _FIRST_WITH_ALL: Final = 2

@@ -6,13 +6,14 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
-from ktui.adapters.changes.admin_client import Defaults, Identity, TopicSeen
+from ktui.adapters.changes.admin import Defaults, Identity
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep
@@ -71,7 +72,7 @@ class FakeAdmin:
     brokers: dict[int, str] = field(default_factory=lambda: dict(BROKERS))
     dead: set[int] = field(default_factory=set)
     """Brokers that take no connection, though others still tell of them."""
-    topics: dict[str, TopicSeen] = field(default_factory=dict)
+    topics: dict[str, TopicDescription] = field(default_factory=dict)
     marked: dict[str, bool | None] = field(default_factory=dict)
     configs: dict[str, Mapping[str, str] | None] = field(default_factory=dict)
     broker_defaults: Defaults = field(default_factory=lambda: Defaults(1, 3, 2, True, True))
@@ -80,7 +81,7 @@ class FakeAdmin:
     error: AdapterError | None = None
     """Raised by a change after it has taken effect."""
     takes_effect: bool = True
-    other_views: list[TopicSeen | None] = field(default_factory=list)
+    other_views: list[TopicDescription | None] = field(default_factory=list)
     """Of brokers that lag behind."""
     look_error: AdapterError | None = None
     sent: list[object] = field(default_factory=list)
@@ -116,15 +117,15 @@ class FakeAdmin:
             raise ConnectFailed(f"broker {broker}", ConnectStep.CONNECT, "connection refused")
         return await send(self.link)
 
-    async def topic(self, name: str) -> TopicSeen | None:
+    async def topic(self, name: str) -> TopicDescription | None:
         if self.look_error is not None:
             raise self.look_error
         return self.topics.get(name)
 
-    async def topics_named(self, names: Sequence[str]) -> Mapping[str, TopicSeen]:
+    async def topics_named(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
         return {name: self.topics[name] for name in names if name in self.topics}
 
-    async def views(self, name: str) -> Sequence[TopicSeen | None]:
+    async def views(self, name: str) -> Sequence[TopicDescription | None]:
         return [await self.topic(name), *self.other_views]
 
     async def overrides(self, name: str) -> Mapping[str, str] | None:
@@ -133,7 +134,7 @@ class FakeAdmin:
     async def defaults(self) -> Defaults:
         return self.broker_defaults
 
-    async def bytes_on_disk(self, topic: TopicSeen) -> int | None:
+    async def bytes_on_disk(self, topic: TopicDescription) -> int | None:
         return self.size
 
     async def create(self, spec: CreateTopic, *, validate_only: bool, timeout_s: float) -> ChangeResult:
@@ -165,7 +166,7 @@ class FakeAdmin:
             raise self.error
         return self.answer
 
-    async def writer(self, topic: TopicSeen) -> FakeWriter:
+    async def writer(self, topic: TopicDescription) -> FakeWriter:
         self.writer_made.on_change = self.on_change
         return self.writer_made
 
@@ -185,7 +186,7 @@ class FakeAdmin:
         leaderless: tuple[int, ...] = (),
         leaders: tuple[int, ...] = (),
     ) -> None:
-        self.topics[name] = TopicSeen(
+        self.topics[name] = TopicDescription(
             name,
             topic_id,
             is_internal,

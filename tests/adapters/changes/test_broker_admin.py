@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.changes import broker_admin
-from ktui.adapters.changes.admin_client import Defaults, TopicSeen
+from ktui.adapters.changes.admin import Defaults
 from ktui.adapters.changes.broker_admin import BrokerAdmin
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.groups import coordinators as groups
@@ -22,6 +22,7 @@ from ktui.adapters.client.requests.delete_topics import OldTopic
 from ktui.adapters.client.requests.describe_cluster import ClusterDescription
 from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.client.requests.metadata.header import MetadataBroker, MetadataHeader
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.addresses import Address
@@ -204,7 +205,7 @@ async def test_brokers_that_do_not_answer_are_no_witnesses(
 ) -> None:
     topic = seen(1)
 
-    async def topic_at(self: BrokerAdmin, link: Any, name: str) -> TopicSeen | None:
+    async def topic_at(self: BrokerAdmin, link: Any, name: str) -> TopicDescription | None:
         if link[0] == 1:
             raise NoResponseError("hung")
         return topic if link[0] == 2 else None
@@ -218,7 +219,7 @@ async def test_the_controller_is_the_first_witness(
 ) -> None:
     asked: list[Any] = []
 
-    async def topic_at(self: BrokerAdmin, link: Any, name: str) -> TopicSeen | None:
+    async def topic_at(self: BrokerAdmin, link: Any, name: str) -> TopicDescription | None:
         asked.append(link[0])
         return None
 
@@ -265,7 +266,7 @@ async def test_no_right_on_the_cluster_means_that_none_was_told(
 async def test_a_missing_right_is_told_by_any_witness(
     context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def topic_at(self: BrokerAdmin, link: Any, name: str) -> TopicSeen | None:
+    async def topic_at(self: BrokerAdmin, link: Any, name: str) -> TopicDescription | None:
         raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
 
     monkeypatch.setattr(BrokerAdmin, "_topic_at", topic_at)
@@ -312,9 +313,9 @@ async def test_only_what_is_set_on_the_topic_itself_is_an_override(
     assert await BrokerAdmin(context.pool).overrides("orders") == {"a": "1"}
 
 
-def seen(*leaders: int) -> TopicSeen:
+def seen(*leaders: int) -> TopicDescription:
     rows = tuple(Partition(index, leader, 0, (1, 2), (1, 2), (), -1) for index, leader in enumerate(leaders))
-    return TopicSeen("orders", None, False, rows)
+    return TopicDescription("orders", None, False, rows)
 
 
 async def test_size_is_the_sum_over_the_leaders_or_not_known(

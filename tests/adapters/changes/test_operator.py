@@ -4,7 +4,7 @@ import asyncio
 
 import pytest
 
-from ktui.adapters.changes.admin_client import Defaults
+from ktui.adapters.changes.admin import Defaults
 from ktui.adapters.changes.change import ConfirmKind
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.operator import Paths

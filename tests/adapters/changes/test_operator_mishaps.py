@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.admin_client import Identity
+from ktui.adapters.changes.admin import Identity
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.operator import Paths

@@ -7,31 +7,31 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.changes.admin_client import TopicSeen
 from ktui.adapters.changes.topic_checks import still_the_same
 from ktui.adapters.changes.watch import Patience
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 from tests.adapters.changes.fake_admin import FIRST_ID, SECOND_ID, FakeAdmin
 
 BRIEF = Patience(0.05, 0.005)
-OLD = TopicSeen("orders", FIRST_ID, False, ())
+OLD = TopicDescription("orders", FIRST_ID, False, ())
 NEW = replace(OLD, id=SECOND_ID)
 
 
 class Brokers(FakeAdmin):
     """`looks`: what they tell, one look after the other; the last one stays."""
 
-    def __init__(self, *looks: Sequence[TopicSeen | None]) -> None:
+    def __init__(self, *looks: Sequence[TopicDescription | None]) -> None:
         super().__init__()
         self.looks = list(looks)
         self.requests = 0
 
-    async def views(self, name: str) -> Sequence[TopicSeen | None]:
+    async def views(self, name: str) -> Sequence[TopicDescription | None]:
         self.requests += 1
         return self.looks.pop(0) if len(self.looks) > 1 else self.looks[0]
 
 
-async def look(*looks: Sequence[TopicSeen | None]) -> int:
+async def look(*looks: Sequence[TopicDescription | None]) -> int:
     """Run the check and return how often it queried the brokers."""
     brokers = Brokers(*looks)
     await still_the_same(brokers, "orders", FIRST_ID, BRIEF)
@@ -69,7 +69,7 @@ async def test_it_is_gone() -> None:
 
 async def test_what_may_not_be_seen_is_left_to_the_cluster() -> None:
     class Hidden(Brokers):
-        async def views(self, name: str) -> Sequence[TopicSeen | None]:
+        async def views(self, name: str) -> Sequence[TopicDescription | None]:
             raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
 
     await still_the_same(Hidden([]), "orders", FIRST_ID, BRIEF)

@@ -6,6 +6,7 @@ from collections.abc import Collection, Mapping
 
 import pytest
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import Steps
 from ktui.adapters.groups import book as book_module
 from ktui.adapters.groups.book import GroupStore
@@ -17,14 +18,13 @@ from ktui.adapters.groups.model import (
     LagStatus,
     Member,
     PartitionOffset,
-    PartKey,
 )
 from ktui.adapters.groups.readers import ReadersSoFar
 from ktui.adapters.groups.reading import GroupTold
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.groups.unread import FirstRecord
 
-Ends = Mapping[PartKey, tuple[int, float]]
+Ends = Mapping[TopicPartition, tuple[int, float]]
 
 
 def listed(name: str, coordinator: int = 1, state: str = "Stable") -> GroupListed:
@@ -41,7 +41,9 @@ def take(
     book.take_groups({name: GroupTold(seen, offsets, reason)}, 1.0)
 
 
-def take_ends(book: GroupStore, name: str, ends: Ends, asked: Collection[PartKey] | None = None) -> None:
+def take_ends(
+    book: GroupStore, name: str, ends: Ends, asked: Collection[TopicPartition] | None = None
+) -> None:
     """All of them begin at 0."""
     starts = dict.fromkeys(ends, 0)
     book.take_ends(book.committed([name]), ends.keys() if asked is None else asked, ends, starts)

@@ -6,9 +6,9 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.client.connections.link import VersionRange
-from ktui.adapters.client.requests.api_versions import ApiVersions
+from ktui.adapters.client.requests.api_versions import ApiVersions, mode_of
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.polling.releases import metadata_version_text, mode_of, release_of
+from ktui.adapters.polling.releases import metadata_version_text, release_of
 
 TABLE = json.loads(Path(__file__).with_name("api_ranges.json").read_text())
 NODES = [(release, kind) for release, kinds in TABLE.items() for kind in kinds]

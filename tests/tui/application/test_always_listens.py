@@ -9,7 +9,7 @@ import pytest
 from textual import events
 from textual.command import CommandPalette
 
-from ktui.adapters.changes.admin_client import Defaults
+from ktui.adapters.changes.admin import Defaults
 from ktui.tui.views.topics import changes as topic_changes
 from ktui.widgets.forms.form import FormScreen
 from tests.tui.builders import kraft, small

@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.changes.admin_client import Defaults, Identity
+from ktui.adapters.changes.admin import Defaults, Identity
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.changes.watch import Patience

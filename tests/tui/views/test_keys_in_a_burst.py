@@ -8,7 +8,7 @@ import pytest
 from textual import events
 from textual.keys import _character_to_key
 
-from ktui.adapters.changes.admin_client import Defaults
+from ktui.adapters.changes.admin import Defaults
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.views.topics import changes
 from tests.tui.builders import small

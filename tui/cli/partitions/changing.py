@@ -13,11 +13,11 @@ from ktui.adapters.changes.operations.clear_throttle import ClearThrottle
 from ktui.adapters.changes.operations.elect_leaders import ElectLeaders
 from ktui.adapters.changes.operations.reassign import Reassign, ReassignOperation
 from ktui.adapters.changes.reassignments.partition_selection import not_preferred, rows_of
-from ktui.adapters.changes.reassignments.planner import PartitionKey
 from ktui.adapters.changes.reassignments.progress import running_moves
 from ktui.adapters.changes.reassignments.wanted import ChosenPartitions, WantedMoves, parse_partitions
 from ktui.adapters.changes.topic_checks import topic_there
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import NothingToDo
 from ktui.adapters.live.one_round import open_cluster, with_topics
 from ktui.tui.cli.changes.change_command import values_given
@@ -109,7 +109,7 @@ async def clear_throttle(target: ConnectionConfig) -> int:
         return await carry_out(cluster.operator, ClearThrottle())
 
 
-def _with_all(asked: ChosenPartitions, keys: Iterable[PartitionKey]) -> ChosenPartitions:
+def _with_all(asked: ChosenPartitions, keys: Iterable[TopicPartition]) -> ChosenPartitions:
     """A topic without indexes stands for all of its partitions among these."""
     chosen = {topic: indexes for topic, indexes in asked.items() if indexes}
     for topic, index in keys:

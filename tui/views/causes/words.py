@@ -6,6 +6,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.groups.causes.facts import GroupFacts, OpenTransaction
@@ -24,7 +25,6 @@ from ktui.adapters.groups.causes.finding import (
 )
 from ktui.adapters.groups.causes.standing import has_paused, is_off_by_one
 from ktui.adapters.groups.causes.unsettled import LONGEST_S, is_unsettled
-from ktui.adapters.groups.model import PartKey
 from ktui.adapters.transactions.verdict import TransactionStatus
 from ktui.tui.text.formats import age, counted, number, rate
 from ktui.tui.text.sanitise import safe
@@ -131,7 +131,7 @@ def _stands_still(told: StandsStill, finding: Finding, now: float) -> str:
     return f"{who} has not got past it{key}{stood}; {waits}.{gap}{seldom}{batch}{behind}"
 
 
-def _listed(parts: Sequence[PartKey]) -> str:
+def _listed(parts: Sequence[TopicPartition]) -> str:
     """`orders-0, orders-1 and 4 more`."""
     named = ", ".join(f"{safe(topic)}-{index}" for topic, index in parts[:_NAMED])
     left = len(parts) - _NAMED

@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable
 from typing import Final
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.tui.cells.partition_cells import ChangedPart, RecentChanges, changed_parts
-from ktui.tui.lists.selection import PartitionKey
 
 SHOWN_S: Final = 2.0
 
@@ -18,7 +18,7 @@ class ChangeMarks:
 
     def __init__(self, monotonic: Callable[[], float]) -> None:
         self._monotonic = monotonic
-        self._marks: dict[PartitionKey, tuple[frozenset[ChangedPart], float]] = {}
+        self._marks: dict[TopicPartition, tuple[frozenset[ChangedPart], float]] = {}
 
     def compare(self, seen: Iterable[tuple[Topic, int]], topics: TopicMap) -> None:
         """`seen`: the topics as they are on the screen, with the partitions in sight."""

@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from typing import Final
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import Sizes
 from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from ktui.tui.lists.classes import lacking, ranks
 from ktui.tui.lists.ordering import KeyOrder, first_in_order
-from ktui.tui.lists.selection import AllPartitions, PartitionIndex, PartitionKey, SomePartitions
+from ktui.tui.lists.selection import AllPartitions, PartitionIndex, SomePartitions
 from ktui.tui.lists.slices import Steps
 from ktui.tui.views.partitions.rows import SIZE
 
@@ -33,7 +34,7 @@ _BATCH: Final = 500
 class OrderedPartitions:
     """Partitions in an order of their own over the topics of now; keys that are gone keep their last topic."""
 
-    def __init__(self, order: KeyOrder[PartitionKey], then: TopicMap, now: TopicMap) -> None:
+    def __init__(self, order: KeyOrder[TopicPartition], then: TopicMap, now: TopicMap) -> None:
         self._order = order
         self._then = then
         self._now = now
@@ -50,7 +51,7 @@ class OrderedPartitions:
         assert topic is not None
         return topic, index
 
-    def row_of(self, key: PartitionKey) -> int | None:
+    def row_of(self, key: TopicPartition) -> int | None:
         return self._order.row_of(key)
 
     def over(self, topics: TopicMap) -> OrderedPartitions:

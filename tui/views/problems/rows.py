@@ -10,6 +10,7 @@ from itertools import accumulate
 from typing import Final
 
 from ktui import old_names_of
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.health import ALL_WELL, PartitionClass
 from ktui.adapters.cluster.partitions import partition_at
 from ktui.adapters.cluster.topics import Topic, TopicMap
@@ -17,7 +18,7 @@ from ktui.frozen import frozen
 from ktui.tui.cells.partition_cells import BrokerStates, blame, isr_cell, min_isr_cell, replicas_cell
 from ktui.tui.lists.classes import WELL, of_class, ranks
 from ktui.tui.lists.ordering import LIMIT
-from ktui.tui.lists.selection import PartitionKey, PartitionsKept, SomePartitions
+from ktui.tui.lists.selection import PartitionsKept, SomePartitions
 from ktui.tui.lists.slices import Steps
 from ktui.tui.text.formats import UNKNOWN, age
 from ktui.tui.text.sanitise import safe
@@ -110,7 +111,7 @@ class ProblemList:
         topic, index = found.at(row - (self._ends[position - 1] if position else 0))
         return which, topic, index
 
-    def row_of(self, key: PartitionKey) -> int | None:
+    def row_of(self, key: TopicPartition) -> int | None:
         for position, (_, found) in enumerate(self.groups):
             row = found.row_of(key)
             if row is not None:
@@ -124,7 +125,7 @@ class ProblemLook:
     """What the rows say besides the partitions themselves."""
 
     states: BrokerStates = field(default_factory=BrokerStates)
-    since: Mapping[PartitionKey, float] = field(default_factory=dict)
+    since: Mapping[TopicPartition, float] = field(default_factory=dict)
     now: float = 0.0
 
 

@@ -7,7 +7,7 @@ import contextlib
 from collections.abc import Awaitable, Callable, Mapping
 from typing import TYPE_CHECKING, Final, TypeVar
 
-from ktui.adapters.changes.admin_client import Defaults
+from ktui.adapters.changes.admin import Defaults
 from ktui.adapters.changes.change import Change
 from ktui.adapters.changes.operations.alter_configs import alter_configs_of
 from ktui.adapters.changes.operations.delete_topics import DeleteTopicsOperation

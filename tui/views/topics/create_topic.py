@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, ClassVar, Final
 
 from textual.binding import Binding, BindingType
 
-from ktui.adapters.changes.admin_client import Defaults
+from ktui.adapters.changes.admin import Defaults
 from ktui.adapters.changes.plan import Outcome
 from ktui.adapters.changes.shell import create_line
 from ktui.adapters.changes.spec import CreateTopic

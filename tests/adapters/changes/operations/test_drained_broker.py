@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.changes.admin_client import Identity
+from ktui.adapters.changes.admin import Identity
 from ktui.adapters.changes.operations.reassign import Reassign
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError, NothingToDo

@@ -2,7 +2,7 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.changes.admin_client import Defaults
+from ktui.adapters.changes.admin import Defaults
 from ktui.adapters.changes.spec import CreateTopic
 from ktui.adapters.changes.topics.warnings import create_warnings
 

@@ -8,8 +8,9 @@ from collections.abc import Collection, Iterable, Mapping
 
 import pytest
 
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import Topic, TopicMap
-from ktui.adapters.groups.model import PartitionOffset, PartKey
+from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.past import history as module
 from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.history import (
@@ -32,21 +33,21 @@ class Ends:
 
     errors = ()
 
-    def __init__(self, pool: object, topics: object, keys: Iterable[PartKey]) -> None:
+    def __init__(self, pool: object, topics: object, keys: Iterable[TopicPartition]) -> None:
         self.keys = set(keys)
-        self.found: dict[int, Mapping[PartKey, int]] = {}
+        self.found: dict[int, Mapping[TopicPartition, int]] = {}
         self.asked = 0
 
-    def at(self, at_ms: int) -> Mapping[PartKey, int]:
+    def at(self, at_ms: int) -> Mapping[TopicPartition, int]:
         return self.found[at_ms]
 
-    def first(self, key: PartKey) -> int:
+    def first(self, key: TopicPartition) -> int:
         return 0
 
-    def last(self, key: PartKey) -> int:
+    def last(self, key: TopicPartition) -> int:
         return 0
 
-    async def ask(self, moments: Iterable[int], keys: Collection[PartKey] | None = None) -> None:
+    async def ask(self, moments: Iterable[int], keys: Collection[TopicPartition] | None = None) -> None:
         for at_ms in moments:
             if at_ms not in self.found:
                 asked = self.keys if keys is None else self.keys & set(keys)

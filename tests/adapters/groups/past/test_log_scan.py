@@ -7,8 +7,8 @@ import struct
 import pytest
 
 from ktui.adapters.client.batches.walk import walk
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import at_once
-from ktui.adapters.groups.model import PartKey
 from ktui.adapters.groups.past.commits import Commit, Commits
 from ktui.adapters.groups.past.log_scan import LogScan
 from ktui.adapters.groups.past.partition_of import partition_of
@@ -34,7 +34,7 @@ def ending(at: int, kind: int, producer: int) -> bytes:
     return batch([record], attributes=CONTROL, producer_id=producer)
 
 
-def read(*batches: bytes, end: int, pieces: int = 1) -> tuple[LogScan, dict[PartKey, Commits]]:
+def read(*batches: bytes, end: int, pieces: int = 1) -> tuple[LogScan, dict[TopicPartition, Commits]]:
     data, scan = b"".join(batches), LogScan("g", end)
     walked = walk(data, 0, len(data))
     step = -(-len(walked) // pieces)

@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 import pytest
 
 from ktui.adapters.client.requests.list_offsets import OffsetSpec
-from ktui.adapters.groups.model import PartKey
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.groups.past import history as module
 from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.model import Generation, GroupPast
@@ -39,7 +39,7 @@ async def verdict(
 
     async def offsets(
         _ends: object, _leader: int, _parts: object, at: OffsetSpec | int
-    ) -> Mapping[PartKey, int]:
+    ) -> Mapping[TopicPartition, int]:
         if records is None:
             return {}
         if isinstance(at, OffsetSpec):

@@ -13,7 +13,6 @@ from pathlib import Path
 import click
 import pytest
 
-from ktui.adapters.changes.admin_client import TopicSeen
 from ktui.adapters.changes.operations.create_topic import CreateTopicOperation
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
@@ -21,6 +20,7 @@ from ktui.adapters.changes.watch import Patience
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import ClusterSnapshot, Fault, Mode, Sizes
 from ktui.adapters.cluster.partitions import Partition, table_of
 from ktui.adapters.cluster.topics import Topic, TopicMap, TopicSettings
@@ -353,7 +353,7 @@ async def test_a_queued_deletion_is_not_done(two: Stage, capsys: pytest.CaptureF
 
 
 def test_details_of_a_topic_seen_hold_its_leaders() -> None:
-    seen = TopicSeen("a", ID, False, (Partition(0, -1, 0, (1,), (), (), -1),))
+    seen = TopicDescription("a", ID, False, (Partition(0, -1, 0, (1,), (), (), -1),))
     assert seen.leaderless == (0,)
 
 

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from ktui.adapters.changes.admin_client import Defaults
+from ktui.adapters.changes.admin import Defaults
 from ktui.adapters.changes.topics.create_fields import BROKERS_DEFAULT, parse_duration
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.views.topics import create_topic

@@ -5,15 +5,14 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import Protocol, TypeVar
 
-from ktui import old_names_of
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from ktui.frozen import frozen
 
@@ -32,20 +31,6 @@ class Identity:
     """Who takes a change, in words: "broker 1 (host:9092), which forwards it to the controller"."""
     release: str | None = None
     """Of the broker that answered; None: not known."""
-
-
-@frozen
-class TopicSeen:
-    """A topic as a broker tells of it now."""
-
-    name: str
-    id: bytes | None
-    is_internal: bool
-    partitions: tuple[Partition, ...]
-
-    @property
-    def leaderless(self) -> tuple[int, ...]:
-        return tuple(partition.index for partition in self.partitions if partition.leader < 0)
 
 
 @frozen
@@ -108,13 +93,13 @@ class AdminClient(Protocol):
     ) -> T:
         """Let `send` use a link to this broker."""
 
-    async def topic(self, name: str) -> TopicSeen | None:
+    async def topic(self, name: str) -> TopicDescription | None:
         """None: there is no such topic, or this principal may not see it."""
 
-    async def topics_named(self, names: Sequence[str]) -> Mapping[str, TopicSeen]:
+    async def topics_named(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
         """Several at once; those that are not there, or may not be seen, are missing."""
 
-    async def views(self, name: str) -> Sequence[TopicSeen | None]:
+    async def views(self, name: str) -> Sequence[TopicDescription | None]:
         """What each of several brokers tells of the topic; at least one answered."""
 
     async def overrides(self, name: str) -> Mapping[str, str] | None:
@@ -123,7 +108,7 @@ class AdminClient(Protocol):
     async def defaults(self) -> Defaults:
         """Asked of one broker."""
 
-    async def bytes_on_disk(self, topic: TopicSeen) -> int | None:
+    async def bytes_on_disk(self, topic: TopicDescription) -> int | None:
         """Bytes of the leaders' replicas; None: not known."""
 
     async def create(self, spec: CreateTopic, *, validate_only: bool, timeout_s: float) -> ChangeResult:
@@ -132,7 +117,7 @@ class AdminClient(Protocol):
     async def delete(self, spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
         """By id when the spec has one, else by name."""
 
-    async def writer(self, topic: TopicSeen) -> TopicWriter:
+    async def writer(self, topic: TopicDescription) -> TopicWriter:
         """For records; nothing is sent before it is started."""
 
     def confirm(self, api: ApiKey) -> None:
@@ -140,6 +125,3 @@ class AdminClient(Protocol):
 
     async def is_marked_for_deletion(self, name: str) -> bool | None:
         """ZooKeeper mode: whether a deletion waits to be finished; None: cannot be seen. KRaft: always False."""
-
-
-__getattr__ = old_names_of(__name__)

@@ -1,0 +1,37 @@
+"""The values that the client takes and returns: partitions, topics and offset ranges."""
+
+from __future__ import annotations
+
+from typing import TypeAlias
+
+from ktui.adapters.cluster.partitions import Partition
+from ktui.frozen import frozen
+
+TopicPartition: TypeAlias = tuple[str, int]
+"""A topic name and a partition index. It is a plain tuple because hot paths build 200,000 of them at a time."""
+
+
+@frozen
+class TopicDescription:
+    """A topic and its partitions, from one Metadata response."""
+
+    name: str
+    id: bytes | None
+    """None if the broker does not report topic IDs (before Kafka 2.8)."""
+    is_internal: bool
+    partitions: tuple[Partition, ...]
+
+    @property
+    def leaderless(self) -> tuple[int, ...]:
+        """The indexes of the partitions that have no leader."""
+        return tuple(partition.index for partition in self.partitions if partition.leader < 0)
+
+
+@frozen
+class OffsetRange:
+    """The offsets that a partition holds, including those in tiered storage."""
+
+    first: int
+    """The log start offset."""
+    end: int
+    """The high watermark, or the last stable offset if only committed records were requested."""
