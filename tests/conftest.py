@@ -146,6 +146,13 @@ def own_home(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) ->
 
 
 @pytest.fixture(autouse=True)
+def no_fsync(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Skip fsync in tests without servers: it is slow, and only a power failure could show the difference."""
+    if not needs_servers(request.node):
+        monkeypatch.setattr(os, "fsync", lambda descriptor: None)
+
+
+@pytest.fixture(autouse=True)
 def quiet_by_facts(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch) -> None:
     """Have Textual's pilot look whether all is done: it would sleep, several times for each key. Parse styles once."""
     if not needs_servers(request.node):

@@ -8,8 +8,10 @@ import re
 import sys
 import tomllib
 from collections.abc import Iterator
+from functools import cache
 from itertools import chain
 from pathlib import Path
+from typing import NamedTuple
 
 import pytest
 
@@ -71,39 +73,40 @@ def statements(node: ast.AST) -> Iterator[ast.AST]:
             yield from statements(child)
 
 
-def imported(path: Path) -> Iterator[str]:
-    """Top-level names that a file imports."""
-    for node in statements(ast.parse(path.read_text())):
+class Outline(NamedTuple):
+    imports: set[str]
+    """The top-level names that the file imports."""
+    long_functions: list[str]
+    lacks_docstring: bool
+
+
+@cache
+def outline(path: Path) -> Outline:
+    """Parse a file once for all the tests below, and keep no syntax tree."""
+    tree = ast.parse(path.read_text())
+    imports, long_functions = set(), []
+    for node in statements(tree):
         if isinstance(node, ast.Import):
-            yield from (alias.name.split(".")[0] for alias in node.names)
+            imports.update(alias.name.split(".")[0] for alias in node.names)
         elif isinstance(node, ast.ImportFrom) and node.module and not node.level:
-            yield node.module.split(".")[0]
+            imports.add(node.module.split(".")[0])
+        elif isinstance(node, FUNCTIONS) and (lines := node.end_lineno - node.lineno + 1) > 50:
+            long_functions.append(f"{in_repository(path)}:{node.lineno} {node.name} has {lines} lines")
+    return Outline(imports, long_functions, bool(tree.body) and not ast.get_docstring(tree))
 
 
 def test_package_imports_only_what_it_declares() -> None:
     extras = PROJECT["optional-dependencies"].values()
     declared = {re.split(r"[<>=]", line)[0] for line in chain(PROJECT["dependencies"], *extras)}
     known = {IMPORTED_AS.get(name, name) for name in declared} | sys.stdlib_module_names | {"ktui"}
-    strays = {
-        f"{in_repository(path)}: {name}" for path in PACKAGE for name in imported(path) if name not in known
-    }
+    strays = {f"{in_repository(path)}: {name}" for path in PACKAGE for name in outline(path).imports - known}
     assert strays == set()
 
 
 def test_no_function_is_long() -> None:
-    long = {
-        f"{in_repository(path)}:{node.lineno} {node.name}": node.end_lineno - node.lineno + 1
-        for path in [*PACKAGE, *TESTS, ROOT / "dev.py"]
-        for node in statements(ast.parse(path.read_text()))
-        if isinstance(node, FUNCTIONS) and node.end_lineno and node.end_lineno - node.lineno >= 50
-    }
-    assert long == {}
+    files = [*PACKAGE, *TESTS, ROOT / "dev.py"]
+    assert [function for path in files for function in outline(path).long_functions] == []
 
 
 def test_every_module_says_what_it_is_for() -> None:
-    silent = [
-        in_repository(path)
-        for path in PACKAGE
-        if path.read_text().strip() and not ast.get_docstring(ast.parse(path.read_text()))
-    ]
-    assert silent == []
+    assert [in_repository(path) for path in PACKAGE if outline(path).lacks_docstring] == []

@@ -6,6 +6,7 @@ Snapshots and the cleaning of the log come often here, so that the log moves pas
 from __future__ import annotations
 
 import asyncio
+import threading
 import time
 from collections.abc import Iterator
 from typing import Any, Final
@@ -77,10 +78,15 @@ def test_a_log_that_moved_past_us_is_exact_afterwards_with_a_gap(busy: Sandbox) 
         assert log is not None
         follow, events = log._follower.follow, noted_events(live)
 
+        is_suspended = threading.Event()
+
         async def suspended(_: Any) -> None:
+            is_suspended.set()
             await asyncio.sleep(0.2)
 
         log._follower.follow = suspended  # type: ignore[method-assign]
+        # The fetch in flight can still advance the offset.
+        wait_until(is_suspended.is_set, 30, "the follower is suspended")
         before = log._follower.offset
         until = time.monotonic() + CLEANED_S
         while (start := log_start(busy)) <= before:

@@ -6,6 +6,7 @@ The step is the name of a method that is about to be called: what came before it
 from __future__ import annotations
 
 import asyncio
+import gc
 import os
 import signal
 import sys
@@ -36,16 +37,13 @@ def before_the_intent(admin: FakeAdmin) -> None:
 
 
 def while_the_intent_is_flushed(admin: FakeAdmin) -> None:
-    flush = os.fsync
-
     def flush_or_die(handle: int) -> None:
         """The audit is read too, for its last line; the definitions of topics are only written."""
         try:
             os.pread(handle, 1, 0)
         except OSError:
-            flush(handle)
-        else:
-            die()
+            return
+        die()
 
     os.fsync = flush_or_die  # type: ignore[assignment]
 
@@ -88,6 +86,8 @@ async def change(name: str, folder: Path, step: str) -> None:
 
 def main(root: Path) -> None:
     """Every kind of change at every step, each in its own child and folder."""
+    os.fsync = lambda descriptor: None  # A killed process loses nothing that it has written.
+    gc.freeze()  # Otherwise a collection in a child copies all the memory that it shares with this process.
     for step in STEPS:
         for name in EXAMPLES:
             folder = root / step / name

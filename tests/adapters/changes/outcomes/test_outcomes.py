@@ -5,7 +5,6 @@ The truth is looked up in the doubles afterwards. A kind that is new is among th
 
 from __future__ import annotations
 
-import os
 import random
 import re
 from collections.abc import Iterator, Mapping
@@ -131,11 +130,6 @@ def knowable(name: str, one: Run) -> Iterator[str]:
         yield f"done, and told as {one.told}"
     if one.told == "unknown" and at < min(one.faults.changed_at, default=at + 1):
         yield "told as not known before anything was sent"
-
-
-@pytest.fixture(autouse=True)
-def quick_disk(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(os, "fsync", lambda handle: None)
 
 
 @dataclass

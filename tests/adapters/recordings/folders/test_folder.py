@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 import errno
-import os
 import shutil
 from pathlib import Path
 from typing import Final
@@ -24,11 +23,6 @@ from tests.adapters.recordings.shown.recorded_cluster import RecordedCluster, co
 MIDNIGHT: Final = 1_700_006_400.0
 DAY_S: Final = 86_400.0
 USUAL: Final = Keeping()
-
-
-@pytest.fixture(autouse=True)
-def _without_waiting_for_the_disk(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(os, "fsync", lambda descriptor: None)
 
 
 def cluster_in(folder: Path, now: float = MIDNIGHT, keeping: Keeping = USUAL) -> RecordedCluster:
