@@ -22,6 +22,7 @@ PLANTS = [
     ("layers", "widgets/planted.py", "def late() -> None:\n    import ktui.tui"),
     ("adapter-layers", "adapters/client/requests/planted.py", "import ktui.adapters.changes"),
     ("adapter-layers", "adapters/planted.py", "# a module that is in no layer"),
+    ("compat-unused", "tui/planted.py", "import ktui.adapters.compat"),
     ("adapters-no-terminal", "adapters/planted.py", "import textual.app"),
     ("adapters-no-terminal", "adapters/planted.py", "import rich"),
     ("adapters-no-terminal", "adapters/planted.py", "import click"),

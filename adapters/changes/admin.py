@@ -7,6 +7,7 @@ from typing import Protocol, TypeVar
 
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -65,7 +66,11 @@ class TopicWriter(Protocol):
 
 
 class AdminClient(Protocol):
-    """Every method may raise AdapterErrors. `at_…` carry the requests of operations to who may take them."""
+    """What operations need from a cluster. Every method may raise AdapterError."""
+
+    @property
+    def client(self) -> KafkaClient:
+        """The client that carries the operations' own requests."""
 
     async def identity(self) -> Identity:
         """Asked anew, never remembered."""

@@ -3,23 +3,22 @@
 from __future__ import annotations
 
 import asyncio
-import time
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
 from typing import Final, Protocol, TypeVar
 
 from ktui.adapters.changes.admin import Defaults, Identity, TopicWriter
 from ktui.adapters.changes.change import SubjectKind
-from ktui.adapters.changes.extras import asked_first, best_effort, or_none
+from ktui.adapters.changes.extras import best_effort, or_none
 from ktui.adapters.changes.groups.coordinators import find_group
 from ktui.adapters.changes.operation import SERVER_SHARE
-from ktui.adapters.changes.sentences import NOT_CONTROLLER, POLICY_VIOLATION, TOPIC_EXISTS, UNKNOWN_TOPIC
+from ktui.adapters.changes.sentences import POLICY_VIOLATION, TOPIC_EXISTS
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
+from ktui.adapters.client.client import KafkaClient, LinkPool, before_change
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.link import Lane, Link
-from ktui.adapters.client.protocol import error_codes
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.api_versions import api_versions, mode_of
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
@@ -34,26 +33,19 @@ from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.model import Mode
-from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.cluster.topic_names import name_fault
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
-    ConnectFailed,
-    ConnectionBroke,
     NoResponseError,
     RequestError,
-    WrongCluster,
 )
 from ktui.adapters.common.steps import in_steps
 from ktui.adapters.groups.requests.describe_groups import group_operations
 from ktui.adapters.polling.releases import release_of
 
-_RETRY_S: Final = 0.3
-"""Between two questions for a controller that is moving."""
 _WITNESSES: Final = 8
 """Brokers that are asked whether a change has reached them; they learn of it one after the other."""
 _WITNESS_S: Final = 1.0
@@ -69,20 +61,8 @@ _DEFAULT_KEYS: Final = (
 T = TypeVar("T")
 
 
-class _NotController(RequestError):
-    def __init__(self, answer: ChangeResult) -> None:
-        super().__init__(answer.code, answer.code_name, answer.message)
-        self.answer = answer
-
-
-class AdminLinks(Protocol):
-    """The part of `BrokerPool` that is used here."""
-
-    def link(self, node: int | Address, lane: Lane, *, timeout_s: float) -> Link: ...
-
-    def bootstrap_link(self, lane: Lane, *, timeout_s: float) -> Link: ...
-
-    def learn(self, brokers: Mapping[int, Address]) -> None: ...
+class AdminLinks(LinkPool, Protocol):
+    """The pool, which also opens the connections of the producer."""
 
     async def open(self, broker: int, *, timeout_s: float) -> Connection: ...
 
@@ -105,6 +85,7 @@ class BrokerAdmin:
 
         `guard`: the pool's guard. The producer needs it, because it sends requests on connections of its own.
         """
+        self.client = KafkaClient(pool, timeout_s=timeout_s)
         self._pool = pool
         self._timeout_s = timeout_s
         self._pending_deletions = pending_deletions
@@ -112,9 +93,8 @@ class BrokerAdmin:
         self._guard = guard
 
     async def identity(self) -> Identity:
-        link = self._any(Lane.READ)
-        header = await self._header(link)
-        versions = await api_versions(link)
+        header = await self.client.metadata()
+        versions = await self.client.on_any_broker(ApiKey.API_VERSIONS, api_versions)
         mode = mode_of(versions)
         addresses = {broker.id: str(Address(broker.host, broker.port)) for broker in header.brokers}
         return Identity(
@@ -126,28 +106,22 @@ class BrokerAdmin:
         )
 
     async def topic(self, name: str) -> TopicDescription | None:
-        return await self._topic_at(self._any(Lane.READ), name)
+        return await self.client.describe_topic(name)
 
     async def topics_named(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
-        wanted = [name for name in names if name_fault(name) is None]
-        if not wanted:
-            return {}
-        answer = await in_steps(MetadataDecoder().named(await fetch_metadata(self._any(Lane.READ), wanted)))
-        return {
-            state.name: _seen(state) for state in answer.topics if not answer.topic_errors.get(state.name)
-        }
+        described = await self.client.describe_topics(names)
+        return {name: topic for name, topic in described.items() if isinstance(topic, TopicDescription)}
 
     async def views(self, name: str) -> Sequence[TopicDescription | None]:
-        header = await self._header(self._any(Lane.READ))
+        header = await self.client.metadata()
         # The controller tells the others: it is the first to know.
         brokers = sorted(header.brokers, key=lambda broker: broker.id != header.controller_id)
-        links = [
-            self._pool.link(broker.id, Lane.READ, timeout_s=min(_WITNESS_S, self._timeout_s))
-            for broker in brokers[:_WITNESSES]
-        ]
-        told = await asyncio.gather(*(self._topic_at(link, name) for link in links), return_exceptions=True)
-        views = [view for view in told if not isinstance(view, BaseException)]
-        failed = [view for view in told if isinstance(view, BaseException)]
+        describe = partial(self.client.describe_topic, name, timeout_s=min(_WITNESS_S, self._timeout_s))
+        results = await asyncio.gather(
+            *(describe(broker=broker.id) for broker in brokers[:_WITNESSES]), return_exceptions=True
+        )
+        views = [view for view in results if not isinstance(view, BaseException)]
+        failed = [view for view in results if isinstance(view, BaseException)]
         unexpected = next(
             (e for e in failed if not isinstance(e, AdapterError) or isinstance(e, RequestError)), None
         )
@@ -155,23 +129,14 @@ class BrokerAdmin:
             raise unexpected
         return views or [await self.topic(name)]
 
-    async def _topic_at(self, link: Link, name: str) -> TopicDescription | None:
-        if name_fault(name) is not None:
-            return None
-        raw = await fetch_metadata(link, [name])
-        answer = await in_steps(MetadataDecoder().named(raw))
-        code = answer.topic_errors.get(name, 0)
-        if code == UNKNOWN_TOPIC:
-            return None
-        error_codes.check(code, needs=f"Describe on topic {name}")
-        state = next((topic for topic in answer.topics if topic.name == name), None)
-        if state is None:
-            return None
-        return _seen(state)
+    async def _topic_configs(self, name: str) -> Mapping[str, ConfigValue]:
+        return await self.client.on_any_broker(
+            ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs_all(link, name)
+        )
 
     async def overrides(self, name: str) -> Mapping[str, str] | None:
         try:
-            values = await describe_topic_configs_all(self._any(Lane.BULK), name)
+            values = await self._topic_configs(name)
         except AuthorizationError:
             return None
         return {
@@ -181,12 +146,12 @@ class BrokerAdmin:
         }
 
     async def defaults(self) -> Defaults:
-        header = await self._header(self._any(Lane.READ))
+        header = await self.client.metadata()
         last: AdapterError = NoResponseError("No broker is known.")
         for broker in header.brokers:
+            describe = partial(describe_broker_configs, broker_id=broker.id, keys=_DEFAULT_KEYS)
             try:
-                link = self._pool.link(broker.id, Lane.BULK, timeout_s=self._timeout_s)
-                return _defaults(await describe_broker_configs(link, broker.id, keys=_DEFAULT_KEYS))
+                return _defaults(await self.client.on_broker(ApiKey.DESCRIBE_CONFIGS, broker.id, describe))
             except AuthorizationError:
                 return Defaults()
             except AdapterError as error:
@@ -201,9 +166,8 @@ class BrokerAdmin:
         leaders = {partition.index: partition.leader for partition in topic.partitions}
         by_broker = {}
         for broker in set(leaders.values()):
-            link = self._pool.link(broker, Lane.BULK, timeout_s=self._timeout_s)
-            answer = await describe_log_dirs(link)
-            by_broker[broker] = answer.replica_bytes.get(topic.name, {})
+            response = await self.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs)
+            by_broker[broker] = response.replica_bytes.get(topic.name, {})
         sizes = [by_broker[leader].get(index) for index, leader in leaders.items()]
         known = [size for size in sizes if size is not None]
         return sum(known) if len(known) == len(sizes) else None
@@ -215,7 +179,7 @@ class BrokerAdmin:
             )
             return told[spec.name]
 
-        return await self.answer_at_controller(send, timeout_s)
+        return await self.client.on_controller(send, timeout_s)
 
     async def delete(self, spec: DeleteTopic, *, timeout_s: float) -> ChangeResult:
         async def send(link: Link) -> ChangeResult:
@@ -224,13 +188,13 @@ class BrokerAdmin:
             )
             return told[spec.name]
 
-        return await self.answer_at_controller(send, timeout_s)
+        return await self.client.on_controller(send, timeout_s)
 
     async def writer(self, topic: TopicDescription) -> TopicWriter:
         from ktui.adapters.records.writing.producer import RecordWriter  # aiokafka's producer takes a while
 
         header, largest = await asyncio.gather(
-            self._header(self._any(Lane.READ)), best_effort(self._largest_batch(topic.name))
+            self.client.metadata(), best_effort(self._largest_batch(topic.name))
         )
         return RecordWriter(
             partial(self._pool.open, timeout_s=self._timeout_s),
@@ -244,7 +208,7 @@ class BrokerAdmin:
 
     async def _largest_batch(self, name: str) -> int | None:
         """Set on the topic or, as most often, on the brokers."""
-        found = (await describe_topic_configs_all(self._any(Lane.BULK), name)).get("max.message.bytes")
+        found = (await self._topic_configs(name)).get("max.message.bytes")
         text = "" if found is None else found.value or ""
         return int(text) if text.isdecimal() else None
 
@@ -262,87 +226,47 @@ class BrokerAdmin:
         return False if answer.code in (0, POLICY_VIOLATION) else None
 
     async def rights(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
-        link = self._any(Lane.READ)
         if kind is SubjectKind.CLUSTER:
             # Who may not Describe the cluster is told of no right on it, whatever there is.
-            return (await describe_cluster(link, include_operations=True)).operations or None
+            describe = partial(describe_cluster, include_operations=True)
+            return (await self.client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe)).operations or None
         if kind is SubjectKind.GROUP:
             return await self._group_rights(name)
         if kind is not SubjectKind.TOPIC or name_fault(name) is not None:
             return None
-        raw = await fetch_metadata(link, [name], include_operations=True)
+        raw = await self.client.on_any_broker(
+            ApiKey.METADATA, partial(fetch_metadata, topics=[name], include_operations=True)
+        )
         answer = await in_steps(MetadataDecoder().named(raw))
         return answer.operations.get(name) if answer.topic_errors.get(name, 0) == 0 else None
 
     async def _group_rights(self, name: str) -> frozenset[AclOperation] | None:
         listed = await find_group(self, name)
-        if listed.type is None:
+        if (kind := listed.type) is None:
             return None
-        link = self._pool.link(listed.coordinator, Lane.GROUPS, timeout_s=self._timeout_s)
-        return await group_operations(link, listed.type, name)
+        return await self.client.on_coordinator(
+            ApiKey.DESCRIBE_GROUPS,
+            name,
+            lambda link: group_operations(link, kind, name),
+            coordinator=listed.coordinator,
+        )
 
     async def at_any(self, ask: Callable[[Link], Awaitable[T]], lane: Lane = Lane.READ) -> T:
-        return await ask(self._any(lane))
+        return await ask(self._pool.bootstrap_link(lane, timeout_s=self._timeout_s))
 
     async def at_broker(
         self, broker: int, send: Callable[[Link], Awaitable[T]], lane: Lane = Lane.ADMIN
     ) -> T:
-        await asked_first(self._header(self._any(Lane.READ)))
+        await before_change(self.client.metadata())
         return await send(self._pool.link(broker, lane, timeout_s=self._timeout_s))
 
     async def at_controller(self, send: Callable[[Link], Awaitable[T]], timeout_s: float) -> T:
-        reading = self._any(Lane.READ)
-        if mode_of(await asked_first(api_versions(reading))) in (Mode.KRAFT, Mode.MIGRATING):
-            return await send(self._pool.bootstrap_link(Lane.ADMIN, timeout_s=timeout_s))
-        deadline = time.monotonic() + timeout_s
-        while True:
-            is_last = time.monotonic() + _RETRY_S > deadline
-            try:
-                return await send(await self._controller_link(reading, timeout_s))
-            except (ConnectionBroke, WrongCluster):
-                raise
-            except RequestError as refused:
-                if is_last or refused.code != NOT_CONTROLLER:
-                    raise
-            except (ConnectFailed, NoResponseError):
-                if is_last:
-                    raise
-            await asyncio.sleep(_RETRY_S)
+        return await self.client.on_controller(send, timeout_s)
 
     async def answer_at_controller(
         self, send: Callable[[Link], Awaitable[ChangeResult]], timeout_s: float
     ) -> ChangeResult:
-        async def send_and_raise(link: Link) -> ChangeResult:
-            answer = await send(link)
-            if answer.code == NOT_CONTROLLER:
-                raise _NotController(answer)
-            return answer
-
-        try:
-            return await self.at_controller(send_and_raise, timeout_s)
-        except _NotController as moved:
-            return moved.answer
-
-    async def _controller_link(self, reading: Link, timeout_s: float) -> Link:
-        """NoResponseError when no broker is the controller now."""
-        header = await asked_first(self._header(reading))
-        controller = header.controller_id
-        if controller is None or all(broker.id != controller for broker in header.brokers):
-            raise NoResponseError("No broker is the controller at the moment; nothing was sent.")
-        return self._pool.link(controller, Lane.ADMIN, timeout_s=timeout_s)
-
-    async def _header(self, link: Link) -> MetadataHeader:
-        answer = await in_steps(MetadataDecoder().named(await fetch_metadata(link, [])))
-        brokers = answer.header.brokers
-        self._pool.learn({broker.id: Address(broker.host, broker.port) for broker in brokers})
-        return answer.header
-
-    def _any(self, lane: Lane) -> Link:
-        return self._pool.bootstrap_link(lane, timeout_s=self._timeout_s)
-
-
-def _seen(state: TopicState) -> TopicDescription:
-    return TopicDescription(state.name, state.id, state.is_internal, tuple(partitions(state.table)))
+        return await self.client.on_controller(send, timeout_s)
 
 
 def _receiver(mode: Mode, header: MetadataHeader, addresses: Mapping[int, str]) -> str:

@@ -8,7 +8,7 @@ from enum import Enum
 from typing import Final, TypeVar
 
 from ktui import old_names_of
-from ktui.adapters.common.errors import AdapterError, ConnectionBroke, NoResponseError, ProtocolError
+from ktui.adapters.common.errors import AdapterError
 
 WITHIN_S: Final = 3.0
 T = TypeVar("T")
@@ -32,14 +32,6 @@ async def best_effort(question: Awaitable[T], *, within_s: float = WITHIN_S) -> 
         return await asyncio.wait_for(question, within_s)
     except (AdapterError, TimeoutError):
         return UNKNOWN
-
-
-async def asked_first(question: Awaitable[T]) -> T:
-    """Await a read that precedes a change. A lost response raises NoResponseError, because no change was sent."""
-    try:
-        return await question
-    except (ConnectionBroke, ProtocolError) as error:
-        raise NoResponseError(str(error)) from None
 
 
 def or_none(answer: T | Unknown) -> T | None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from enum import IntEnum
 from typing import TypeAlias
 
 from ktui.adapters.cluster.partitions import Partition
@@ -9,6 +10,21 @@ from ktui.frozen import frozen
 
 TopicPartition: TypeAlias = tuple[str, int]
 """A topic name and a partition index. It is a plain tuple because hot paths build 200,000 of them at a time."""
+
+
+class OffsetSpec(IntEnum):
+    """The special timestamps of a ListOffsets request."""
+
+    EARLIEST = -2
+    LATEST = -1
+    """The offset that the next record will get."""
+
+
+class CoordinatorType(IntEnum):
+    """The key types of a FindCoordinator request."""
+
+    GROUP = 0
+    TRANSACTION = 1
 
 
 @frozen

@@ -11,8 +11,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.fetch import FetchedTopic
-from ktui.adapters.client.requests.list_offsets import OffsetSpec
-from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.client.types import OffsetSpec, TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connectors.model import Connector

@@ -16,7 +16,7 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.fetch import FetchedTopic
-from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connectors.model import Connector

@@ -15,7 +15,8 @@ from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of, refusal
 from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, needs_read
 from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchOptions, PartitionFetch
-from ktui.adapters.client.requests.list_offsets import OffsetSpec, list_offsets
+from ktui.adapters.client.requests.list_offsets import list_offsets
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, LoginRefused, RequestError
 from ktui.adapters.common.steps import StepPace

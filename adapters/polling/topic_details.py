@@ -10,9 +10,10 @@ from typing import Protocol
 
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.client.requests.list_offsets import OffsetSpec, list_offsets
+from ktui.adapters.client.requests.list_offsets import list_offsets
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.cluster.partitions import led_by
 from ktui.adapters.cluster.topics import Topic

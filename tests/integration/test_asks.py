@@ -21,7 +21,7 @@ from ktui.adapters.client.requests.create_topics import NewTopic, create_topics
 from ktui.adapters.client.requests.delete_topics import OldTopic, delete_topics
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.client.requests.describe_quorum import NotQuorumLeader, describe_quorum
-from ktui.adapters.client.requests.list_offsets import OffsetSpec, list_offsets
+from ktui.adapters.client.requests.list_offsets import list_offsets
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.metadata.decoder import (
     MetadataDecoder,
@@ -39,6 +39,7 @@ from ktui.adapters.client.requests.metadata.request import (
 from ktui.adapters.client.requests.reassignments import list_reassignments
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs, describe_topic_configs_all
 from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.cluster.events import TopicState
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import partitions

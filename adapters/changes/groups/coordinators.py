@@ -9,8 +9,9 @@ from functools import partial
 from typing import Final, TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.extras import UNKNOWN, asked_first, best_effort
+from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.client.client import before_change
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -162,7 +163,7 @@ async def at_coordinator(
     while True:
         is_last = time.monotonic() + _PAUSE_S > deadline
         try:
-            told = await admin.at_broker(await asked_first(_coordinator(admin, name)), send)
+            told = await admin.at_broker(await before_change(_coordinator(admin, name)), send)
         except ConnectFailed as failure:
             if is_last or not failure.is_retriable:
                 raise

@@ -16,8 +16,8 @@ from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
 from ktui.adapters.client.requests.fetch import FetchedTopic
 from ktui.adapters.client.requests.last_write import last_write_ms
-from ktui.adapters.client.requests.list_offsets import OffsetSpec, list_offsets
-from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.client.requests.list_offsets import list_offsets
+from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import NotSupported, RequestError
 from ktui.adapters.common.masking import Masks

@@ -22,8 +22,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode, is_retriable
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.delete_records import DeletedRecords, delete_records
-from ktui.adapters.client.requests.list_offsets import OffsetSpec
-from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, NothingToDo, RequestError
 from ktui.adapters.typed.fields import Field, OneOf, Values, moment, whole_number
 from ktui.adapters.typed.moments import iso_utc, remark_of_future, written

@@ -47,8 +47,7 @@ from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.client.requests.list_offsets import OffsetSpec
-from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.dead_letters.masks import LetterMasks
 from ktui.adapters.groups.requests.commit_offsets import commit_offsets

@@ -8,8 +8,8 @@ from functools import partial
 from ktui import old_names_of
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.client.connections.link import Lane
-from ktui.adapters.client.requests.list_offsets import OffsetSpec, list_offsets
-from ktui.adapters.client.types import OffsetRange, TopicDescription
+from ktui.adapters.client.requests.list_offsets import list_offsets
+from ktui.adapters.client.types import OffsetRange, OffsetSpec, TopicDescription
 from ktui.adapters.common.errors import RequestError
 
 

@@ -1,4 +1,4 @@
-"""FindCoordinator (10): which broker keeps a group, also one that does not exist yet."""
+"""FindCoordinator (10): the broker that coordinates a group or a transactional ID, even one that is new."""
 
 from __future__ import annotations
 
@@ -7,15 +7,22 @@ from typing import Final
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import check
+from ktui.adapters.client.types import CoordinatorType
 
 _HIGHEST: Final = 4
-_GROUP: Final = 0
+_FIRST_WITH_KEY_TYPE: Final = 1
 
 
-async def find_coordinator(link: Link, group: str) -> int:
-    """The broker's id. RequestError while there is no coordinator; the broker then makes the topic of the offsets."""
-    request = {"key": group, "coordinator_keys": [group], "key_type": _GROUP}
-    answer = await exchange(link, ApiKey.FIND_COORDINATOR, request, highest=_HIGHEST)
-    (told,) = getattr(answer, "coordinators", (answer,))
-    check(told.error_code, getattr(told, "error_message", None), needs=f"Describe on group {group}")
-    return int(told.node_id)
+async def find_coordinator(link: Link, group: str, key_type: CoordinatorType = CoordinatorType.GROUP) -> int:
+    """Return the coordinator's broker ID. `group` is a transactional ID if `key_type` says so.
+
+    Raises RequestError while there is no coordinator. The broker then creates the internal topic if it is missing.
+    """
+    is_group = key_type is CoordinatorType.GROUP
+    request = {"key": group, "coordinator_keys": [group], "key_type": int(key_type)}
+    lowest = 0 if is_group else _FIRST_WITH_KEY_TYPE
+    response = await exchange(link, ApiKey.FIND_COORDINATOR, request, lowest=lowest, highest=_HIGHEST)
+    (coordinator,) = getattr(response, "coordinators", (response,))
+    needs = f"Describe on {'group' if is_group else 'transactional ID'} {group}"
+    check(coordinator.error_code, getattr(coordinator, "error_message", None), needs=needs)
+    return int(coordinator.node_id)

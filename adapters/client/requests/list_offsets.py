@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
-from enum import IntEnum
 from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import refusal
 from ktui.adapters.client.requests.offsets.pieces import in_pieces
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import RequestError
 
 _NO_REPLICA: Final = -1
@@ -23,14 +23,6 @@ _REMOTE_TIMEOUT: Final = timedelta(seconds=10)
 
 _AT_ONCE: Final = 1_000
 """Partitions in one answer, which is read in one go."""
-
-
-class OffsetSpec(IntEnum):
-    """Which offset, by the timestamps that stand for them."""
-
-    EARLIEST = -2
-    LATEST = -1
-    """That of the next record."""
 
 
 async def list_offsets(

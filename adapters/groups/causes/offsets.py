@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from typing import Final, NamedTuple
 
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.requests.list_offsets import OffsetSpec, known_offsets
-from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.client.requests.list_offsets import known_offsets
+from ktui.adapters.client.types import OffsetSpec, TopicPartition
 from ktui.adapters.groups.causes.facts import OffsetMove
 from ktui.adapters.groups.ends import Parts
 

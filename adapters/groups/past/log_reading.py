@@ -13,7 +13,7 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, needs_read
 from ktui.adapters.client.requests.fetch_wire import FetchOptions, PartitionFetch
-from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, RequestError
 from ktui.adapters.common.steps import in_steps
 from ktui.adapters.groups.past.folding import fold

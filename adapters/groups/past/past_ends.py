@@ -8,8 +8,8 @@ from typing import Final
 
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.requests.list_offsets import OffsetSpec, known_offsets
-from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.client.requests.list_offsets import known_offsets
+from ktui.adapters.client.types import OffsetSpec, TopicPartition
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.ends import Parts, by_leader

@@ -10,9 +10,10 @@ from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol import error_codes
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
-from ktui.adapters.client.requests.list_offsets import OffsetSpec, list_offsets
+from ktui.adapters.client.requests.list_offsets import list_offsets
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.cluster.partitions import Partition, partitions
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, RequestError, WrongCluster

@@ -12,7 +12,7 @@ from typing import Final, TypeVar
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.fetch import FetchedTopic
-from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.cluster.partitions import led_by
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, NoResponseError

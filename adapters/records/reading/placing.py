@@ -8,7 +8,7 @@ from typing import assert_never
 
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
-from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,

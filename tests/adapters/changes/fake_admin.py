@@ -2,21 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TypeVar
 
 from ktui.adapters.changes.admin import Defaults, Identity
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.requests.metadata.header import MetadataBroker, MetadataHeader
+from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.partitions import Partition
-from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import AdapterError, ConnectFailed, ConnectStep, RequestError
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from tests.adapters.changes.answering_link import AnsweringLink
 
@@ -92,6 +97,10 @@ class FakeAdmin:
     """Whoever takes a request of an operation."""
     on_change: Callable[[], None] | None = None
     writer_made: FakeWriter = field(default_factory=lambda: FakeWriter())
+
+    @property
+    def client(self) -> KafkaClient:
+        return _FakeClient(self)
 
     async def identity(self) -> Identity:
         return Identity(self.cluster_id, self.mode, self.brokers, "broker 1 (one:9092)")
@@ -203,3 +212,44 @@ class FakeAdmin:
                 for index, row in enumerate(rows)
             ),
         )
+
+
+@dataclass
+class _FakePool:
+    """Leads to the one link of a `FakeAdmin`, whichever broker is asked for."""
+
+    admin: FakeAdmin
+
+    def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link:
+        if node in self.admin.dead:
+            raise ConnectFailed(f"broker {node}", ConnectStep.CONNECT, "connection refused")
+        return self.admin.link
+
+    def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link:
+        return self.admin.link
+
+    def address_of(self, node: int | Address) -> Address:
+        return Address(f"broker{node}", 9092)
+
+    def learn(self, brokers: Mapping[int, Address]) -> None:
+        pass
+
+
+class _FakeClient(KafkaClient):
+    """The real routing to leaders and coordinators, with the metadata of a `FakeAdmin`."""
+
+    def __init__(self, admin: FakeAdmin) -> None:
+        super().__init__(_FakePool(admin), retry=RetryPolicy(0.05))
+        self._admin = admin
+
+    async def metadata(self) -> MetadataHeader:
+        brokers = tuple(MetadataBroker(id_, f"broker{id_}", 9092, None) for id_ in self._admin.brokers)
+        return MetadataHeader(brokers, self._admin.cluster_id, 1, 0)
+
+    async def describe_topics(
+        self, names: Iterable[str], *, broker: int | None = None, timeout_s: float | None = None
+    ) -> dict[str, TopicDescription | RequestError]:
+        return {name: await self._admin.topic(name) or unknown_topic(name) for name in names}
+
+    async def on_controller(self, send: Callable[[Link], Awaitable[T]], timeout_s: float) -> T:
+        return await send(self._admin.link)

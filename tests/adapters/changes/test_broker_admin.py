@@ -12,7 +12,10 @@ from ktui.adapters.changes.broker_admin import BrokerAdmin
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.groups import coordinators as groups
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client import client
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Lane, VersionRange
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.api_versions import ApiVersions
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -29,7 +32,6 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AuthorizationError,
     ConnectFailed,
-    ConnectionBroke,
     ConnectStep,
     NoResponseError,
     RequestError,
@@ -45,11 +47,14 @@ class FakePool:
 
     learned: dict[int, Address] = field(default_factory=dict)
 
-    def link(self, node: int | Address, lane: Lane, *, timeout_s: float) -> Any:
+    def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Any:
         return (node, lane)
 
-    def bootstrap_link(self, lane: Lane, *, timeout_s: float) -> Any:
+    def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Any:
         return ("any", lane)
+
+    def address_of(self, node: int | Address) -> Address:
+        return Address("host", 9092)
 
     def learn(self, brokers: Mapping[int, Address]) -> None:
         self.learned = dict(brokers)
@@ -92,17 +97,17 @@ def context(monkeypatch: pytest.MonkeyPatch) -> FakeAnswers:
         return {topics[0].name: ChangeResult(code)}
 
     async def versions(link: Any) -> ApiVersions:
-        return ApiVersions({})
+        marker = ApiKey.DESCRIBE_QUORUM if made.mode is Mode.KRAFT else ApiKey.LEADER_AND_ISR
+        return ApiVersions({marker: VersionRange(0, 0)})
 
-    async def header(self: BrokerAdmin, link: Any) -> MetadataHeader:
+    async def header(self: KafkaClient) -> MetadataHeader:
         return made.header()
 
     monkeypatch.setattr(broker_admin, "create_topics", create)
     monkeypatch.setattr(broker_admin, "delete_topics", delete)
     monkeypatch.setattr(broker_admin, "api_versions", versions)
-    monkeypatch.setattr(broker_admin, "mode_of", lambda versions: made.mode)
-    monkeypatch.setattr(broker_admin, "_RETRY_S", 0.001)
-    monkeypatch.setattr(BrokerAdmin, "_header", header)
+    monkeypatch.setattr(client, "api_versions", versions)
+    monkeypatch.setattr(KafkaClient, "metadata", header)
     return made
 
 
@@ -115,56 +120,11 @@ async def test_kraft_changes_go_to_any_broker(context: FakeAnswers) -> None:
     assert (await admin.identity()).receiver == "any broker, which forwards it to the active controller"
 
 
-async def test_zookeeper_mode_asks_for_the_controller_again_when_it_moved(context: FakeAnswers) -> None:
-    context.mode, context.controllers, context.codes = Mode.ZOOKEEPER, [1, None, 2], [41, 0]
+async def test_a_change_is_resent_to_the_controller_if_brokers_do_not_forward(context: FakeAnswers) -> None:
+    context.controllers, context.codes = [2], [41, 0]
     answer = await BrokerAdmin(context.pool).create(CreateTopic("a"), validate_only=False, timeout_s=5)
     assert answer.code == 0
-    assert [where for where, _ in context.sent] == [(1, Lane.ADMIN), (2, Lane.ADMIN)]
-
-
-async def test_a_controller_that_cannot_be_reached_is_asked_for_again(
-    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    context.mode, context.controllers = Mode.ZOOKEEPER, [1, 2]
-    create = broker_admin.create_topics
-
-    async def one_is_dead(link: Any, topics: Sequence[NewTopic], **rest: Any) -> dict[str, ChangeResult]:
-        if link[0] == 1:
-            raise ConnectFailed("host1:9092", ConnectStep.CONNECT, "refused")
-        return await create(link, topics, **rest)
-
-    monkeypatch.setattr(broker_admin, "create_topics", one_is_dead)
-    await BrokerAdmin(context.pool).create(CreateTopic("a"), validate_only=False, timeout_s=5)
-    assert [where for where, _ in context.sent] == [(2, Lane.ADMIN)]
-
-
-async def test_what_may_have_been_sent_is_never_sent_again(
-    context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    context.mode = Mode.ZOOKEEPER
-    tried: list[Any] = []
-
-    async def breaks(link: Any, topics: Sequence[NewTopic], **rest: Any) -> dict[str, ChangeResult]:
-        tried.append(link)
-        raise ConnectionBroke("gone")
-
-    monkeypatch.setattr(broker_admin, "create_topics", breaks)
-    with pytest.raises(ConnectionBroke):
-        await BrokerAdmin(context.pool).create(CreateTopic("a"), validate_only=False, timeout_s=5)
-    assert len(tried) == 1
-
-
-async def test_a_controller_that_keeps_moving_is_told_in_the_end(context: FakeAnswers) -> None:
-    context.mode, context.codes = Mode.ZOOKEEPER, [41]
-    answer = await BrokerAdmin(context.pool).delete(DeleteTopic("a"), timeout_s=0.02)
-    assert answer.code == 41
-
-
-async def test_without_a_controller_nothing_is_sent(context: FakeAnswers) -> None:
-    context.mode, context.controllers = Mode.ZOOKEEPER, [None]
-    with pytest.raises(NoResponseError, match="nothing was sent"):
-        await BrokerAdmin(context.pool).delete(DeleteTopic("a"), timeout_s=0.02)
-    assert context.sent == []
+    assert [where for where, _ in context.sent] == [("any", Lane.ADMIN), (2, Lane.ADMIN)]
 
 
 @pytest.mark.parametrize(("code", "is_marked"), [(36, True), (0, False), (44, False), (29, None), (89, None)])
@@ -205,12 +165,14 @@ async def test_brokers_that_do_not_answer_are_no_witnesses(
 ) -> None:
     topic = seen(1)
 
-    async def topic_at(self: BrokerAdmin, link: Any, name: str) -> TopicDescription | None:
-        if link[0] == 1:
+    async def topic_at(
+        self: KafkaClient, name: str, *, broker: int, timeout_s: float
+    ) -> TopicDescription | None:
+        if broker == 1:
             raise NoResponseError("hung")
-        return topic if link[0] == 2 else None
+        return topic if broker == 2 else None
 
-    monkeypatch.setattr(BrokerAdmin, "_topic_at", topic_at)
+    monkeypatch.setattr(KafkaClient, "describe_topic", topic_at)
     assert await BrokerAdmin(context.pool).views("a") == [topic, None]
 
 
@@ -219,11 +181,13 @@ async def test_the_controller_is_the_first_witness(
 ) -> None:
     asked: list[Any] = []
 
-    async def topic_at(self: BrokerAdmin, link: Any, name: str) -> TopicDescription | None:
-        asked.append(link[0])
+    async def topic_at(
+        self: KafkaClient, name: str, *, broker: int, timeout_s: float
+    ) -> TopicDescription | None:
+        asked.append(broker)
         return None
 
-    monkeypatch.setattr(BrokerAdmin, "_topic_at", topic_at)
+    monkeypatch.setattr(KafkaClient, "describe_topic", topic_at)
     monkeypatch.setattr(broker_admin, "_WITNESSES", 2)
     context.controllers = [3]
     await BrokerAdmin(context.pool).views("a")
@@ -266,10 +230,12 @@ async def test_no_right_on_the_cluster_means_that_none_was_told(
 async def test_a_missing_right_is_told_by_any_witness(
     context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def topic_at(self: BrokerAdmin, link: Any, name: str) -> TopicDescription | None:
+    async def topic_at(
+        self: KafkaClient, name: str, *, broker: int, timeout_s: float
+    ) -> TopicDescription | None:
         raise AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED")
 
-    monkeypatch.setattr(BrokerAdmin, "_topic_at", topic_at)
+    monkeypatch.setattr(KafkaClient, "describe_topic", topic_at)
     with pytest.raises(AuthorizationError):
         await BrokerAdmin(context.pool).views("a")
 
@@ -281,8 +247,8 @@ def value(name: str, text: str | None, source: ConfigSource = ConfigSource.DEFAU
 async def test_defaults_from_the_first_broker_that_answers(
     context: FakeAnswers, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def configs(link: Any, broker: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
-        if broker == 1:
+    async def configs(link: Any, broker_id: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
+        if broker_id == 1:
             raise ConnectFailed("host1:9092", ConnectStep.CONNECT, "refused")
         texts = {
             "num.partitions": "6",
@@ -296,7 +262,7 @@ async def test_defaults_from_the_first_broker_that_answers(
 
 
 async def test_defaults_that_may_not_be_read(context: FakeAnswers, monkeypatch: pytest.MonkeyPatch) -> None:
-    async def configs(link: Any, broker: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
+    async def configs(link: Any, broker_id: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
         raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED")
 
     monkeypatch.setattr(broker_admin, "describe_broker_configs", configs)

@@ -7,8 +7,8 @@ import pytest
 
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.client.requests.list_offsets import OffsetSpec
 from ktui.adapters.client.requests.topic_partitions import ElrPartition, TopicPartitions
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.cluster.partitions import Partition, table_of
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address

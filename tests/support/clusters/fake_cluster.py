@@ -14,7 +14,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.link import Lane, VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectionBroke
 from tests.adapters.client.connections.scripted_link import Sent, response

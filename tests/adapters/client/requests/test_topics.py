@@ -8,9 +8,10 @@ import pytest
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.create_topics import NewTopic, create_topics
 from ktui.adapters.client.requests.delete_topics import OldTopic, delete_topics
-from ktui.adapters.client.requests.list_offsets import OffsetSpec, list_offsets
+from ktui.adapters.client.requests.list_offsets import list_offsets
 from ktui.adapters.client.requests.reassignments import Reassignment, list_reassignments
 from ktui.adapters.client.requests.topic_partitions import describe_partitions_of, describe_topic_partitions
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import AuthorizationError, NotSupported, ProtocolError, RequestError
 from tests.adapters.client.connections.scripted_link import scripted
 

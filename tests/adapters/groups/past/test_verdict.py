@@ -8,8 +8,7 @@ from collections.abc import Mapping, Sequence
 
 import pytest
 
-from ktui.adapters.client.requests.list_offsets import OffsetSpec
-from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.client.types import OffsetSpec, TopicPartition
 from ktui.adapters.groups.past import history as module
 from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.model import Generation, GroupPast

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.records.reading import newest
 from ktui.adapters.records.reading.lookup import Lookup

@@ -9,7 +9,7 @@ import pytest
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.protocol.error_codes import refusal
 from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchResponse
-from ktui.adapters.client.requests.list_offsets import OffsetSpec
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.records.reading import next_record
 from ktui.adapters.records.reading.engine import how_it_ended
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor

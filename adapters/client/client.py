@@ -1,0 +1,363 @@
+"""`KafkaClient`: sends each request to the broker that must serve it, on the right lane, and retries it safely."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
+from functools import partial
+from typing import Final, Protocol, TypeAlias, TypeVar
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.lanes import is_change, lane_for
+from ktui.adapters.client.leaders import LeaderMap, LeaderRequest, unknown_topic
+from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.requests.api_versions import api_versions, mode_of
+from ktui.adapters.client.requests.find_coordinator import find_coordinator
+from ktui.adapters.client.requests.list_offsets import list_offsets
+from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, NamedMetadata
+from ktui.adapters.client.requests.metadata.header import MetadataHeader
+from ktui.adapters.client.requests.metadata.request import fetch_metadata
+from ktui.adapters.client.requests.offsets.pieces import in_pieces
+from ktui.adapters.client.retries import (
+    BRIEF_RETRY,
+    CONTROLLER_MOVED,
+    COORDINATOR_MOVED,
+    RetryPolicy,
+    may_repeat_read,
+    pause_s,
+    was_not_sent,
+    was_rejected,
+)
+from ktui.adapters.client.types import (
+    CoordinatorType,
+    OffsetRange,
+    OffsetSpec,
+    TopicDescription,
+    TopicPartition,
+)
+from ktui.adapters.cluster.model import Mode
+from ktui.adapters.cluster.partitions import partitions as partitions_in
+from ktui.adapters.cluster.topic_names import name_fault
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConnectionBroke,
+    NoResponseError,
+    ProtocolError,
+    RequestError,
+)
+from ktui.adapters.common.steps import in_steps
+
+T = TypeVar("T")
+Send: TypeAlias = Callable[[Link], Awaitable[T]]
+"""Sends a request over the link and returns the decoded response, as the functions in `requests/` do."""
+SendToLeader: TypeAlias = Callable[
+    [Link, Mapping[str, Sequence[int]]], Awaitable[Mapping[TopicPartition, T | AdapterError]]
+]
+"""The same for the partitions that one broker leads, which are given as indexes by topic."""
+
+_NO_SUCH_TOPIC: Final = frozenset(
+    {ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID, ErrorCode.INVALID_TOPIC_EXCEPTION}
+)
+_REFRESH_S: Final = 2.0
+"""The timeout for Metadata after a failure. The broker that serves it may be the one that just failed."""
+_OFFSETS_PER_REQUEST: Final = 1_000
+"""A ListOffsets response is decoded without yielding to the event loop, so it must stay small."""
+
+
+class LinkPool(Protocol):
+    """The part of `BrokerPool` that the client uses."""
+
+    def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link: ...
+
+    def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link: ...
+
+    def address_of(self, node: int | Address) -> Address | None: ...
+
+    def learn(self, brokers: Mapping[int, Address]) -> None: ...
+
+
+class KafkaClient:
+    """Routes requests over a connection pool. It keeps no state and does no I/O until used, so it is cheap to create.
+
+    The `on_…` methods take the API key of the request, which selects the lane and says whether it is a change. A
+    read is retried when a leader or coordinator moves. A change is resent only if it cannot have been applied.
+    Methods that take partitions return a value or an error for each of them. The others raise AdapterError.
+    """
+
+    def __init__(
+        self,
+        pool: LinkPool,
+        *,
+        timeout_s: float = 10.0,
+        retry: RetryPolicy = BRIEF_RETRY,
+        is_urgent: bool = False,
+    ) -> None:
+        """`timeout_s` limits each request. `is_urgent` connects even to a broker that is in reconnect backoff."""
+        self._pool = pool
+        self._timeout_s = timeout_s
+        self._retry = retry
+        self._is_urgent = is_urgent
+
+    async def metadata(self) -> MetadataHeader:
+        """Return the live brokers, the cluster ID and the controller that Metadata names."""
+        return (await self._metadata(self._any_link(Lane.READ), [])).header
+
+    async def describe_topics(
+        self, names: Iterable[str], *, broker: int | None = None, timeout_s: float | None = None
+    ) -> dict[str, TopicDescription | RequestError]:
+        """Return a description or an error for each topic, as this broker or any broker sees it.
+
+        A topic that does not exist has the error code UNKNOWN_TOPIC_OR_PARTITION. No topic is ever auto-created.
+        """
+        results: dict[str, TopicDescription | RequestError] = {name: unknown_topic(name) for name in names}
+        valid = [name for name in results if name_fault(name) is None]
+        if not valid:
+            return results
+        link = (
+            self._any_link(Lane.READ, timeout_s)
+            if broker is None
+            else self._link(broker, Lane.READ, timeout_s)
+        )
+        response = await self._metadata(link, valid)
+        for topic in response.topics:
+            if topic.name in results and not response.topic_errors.get(topic.name):
+                rows = tuple(partitions_in(topic.table))
+                results[topic.name] = TopicDescription(topic.name, topic.id, topic.is_internal, rows)
+        for name, code in response.topic_errors.items():
+            if code and code not in _NO_SUCH_TOPIC and name in results:
+                results[name] = refusal(code, needs=f"Describe on topic {name}")
+        return results
+
+    async def describe_topic(
+        self, name: str, *, broker: int | None = None, timeout_s: float | None = None
+    ) -> TopicDescription | None:
+        """Return one topic, or None if it does not exist. Raises AuthorizationError without Describe on it."""
+        result = (await self.describe_topics([name], broker=broker, timeout_s=timeout_s))[name]
+        if not isinstance(result, RequestError):
+            return result
+        if result.code == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION:
+            return None
+        raise result
+
+    async def list_offsets(
+        self,
+        partitions: Iterable[TopicPartition],
+        at: OffsetSpec | int,
+        leaders: LeaderMap | None = None,
+        *,
+        read_committed: bool = False,
+    ) -> dict[TopicPartition, int | AdapterError]:
+        """Return each partition's earliest or latest offset, or its first offset at or after a timestamp in ms.
+
+        The offset is -1 if no record is that recent. With `read_committed`, the latest is the last stable offset.
+        """
+        send = partial(_list_offsets, at=at, read_committed=read_committed)
+        return await self.on_leaders(ApiKey.LIST_OFFSETS, partitions, send, leaders)
+
+    async def offset_ranges(
+        self,
+        partitions: Iterable[TopicPartition],
+        leaders: LeaderMap | None = None,
+        *,
+        read_committed: bool = False,
+    ) -> dict[TopicPartition, OffsetRange | AdapterError]:
+        """Return the earliest and the latest offset of each partition."""
+        send = partial(_offset_ranges, read_committed=read_committed)
+        return await self.on_leaders(ApiKey.LIST_OFFSETS, partitions, send, leaders)
+
+    async def on_leaders(
+        self,
+        api: ApiKey,
+        partitions: Iterable[TopicPartition],
+        send: SendToLeader[T],
+        leaders: LeaderMap | None = None,
+        *,
+        retry: RetryPolicy | None = None,
+    ) -> dict[TopicPartition, T | AdapterError]:
+        """Send a request to the leaders of these partitions concurrently, and return the results in their order.
+
+        An error that `send` raises applies to all partitions of that leader. For a throttled response without data,
+        `send` should report THROTTLING_QUOTA_EXCEEDED, which is retried. `leaders` saves the first Metadata request.
+        """
+        wanted = list(dict.fromkeys(partitions))
+        leaders = LeaderMap() if leaders is None else leaders
+        if missing := {topic for topic, _ in wanted if topic not in leaders}:
+            try:
+                await self._update(leaders, missing, self._timeout_s)
+            except AdapterError as error:
+                for topic in missing:
+                    leaders.update(topic, error)
+        request = LeaderRequest[T](
+            leaders,
+            lambda broker, led: self.on_broker(api, broker, lambda link: send(link, led)),
+            partial(self._refresh, leaders),
+            # A leader can lose its role after it has applied a change, so no error code proves that it has not.
+            was_not_sent if is_change(api) else may_repeat_read,
+            retry or self._retry,
+        )
+        results = await request.run(wanted)
+        return {partition: results[partition] for partition in wanted}
+
+    async def on_leader(
+        self,
+        api: ApiKey,
+        partition: TopicPartition,
+        send: Send[T],
+        leaders: LeaderMap | None = None,
+        *,
+        retry: RetryPolicy | None = None,
+    ) -> T:
+        """Send a request to the leader of one partition. `send` raises the partition's error, and so does this."""
+
+        async def send_one(link: Link, _: object) -> dict[TopicPartition, T]:
+            return {partition: await send(link)}
+
+        results = await self.on_leaders(api, [partition], send_one, leaders, retry=retry)
+        return all_values(results)[partition]
+
+    async def on_coordinator(
+        self,
+        api: ApiKey,
+        key: str,
+        send: Send[T],
+        *,
+        key_type: CoordinatorType = CoordinatorType.GROUP,
+        coordinator: int | None = None,
+        within_s: float | None = None,
+    ) -> T:
+        """Send a request to the coordinator of a group or transactional ID, and again while it moves or loads.
+
+        Pass the `coordinator` if ListGroups has named it. Without it, FindCoordinator is sent first, which
+        creates the coordinator's internal topic on a cluster that has never had one.
+        """
+
+        async def attempt(number: int) -> T:
+            broker = coordinator
+            if broker is None or number:
+                broker = await before_change(find_coordinator(self._any_link(Lane.READ), key, key_type))
+            return await self.on_broker(api, broker, send)
+
+        return await _retry(
+            attempt, COORDINATOR_MOVED, self._retry.within_s if within_s is None else within_s
+        )
+
+    async def on_controller(self, send: Send[T], timeout_s: float) -> T:
+        """Send a request to the controller, and again while it moves, for up to `timeout_s`.
+
+        KRaft brokers forward requests to the controller, so any broker will do. A server that looks like KRaft but
+        does not forward responds with NOT_CONTROLLER. The controller that Metadata names is then used, as it always
+        is in ZooKeeper mode.
+        """
+        versions = await before_change(api_versions(self._any_link(Lane.READ)))
+        is_forwarded = mode_of(versions) in (Mode.KRAFT, Mode.MIGRATING)
+
+        async def attempt(number: int) -> T:
+            if is_forwarded and not number:
+                return await send(self._any_link(Lane.ADMIN, timeout_s))
+            header = await before_change(self.metadata())
+            controller = header.controller_id
+            if controller is None or all(broker.id != controller for broker in header.brokers):
+                raise NoResponseError("No broker is the controller at the moment; nothing was sent.")
+            return await send(self._link(controller, Lane.ADMIN, timeout_s))
+
+        return await _retry(attempt, CONTROLLER_MOVED, timeout_s)
+
+    async def on_any_broker(self, api: ApiKey, send: Send[T]) -> T:
+        """Send a request to whichever broker responds."""
+        return await send(self._any_link(lane_for(api)))
+
+    async def on_broker(self, api: ApiKey, broker: int | Address, send: Send[T]) -> T:
+        """Send a request to one node. A broker's address is looked up if it is unknown, and before every change."""
+        if is_change(api) or self._pool.address_of(broker) is None:
+            await before_change(self.metadata())
+        return await send(self._link(broker, lane_for(api)))
+
+    async def _metadata(self, link: Link, topics: Sequence[str]) -> NamedMetadata:
+        response = await in_steps(MetadataDecoder().named(await fetch_metadata(link, topics)))
+        self._pool.learn({broker.id: Address(broker.host, broker.port) for broker in response.header.brokers})
+        return response
+
+    async def _update(self, leaders: LeaderMap, topics: Collection[str], timeout_s: float) -> None:
+        described = await before_change(self.describe_topics(sorted(topics), timeout_s=timeout_s))
+        for name, topic in described.items():
+            leaders.update(name, topic)
+
+    async def _refresh(self, leaders: LeaderMap, topics: Collection[str]) -> None:
+        with suppress(AdapterError):  # The caller reports the failure that led to the refresh.
+            await self._update(leaders, topics, min(self._timeout_s, _REFRESH_S))
+
+    def _link(self, node: int | Address, lane: Lane, timeout_s: float | None = None) -> Link:
+        return self._pool.link(node, lane, timeout_s=timeout_s or self._timeout_s, is_urgent=self._is_urgent)
+
+    def _any_link(self, lane: Lane, timeout_s: float | None = None) -> Link:
+        return self._pool.bootstrap_link(
+            lane, timeout_s=timeout_s or self._timeout_s, is_urgent=self._is_urgent
+        )
+
+
+def all_values(results: Mapping[TopicPartition, T | AdapterError]) -> dict[TopicPartition, T]:
+    """Return the value of each partition, or raise the first error."""
+    for result in results.values():
+        if isinstance(result, AdapterError):
+            raise result
+    return known_values(results)
+
+
+def known_values(results: Mapping[TopicPartition, T | AdapterError]) -> dict[TopicPartition, T]:
+    """Return the values, without the partitions that failed."""
+    return {key: result for key, result in results.items() if not isinstance(result, AdapterError)}
+
+
+async def before_change(read: Awaitable[T]) -> T:
+    """Await a read that precedes a change. A lost response raises NoResponseError, because no change was sent."""
+    try:
+        return await read
+    except (ConnectionBroke, ProtocolError) as error:
+        raise NoResponseError(str(error)) from None
+
+
+async def _retry(attempt: Callable[[int], Awaitable[T]], moved: frozenset[int], within_s: float) -> T:
+    """Repeat a request while it cannot be sent or is rejected with one of the `moved` codes."""
+    loop = asyncio.get_running_loop()
+    deadline, number = loop.time() + within_s, 0
+    while True:
+        try:
+            response = await attempt(number)
+        except AdapterError as error:
+            is_moved = isinstance(error, RequestError) and error.code in moved
+            if loop.time() >= deadline or not (is_moved or was_not_sent(error)):
+                raise
+        else:
+            if loop.time() >= deadline or not was_rejected(response, moved):
+                return response
+        await asyncio.sleep(pause_s(number))
+        number += 1
+
+
+async def _list_offsets(
+    link: Link, led: Mapping[str, Sequence[int]], at: OffsetSpec | int, *, read_committed: bool = False
+) -> dict[TopicPartition, int | AdapterError]:
+    results: dict[TopicPartition, int | AdapterError] = {}
+    for piece in in_pieces(led, _OFFSETS_PER_REQUEST):
+        response = await list_offsets(link, dict(piece), at, reads_committed=read_committed)
+        for topic, offsets in response.items():
+            results |= {(topic, index): offset for index, offset in offsets.items()}
+    return results
+
+
+async def _offset_ranges(
+    link: Link, led: Mapping[str, Sequence[int]], *, read_committed: bool
+) -> dict[TopicPartition, OffsetRange | AdapterError]:
+    # Both offsets only grow, so in this order the range is never negative.
+    firsts = await _list_offsets(link, led, OffsetSpec.EARLIEST)
+    ends = await _list_offsets(link, led, OffsetSpec.LATEST, read_committed=read_committed)
+    return {key: _offset_range(first, ends[key]) for key, first in firsts.items() if key in ends}
+
+
+def _offset_range(first: int | AdapterError, end: int | AdapterError) -> OffsetRange | AdapterError:
+    if isinstance(first, AdapterError):
+        return first
+    return end if isinstance(end, AdapterError) else OffsetRange(first, end)

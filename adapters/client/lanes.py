@@ -1,0 +1,37 @@
+"""The lane that each kind of request travels on."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Lane
+
+_READS: Final[Mapping[Lane, tuple[ApiKey, ...]]] = {
+    Lane.READ: (
+        ApiKey.API_VERSIONS, ApiKey.SASL_HANDSHAKE, ApiKey.METADATA, ApiKey.DESCRIBE_CLUSTER,
+        ApiKey.DESCRIBE_TOPIC_PARTITIONS, ApiKey.FIND_COORDINATOR, ApiKey.LIST_OFFSETS, ApiKey.DESCRIBE_PRODUCERS,
+        ApiKey.LIST_TRANSACTIONS, ApiKey.DESCRIBE_TRANSACTIONS,
+    ),
+    Lane.BULK: (
+        ApiKey.FETCH, ApiKey.DESCRIBE_CONFIGS, ApiKey.DESCRIBE_LOG_DIRS, ApiKey.DESCRIBE_ACLS,
+        ApiKey.DESCRIBE_CLIENT_QUOTAS, ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS,
+    ),
+    Lane.GROUPS: (
+        ApiKey.LIST_GROUPS, ApiKey.DESCRIBE_GROUPS, ApiKey.OFFSET_FETCH, ApiKey.CONSUMER_GROUP_DESCRIBE,
+        ApiKey.SHARE_GROUP_DESCRIBE, ApiKey.STREAMS_GROUP_DESCRIBE, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS,
+    ),
+    Lane.FORWARD: (ApiKey.DESCRIBE_QUORUM, ApiKey.LIST_PARTITION_REASSIGNMENTS),
+}  # fmt: skip
+_LANES: Final = {api: lane for lane, apis in _READS.items() for api in apis}
+
+
+def is_change(api: ApiKey) -> bool:
+    """Return whether a request may change the cluster. That is assumed unless it is a known read."""
+    return api not in _LANES
+
+
+def lane_for(api: ApiKey) -> Lane:
+    """Return the lane for a request. Changes use the admin lane, the only one that never resends on its own."""
+    return _LANES.get(api, Lane.ADMIN)

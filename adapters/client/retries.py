@@ -1,0 +1,77 @@
+"""Which failed requests may be sent again, and for how long."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConnectFailed,
+    ConnectionBroke,
+    LoginRefused,
+    NoResponseError,
+    RequestError,
+)
+from ktui.frozen import frozen
+
+CONTROLLER_MOVED: Final = frozenset({ErrorCode.NOT_CONTROLLER})
+COORDINATOR_MOVED: Final = frozenset(
+    {ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR}
+)
+_FIRST_PAUSE_S: Final = 0.02
+_LONGEST_PAUSE_S: Final = 0.3
+
+
+@frozen
+class RetryPolicy:
+    """How long to retry a request to a leader or a coordinator."""
+
+    within_s: float
+    """Counted from the first attempt. 0 turns retries off."""
+    waits_for_leader: bool = False
+    """Whether to keep retrying a partition that has no leader, or whose leader does not respond.
+
+    Otherwise such a partition is retried only if fresh metadata names another leader.
+    """
+
+
+NO_RETRY: Final = RetryPolicy(0.0)
+BRIEF_RETRY: Final = RetryPolicy(2.0)
+"""The default: long enough for a leader change to reach all brokers, and without a delay for offline partitions."""
+
+
+def pause_s(attempt: int) -> float:
+    """Return the time to wait after this many earlier retries. The first retry does not wait."""
+    return min(_FIRST_PAUSE_S * (1 << min(attempt - 1, 16)), _LONGEST_PAUSE_S) if attempt else 0.0
+
+
+def was_not_sent(error: AdapterError) -> bool:
+    """Return whether the request failed before it reached a broker, for a reason that may pass."""
+    if isinstance(error, ConnectionBroke | LoginRefused) or not error.is_retriable:
+        return False
+    return isinstance(error, ConnectFailed | NoResponseError)
+
+
+def may_repeat_read(error: AdapterError) -> bool:
+    """Return whether a read that failed with this error may succeed when it is sent again."""
+    return was_not_sent(error) or (isinstance(error, RequestError | ConnectionBroke) and error.is_retriable)
+
+
+def was_rejected(response: object, codes: frozenset[int]) -> bool:
+    """Return whether a response has one of these error codes and reports no success, so nothing was applied.
+
+    The response is a `ChangeResult`, or a mapping, list or tuple of them. Anything else is not a rejection.
+    """
+    found = set(_error_codes(response))
+    return 0 not in found and not found.isdisjoint(codes)
+
+
+def _error_codes(response: object) -> Iterator[int]:
+    if isinstance(response, ChangeResult):
+        yield response.code
+    elif isinstance(response, Mapping | list | tuple):
+        for part in response.values() if isinstance(response, Mapping) else response:
+            yield from _error_codes(part)

@@ -1,0 +1,301 @@
+"""The client routes requests, follows leaders, coordinators and the controller, and resends only what is safe."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping
+from typing import Any
+from uuid import UUID
+
+import pytest
+
+from ktui.adapters.client.client import KafkaClient, all_values, known_values
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.retries import NO_RETRY, RetryPolicy
+from ktui.adapters.client.types import OffsetRange, OffsetSpec, TopicDescription
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    ClusterMismatch,
+    ConnectFailed,
+    ConnectionBroke,
+    ConnectStep,
+    NoResponseError,
+    ProtocolError,
+    RequestError,
+    RequestWithheld,
+)
+from tests.adapters.client.fake_cluster import FakeCluster
+from tests.support.patience import PATIENCE_S
+
+ORDERS = [("orders", 0), ("orders", 1), ("orders", 2)]
+ENDS = {("orders", 0): 100, ("orders", 1): 101, ("orders", 2): 102}
+REFUSED = ConnectFailed("host2:9092", ConnectStep.CONNECT, "refused")
+NOT_CONTROLLER = ChangeResult(ErrorCode.NOT_CONTROLLER)
+
+
+@pytest.fixture
+def cluster() -> FakeCluster:
+    return FakeCluster()
+
+
+@pytest.fixture
+def client(cluster: FakeCluster) -> KafkaClient:
+    return KafkaClient(cluster, retry=RetryPolicy(PATIENCE_S))
+
+
+async def leaders_of(client: KafkaClient) -> LeaderMap:
+    topic = await client.describe_topic("orders")
+    assert topic is not None
+    return LeaderMap([topic])
+
+
+class Script:
+    """A `send` that returns or raises these outcomes in turn, and keeps the last one."""
+
+    def __init__(self, *outcomes: object) -> None:
+        self.outcomes = list(outcomes)
+        self.sent: list[tuple[int, Lane]] = []
+
+    async def __call__(self, link: Any) -> object:
+        self.sent.append((link.broker, link.lane))
+        outcome = self.outcomes.pop(0) if len(self.outcomes) > 1 else self.outcomes[0]
+        if isinstance(outcome, Exception):
+            raise outcome
+        return outcome
+
+    @property
+    def brokers(self) -> list[int]:
+        return [broker for broker, _ in self.sent]
+
+
+async def test_each_topic_has_a_description_or_an_error(cluster: FakeCluster, client: KafkaClient) -> None:
+    cluster.denied = {"secret"}
+    found = await client.describe_topics(["orders", "missing", "secret", "not a name"])
+    assert isinstance(found["orders"], TopicDescription)
+    assert [partition.leader for partition in found["orders"].partitions] == [1, 2, 3]
+    assert [type(found[name]) for name in found][1:] == [RequestError, AuthorizationError, RequestError]
+    assert await client.describe_topic("missing") is None
+    with pytest.raises(AuthorizationError, match="Describe on topic secret"):
+        await client.describe_topic("secret")
+
+
+async def test_each_leader_gets_one_request(cluster: FakeCluster, client: KafkaClient) -> None:
+    cluster.leaders = {"orders": [1, 2, 1], "users": [2]}
+    found = await client.list_offsets([*ORDERS, ("users", 0)], OffsetSpec.LATEST)
+    assert list(found.items()) == [*ENDS.items(), (("users", 0), 100)]
+    assert cluster.receivers(ApiKey.LIST_OFFSETS) == [1, 2]
+    assert len(cluster.receivers(ApiKey.METADATA)) == 1
+
+
+async def test_a_moved_leader_is_followed_and_remembered(cluster: FakeCluster, client: KafkaClient) -> None:
+    leaders = await leaders_of(client)
+    cluster.leaders["orders"][1] = 3
+    assert await client.list_offsets(ORDERS, OffsetSpec.LATEST, leaders) == ENDS
+    assert sorted(cluster.receivers(ApiKey.LIST_OFFSETS)) == [1, 2, 3, 3]
+    assert await client.offset_ranges([("orders", 1)], leaders) == {("orders", 1): OffsetRange(1, 101)}
+    assert cluster.receivers(ApiKey.LIST_OFFSETS).count(2) == 1
+
+
+async def test_without_retries_a_moved_leader_is_an_error(cluster: FakeCluster, client: KafkaClient) -> None:
+    leaders = await leaders_of(client)
+    cluster.leaders["orders"][1] = 3
+    found = await KafkaClient(cluster, retry=NO_RETRY).list_offsets(ORDERS, OffsetSpec.LATEST, leaders)
+    with pytest.raises(RequestError, match="not the leader"):
+        all_values(found)
+
+
+async def test_a_silent_broker_does_not_delay_the_retries_of_others(cluster: FakeCluster) -> None:
+    client = KafkaClient(cluster, timeout_s=10 * PATIENCE_S)
+    leaders = await leaders_of(client)
+    cluster.silent, cluster.leaders["orders"][2] = {2}, 1
+    listing = asyncio.create_task(client.list_offsets(ORDERS, OffsetSpec.LATEST, leaders))
+    async with asyncio.timeout(PATIENCE_S):
+        while cluster.receivers(ApiKey.LIST_OFFSETS).count(1) < 2:  # noqa: ASYNC110 - the fake has no event
+            await asyncio.sleep(0)
+    assert not listing.done()
+    listing.cancel()
+
+
+async def test_a_silent_broker_fails_only_its_partitions(cluster: FakeCluster) -> None:
+    cluster.silent = {2}
+    found = await KafkaClient(cluster, timeout_s=0.01).list_offsets(ORDERS, OffsetSpec.LATEST)
+    assert known_values(found) == {("orders", 0): 100, ("orders", 2): 102}
+    assert isinstance(found["orders", 1], ConnectionBroke)
+    assert cluster.receivers(ApiKey.LIST_OFFSETS).count(2) == 1
+
+
+async def test_a_timeout_longer_than_the_retries_still_leads_to_the_new_leader(cluster: FakeCluster) -> None:
+    client = KafkaClient(cluster, timeout_s=0.02, retry=RetryPolicy(0.001))
+    leaders = await leaders_of(client)
+    cluster.silent, cluster.leaders["orders"][1] = {2}, 3
+    assert await client.list_offsets(ORDERS, OffsetSpec.LATEST, leaders) == ENDS
+
+
+async def test_partitions_that_cannot_be_routed_say_why(cluster: FakeCluster, client: KafkaClient) -> None:
+    cluster.leaders["orders"][0] = -1
+    found = await client.list_offsets([("orders", 0), ("orders", 9), ("missing", 0)], OffsetSpec.LATEST)
+    assert [str(error) for error in found.values()] == [
+        "orders-0 has no leader",
+        "Topic orders has no partition 9.",
+        "Topic missing does not exist, or this principal may not describe it.",
+    ]
+
+
+async def test_a_patient_read_waits_for_an_election(cluster: FakeCluster, client: KafkaClient) -> None:
+    cluster.leaders["orders"][0] = -1
+    metadata = cluster.handlers[ApiKey.METADATA]
+
+    def elect_later(broker: int, request: Any) -> Mapping[str, Any]:
+        if len(cluster.receivers(ApiKey.METADATA)) == 3:
+            cluster.leaders["orders"][0] = 3
+        return metadata(broker, request)
+
+    cluster.handlers[ApiKey.METADATA] = elect_later
+    send, retry = Script("ok"), RetryPolicy(PATIENCE_S, waits_for_leader=True)
+    assert await client.on_leader(ApiKey.FETCH, ("orders", 0), send, retry=retry) == "ok"
+    assert send.sent == [(3, Lane.BULK)]
+
+
+async def test_a_recreated_topic_is_not_read(cluster: FakeCluster, client: KafkaClient) -> None:
+    leaders = await leaders_of(client)
+    cluster.topic_id, cluster.leaders["orders"] = UUID(int=2), [2, 3, 1]
+    for _ in range(2):
+        found = await client.list_offsets(ORDERS, OffsetSpec.LATEST, leaders)
+        assert all("deleted and created again" in str(error) for error in found.values())
+
+
+async def test_a_throttled_read_is_retried_until_the_time_is_up(client: KafkaClient) -> None:
+    throttled = refusal(ErrorCode.THROTTLING_QUOTA_EXCEEDED)
+    assert await client.on_leader(ApiKey.FETCH, ("orders", 0), Script(throttled, throttled, "ok")) == "ok"
+    with pytest.raises(RequestError, match="quota"):
+        await client.on_leader(ApiKey.FETCH, ("orders", 0), Script(throttled), retry=RetryPolicy(0.01))
+
+
+async def test_an_omitted_partition_is_an_error(client: KafkaClient) -> None:
+    async def send(link: Link, led: object) -> dict[tuple[str, int], int]:
+        return {}
+
+    found = await client.on_leaders(ApiKey.LIST_OFFSETS, ORDERS, send)
+    assert [type(error) for error in found.values()] == [ProtocolError] * 3
+
+
+@pytest.mark.parametrize(
+    ("error", "receivers"),
+    [(REFUSED, [2, 3]), (ConnectionBroke("gone"), [2]), (refusal(ErrorCode.NOT_LEADER_OR_FOLLOWER), [2])],
+)
+async def test_a_change_follows_a_leader_only_if_it_was_not_sent(
+    cluster: FakeCluster, client: KafkaClient, error: AdapterError, receivers: list[int]
+) -> None:
+    leaders, send = await leaders_of(client), Script(error, "ok")
+    cluster.leaders["orders"][1] = 3
+    await asyncio.gather(
+        client.on_leader(ApiKey.PRODUCE, ("orders", 1), send, leaders), return_exceptions=True
+    )
+    assert send.sent == [(broker, Lane.ADMIN) for broker in receivers]
+
+
+async def test_kraft_brokers_forward_to_the_controller(cluster: FakeCluster, client: KafkaClient) -> None:
+    cluster.controllers, send = [3], Script(ChangeResult())
+    await client.on_controller(send, PATIENCE_S)
+    assert send.sent == [(1, Lane.ADMIN)]
+
+
+@pytest.mark.parametrize(
+    "rejection", [NOT_CONTROLLER, {"a": NOT_CONTROLLER}, [NOT_CONTROLLER], refusal(ErrorCode.NOT_CONTROLLER)]
+)
+async def test_where_brokers_do_not_forward_the_named_controller_is_used(
+    cluster: FakeCluster, client: KafkaClient, rejection: object
+) -> None:
+    cluster.controllers, send = [3], Script(rejection, "ok")
+    assert await client.on_controller(send, PATIENCE_S) == "ok"
+    assert send.sent == [(1, Lane.ADMIN), (3, Lane.ADMIN)]
+
+
+async def test_a_change_that_was_applied_in_part_is_not_resent(client: KafkaClient) -> None:
+    send = Script({"a": ChangeResult(), "b": NOT_CONTROLLER})
+    await client.on_controller(send, PATIENCE_S)
+    assert len(send.sent) == 1
+
+
+@pytest.mark.parametrize("first", [NOT_CONTROLLER, REFUSED])
+async def test_a_zookeeper_controller_is_followed(
+    cluster: FakeCluster, client: KafkaClient, first: object
+) -> None:
+    cluster.is_kraft, cluster.controllers, send = False, [2, -1, 3], Script(first, "ok")
+    assert await client.on_controller(send, PATIENCE_S) == "ok"
+    assert send.brokers == [2, 3]
+
+
+@pytest.mark.parametrize(
+    "error",
+    [
+        ConnectionBroke("gone"),
+        ProtocolError("garbage"),
+        RequestWithheld("ZooKeeper is down"),
+        ClusterMismatch("host1:9092", "b", "a"),
+        refusal(ErrorCode.REQUEST_TIMED_OUT),
+    ],
+)
+async def test_a_change_is_not_resent_after_other_errors(client: KafkaClient, error: AdapterError) -> None:
+    send = Script(error, error, "ok")
+    with pytest.raises(type(error)):
+        await client.on_controller(send, PATIENCE_S)
+    with pytest.raises(type(error)):
+        await client.on_coordinator(ApiKey.OFFSET_COMMIT, "billing", send)
+    assert len(send.sent) == 2
+
+
+async def test_a_controller_that_keeps_moving_is_reported(client: KafkaClient) -> None:
+    assert await client.on_controller(Script(NOT_CONTROLLER), 0.02) == NOT_CONTROLLER
+
+
+async def test_without_a_controller_nothing_is_sent(cluster: FakeCluster, client: KafkaClient) -> None:
+    cluster.is_kraft, cluster.controllers, send = False, [-1], Script("ok")
+    with pytest.raises(NoResponseError, match="nothing was sent"):
+        await client.on_controller(send, 0.02)
+    assert send.sent == []
+
+
+async def test_a_lost_lookup_does_not_look_like_a_lost_change(
+    cluster: FakeCluster, client: KafkaClient
+) -> None:
+    cluster.failing = {1: ConnectionBroke("gone")}
+    with pytest.raises(NoResponseError) as raised:
+        await client.on_broker(ApiKey.DELETE_RECORDS, 2, Script("ok"))
+    assert not isinstance(raised.value, ConnectionBroke)
+
+
+async def test_a_known_coordinator_needs_no_lookup(cluster: FakeCluster, client: KafkaClient) -> None:
+    send = Script("ok")
+    await client.on_coordinator(ApiKey.OFFSET_FETCH, "billing", send, coordinator=3)
+    assert send.sent == [(3, Lane.GROUPS)]
+    assert cluster.receivers(ApiKey.FIND_COORDINATOR) == []
+
+
+async def test_a_coordinator_is_followed_while_it_moves_and_loads(client: KafkaClient) -> None:
+    loading = {("orders", 0): ChangeResult(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)}
+    send = Script(refusal(ErrorCode.NOT_COORDINATOR), loading, "ok")
+    assert await client.on_coordinator(ApiKey.OFFSET_COMMIT, "billing", send, coordinator=3) == "ok"
+    assert send.sent == [(3, Lane.ADMIN), (2, Lane.ADMIN), (2, Lane.ADMIN)]
+
+
+@pytest.mark.parametrize(
+    ("api", "lane"),
+    [
+        (ApiKey.DESCRIBE_CLUSTER, Lane.READ),
+        (ApiKey.DESCRIBE_LOG_DIRS, Lane.BULK),
+        (ApiKey.LIST_GROUPS, Lane.GROUPS),
+        (ApiKey.DESCRIBE_QUORUM, Lane.FORWARD),
+        (ApiKey.INIT_PRODUCER_ID, Lane.ADMIN),
+    ],
+)
+async def test_the_request_decides_the_lane(client: KafkaClient, api: ApiKey, lane: Lane) -> None:
+    send = Script("ok")
+    await client.on_any_broker(api, send)
+    await client.on_broker(api, 3, send)
+    assert send.sent == [(1, lane), (3, lane)]
