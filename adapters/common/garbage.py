@@ -18,6 +18,13 @@ ever if it is garbage one day and knows itself: screens that were left, errors o
 IN_SHORT_STEPS: Final = (5_000, 10, 1_000)
 AFTER_THE_LOAD: Final = (5_000, 10, 5)
 """Also what is old is looked through now and then: what dead connections leave is found only there."""
+RARELY: Final = (200_000, 10, 10)
+"""More objects than a command creates while it starts."""
+
+
+def collect_rarely() -> None:
+    """Prefer throughput to short pauses, for commands that print a result and exit."""
+    gc.set_threshold(*RARELY)
 
 
 def collect_in_short_steps() -> None:

@@ -31,10 +31,10 @@ from ktui.adapters.polling.poller import Poller, PollState
 from ktui.adapters.polling.settings import SettingsPoller
 from ktui.adapters.polling.throttles import ThrottlesPoller
 from ktui.adapters.polling.topics import TopicsPoller, VisibleTopicsPoller
-from ktui.adapters.rates.view import RatesView
 
 if TYPE_CHECKING:
     from ktui.adapters.rates.sampling.poller import RatesPoller
+    from ktui.adapters.rates.view import RatesView
 
 FindBrokers = Callable[[], Awaitable[tuple[Address, ...]]]
 """Where the first addresses come from when none were given."""

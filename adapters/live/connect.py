@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property, partial
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, Generic, cast
 
 from ktui.adapters.changes.lock import Lock
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -19,32 +19,41 @@ from ktui.adapters.common.web_address import parse_web_addresses
 from ktui.adapters.live.advice import with_advice
 from ktui.adapters.live.broker_lookup import reach
 from ktui.adapters.live.broker_source import PollSource
-from ktui.adapters.live.picture import PictureMaker
+from ktui.adapters.live.snapshot_maker import SnapshotMaker
 from ktui.adapters.live.supervision import supervise, supervise_watch
 from ktui.adapters.polling.head_start import HeadStart
 from ktui.adapters.polling.poller import QUICK_S
 from ktui.adapters.routes import login_turns
 
 if TYPE_CHECKING:
+    from typing_extensions import TypeVar
+
     from ktui.adapters.changes.change import Change
     from ktui.adapters.changes.operator import Operator
     from ktui.adapters.connectors.model import Connector
     from ktui.adapters.connectors.state_times import Part
     from ktui.adapters.connectors.watch import ConnectorWatches
     from ktui.adapters.groups.watcher import GroupWatch
+    from ktui.adapters.live.picture import PictureMaker
     from ktui.adapters.metadata_log.source import MetadataLogSource
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
+    Maker = TypeVar("Maker", bound=SnapshotMaker, default=PictureMaker)
+else:  # defaults of type variables need Python 3.13
+    from typing import TypeVar
+
+    Maker = TypeVar("Maker")
+
 
 @dataclass
-class Cluster:
+class Cluster(Generic[Maker]):
     """Connections and sources of one cluster, used from one event loop, and the picture that they make."""
 
     target: ConnectionConfig
     pool: BrokerPool
     controllers: BrokerPool
     poll: PollSource
-    pictures: PictureMaker
+    pictures: Maker
     zookeeper: ZooKeeperSource | None = None
     sources: list[Source] = field(default_factory=list)
     knows_sizes: bool = False
@@ -209,7 +218,7 @@ class Cluster:
             await self.controllers.close()
 
 
-async def _run_source(cluster: Cluster, source: Source) -> None:
+async def _run_source(cluster: Cluster[Maker], source: Source) -> None:
     """Give the brokers a moment to report their cluster id first, so that the other sources can be checked."""
     target = cluster.target
     if source is not cluster.poll and target.bootstrap_servers and not target.expect_cluster_id:
@@ -231,7 +240,7 @@ def require_one_cluster(poll: PollSource, zookeeper: ZooKeeperSource | None) -> 
 
 def make_cluster(
     target: ConnectionConfig,
-    pictures: PictureMaker | None = None,
+    pictures: Maker | None = None,
     *,
     with_log_dirs: bool = True,
     with_rates: bool = True,
@@ -239,14 +248,14 @@ def make_cluster(
     counts_hidden: bool = False,
     ahead: HeadStart | None = None,
     follows_replacement: bool = False,
-) -> Cluster:
+) -> Cluster[Maker]:
     """No network is touched; ConfigError for files and values that cannot be used. The rest is as for `PollSource`.
 
     `follows_replacement`: continue with another cluster that takes over the bootstrap address. Only for unattended
     callers that change nothing.
     """
-    pictures = pictures or PictureMaker()
-    pictures.problems.limits = target.limits
+    pictures = pictures or cast("Maker", _new_picture_maker())
+    pictures.set_limits(target.limits)
     brokers = reach(target, ahead.pool if ahead else None)
     pool, entry = brokers.pool, brokers.zookeeper
     of_controllers = target.security_for_controllers()
@@ -273,6 +282,12 @@ def make_cluster(
     log = _followed_log(poll) if target.live_log else None
     sources: list[Source] = [source for source in (log, zookeeper, poll) if source is not None]
     return Cluster(target, pool, controllers, poll, pictures, zookeeper, sources, with_log_dirs)
+
+
+def _new_picture_maker() -> PictureMaker:
+    from ktui.adapters.live.picture import PictureMaker
+
+    return PictureMaker()
 
 
 def _followed_log(poll: PollSource) -> MetadataLogSource:

@@ -1,4 +1,4 @@
-"""One complete picture, for commands: the same sources and the same reducer as the console, for one round."""
+"""One complete picture, for commands: the same sources as the console, for one round."""
 
 from __future__ import annotations
 
@@ -16,12 +16,12 @@ from ktui.adapters.cluster.problems.brokers import mismatched
 from ktui.adapters.cluster.served import ServedTopics
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoResponseError, WrongCluster
 from ktui.adapters.live.connect import Cluster, make_cluster, require_one_cluster
-from ktui.adapters.live.picture import PictureMaker
+from ktui.adapters.live.snapshot_maker import SnapshotMaker
 from ktui.adapters.polling.head_start import HeadStart
-from ktui.adapters.timeline.timeline import Timeline
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.operator import Operator
+    from ktui.adapters.timeline.timeline import Timeline
     from ktui.adapters.zookeeper.source import ZooKeeperSource
 
 GRACE_S: Final = 0.5
@@ -36,7 +36,7 @@ class OpenCluster:
 
     def __init__(
         self,
-        cluster: Cluster,
+        cluster: Cluster[Any],
         changed: asyncio.Event,
         *,
         with_connectors: bool = False,
@@ -45,7 +45,7 @@ class OpenCluster:
         """`changed` is set whenever there is a new picture."""
         self._for_change = for_change
         self._cluster = cluster
-        self._pictures = cluster.pictures
+        self._pictures: SnapshotMaker = cluster.pictures
         self._changed = changed
         self._running = asyncio.create_task(cluster.run(with_connectors=with_connectors))
 
@@ -153,7 +153,9 @@ class OpenCluster:
     @property
     def timeline(self) -> Timeline:
         """What happens while it is open."""
-        return self._pictures.reducer.timeline
+        timeline = self._pictures.timeline
+        assert timeline is not None, "the cluster was opened without a timeline"
+        return timeline
 
     async def reached(self) -> None:
         """Wait until a broker of the right cluster has answered, but not for the topics. Errors as for `snapshot`."""
@@ -239,6 +241,12 @@ def with_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:
     raise NoResponseError("the topics are not known" + "".join(reasons[:1]))
 
 
+def _picture_maker(changed: asyncio.Event) -> SnapshotMaker:
+    from ktui.adapters.live.picture import PictureMaker
+
+    return PictureMaker(lambda picture: changed.set())
+
+
 @asynccontextmanager
 async def open_cluster(
     target: ConnectionConfig,
@@ -251,15 +259,18 @@ async def open_cluster(
     ahead: HeadStart | None = None,
     for_change: bool = False,
     follows_replacement: bool = False,
+    with_timeline: bool = True,
 ) -> AsyncIterator[OpenCluster]:
     """Connect, and close again whatever happens. Without settings only those of topics with problems are known.
 
     `counts_hidden`: also how many topics may not be described, where that can be told; in a large cluster only
     with `at_any_size`, as every broker then lists all of its replicas.
     `for_change`: leave an address that leads to another cluster to the operator, which audits its refusal.
+    `with_timeline`: track what changes while the cluster is open, including unclean leader elections. A command that
+    reads a single snapshot starts faster without it.
     """
     changed = asyncio.Event()
-    pictures = PictureMaker(lambda picture: changed.set())
+    pictures = _picture_maker(changed) if with_timeline else SnapshotMaker(changed.set)
     made = make_cluster(
         target,
         pictures,

@@ -24,22 +24,20 @@ from ktui.adapters.connectors.model import NOT_ASKED, ConnectorsView
 from ktui.adapters.groups.view import EMPTY_GROUPS, GroupsView
 from ktui.adapters.live.problems import ProblemWatch
 from ktui.adapters.live.reducer import Reducer
+from ktui.adapters.live.snapshot_maker import BATCH_S as BATCH_S
+from ktui.adapters.live.snapshot_maker import HELD_S, MOMENT_S, SnapshotMaker
 from ktui.adapters.problems.book import NOT_LOOKED, ProblemsView
+from ktui.adapters.problems.limits import OwnLimits
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 from ktui.adapters.timeline.story import EMPTY_TIMELINE, TimelineView
+from ktui.adapters.timeline.timeline import Timeline
 from ktui.frozen import frozen
 
 log = logging.getLogger(__name__)
 
-BATCH_S: Final = 0.05
-"""Events that arrive within this time after a pass wait for the next one."""
-MOMENT_S: Final = 0.005
-"""An event after a pause is reduced at once, together with those that follow within this time."""
 LOST_S: Final = 2.0
 """After an error of ours we wait this long and ask for everything again; each further failure doubles it."""
 MOST_LOST_S: Final = 60.0
-HELD_S: Final = 0.002
-"""How often we check whether the loop is free for a picture."""
 
 
 @frozen
@@ -100,8 +98,10 @@ class _News:
     seen_at: float
 
 
-class PictureMaker:
+class PictureMaker(SnapshotMaker):
     """The sink of every source, on their loop; tells of a new picture at most every 50 ms."""
+
+    reducer: Reducer
 
     def __init__(
         self,
@@ -112,45 +112,36 @@ class PictureMaker:
     ) -> None:
         """`is_beside`: pictures are made on a thread beside the loop, which nobody has to wait for."""
         screen = screen or ScreenPriority()
-        self.reducer = Reducer(screen=screen)
+        super().__init__(reducer=Reducer(screen=screen))
         self.problems = ProblemWatch(screen)
         self.picture = ClusterPicture()
         self._on_picture = on_picture
-        self.is_held: Callable[[], bool] = lambda: False
-        """Whether something else shall be done first."""
-        self.on_lost: Callable[[], None] = lambda: None
-        """Asks the sources to report everything again."""
         self._listeners: list[PictureListener] = []
-        self._waiting: list[ClusterEvent] = []
         self._rates, self._groups = self.picture.rates, self.picture.groups
         self._connectors = self.picture.connectors
         self._is_beside = is_beside
         self._is_at_work = False
         """Whether a picture is being made beside the loop: until then that thread alone may use the reducer."""
         self._afterwards: list[Callable[[], None]] = []
-        self._is_due = False
-        self._next_at = 0.0
-        """On the clock of the loop."""
         self._later: asyncio.TimerHandle | None = None
         self._asking_again: asyncio.TimerHandle | None = None
         self._lost_s = LOST_S
         self._asked_again_at = -inf
         self._judging: asyncio.TimerHandle | None = None
 
+    @property
+    def timeline(self) -> Timeline:
+        return self.reducer.timeline
+
+    def set_limits(self, limits: OwnLimits) -> None:
+        """Apply the profile's limits to the list of problems."""
+        self.problems.limits = limits
+
     def listen(self, listener: PictureListener) -> None:
         self._listeners.append(listener)
 
     def stop_telling(self, listener: PictureListener) -> None:
         self._listeners = [each for each in self._listeners if each is not listener]
-
-    def snapshot(self) -> ClusterSnapshot:
-        """The newest, before it is in a picture."""
-        return self.reducer.snapshot
-
-    def __call__(self, events: Sequence[ClusterEvent]) -> None:
-        self._waiting.extend(events)
-        if self._waiting:
-            self._make_soon()
 
     def take_rates(self, view: RatesView) -> None:
         self._rates = view

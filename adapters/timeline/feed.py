@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
-from typing import TypeAlias
 
+from ktui.adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
 from ktui.adapters.cluster.events import (
     AclsChanged,
     ConfigsChanged,
@@ -15,24 +15,40 @@ from ktui.adapters.cluster.events import (
     SourceState,
     Stamp,
 )
-from ktui.adapters.cluster.model import ClusterSnapshot, Mode
+from ktui.adapters.cluster.model import ClusterSnapshot, Controller, Mode
+from ktui.adapters.cluster.reducer_observer import ReducerObserver, Steps
 from ktui.adapters.cluster.source_states import BEST_FIRST, SourcesHeld
-from ktui.adapters.cluster.topics import TopicMap, TopicSettings
-from ktui.adapters.cluster.topics_of_source import Pair
+from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.timeline.timeline import Timeline
 
-Steps: TypeAlias = Mapping[SourceName, tuple[TopicMap, Sequence[Pair]]]
-"""What one event did to the topics of each source: all of them before it, and those that it changed."""
 
-
-@dataclass(slots=True)
-class TimelineFeed:
+@dataclass
+class TimelineFeed(ReducerObserver):
     """Stands between the reducer and its timeline."""
 
     held: SourcesHeld
     timeline: Timeline
     _stale: set[SourceName] = field(default_factory=set)
     _tells_configs: set[SourceName] = field(default_factory=set)
+
+    @property
+    def unclean_elections(self) -> UncleanByTopic:
+        return self.timeline.elections.unclean
+
+    def eligible_leaders(self, candidates: CandidatesByTopic) -> None:
+        self.timeline.elections.candidates = candidates
+
+    def brokers_forgotten(self, brokers: Iterable[int]) -> None:
+        self.timeline.brokers_forgotten(brokers)
+
+    def controller(self, stamp: Stamp, controller: Controller | None, *, is_absent: bool) -> None:
+        self.timeline.controller_changed(stamp, controller, is_absent=is_absent)
+
+    def cluster_replaced(self, stamp: Stamp) -> None:
+        self.timeline.cluster_replaced(stamp)
+
+    def settle(self, snapshot: ClusterSnapshot) -> None:
+        self.timeline.settle(snapshot.shares if snapshot.is_loaded else {})
 
     def topics(
         self,

@@ -1,7 +1,7 @@
 """Values that never change, with slots: what `@dataclass(frozen=True, slots=True)` makes, in a third of the time.
 
 Some two hundred of them are made before the first frame stands, and the standard library compiles six functions for
-each. Here only `__init__` is compiled at once.
+each. Here a method is compiled when it is first used: a command never instantiates most of the classes it imports.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ def _made(cls: type[Any], *, eq: bool, kw_only: bool) -> type[Any]:
     if cls.__doc__ is None:
         cls.__doc__ = cls.__name__  # Otherwise its signature is looked up, which takes long.
     made: Any = dataclass(init=False, repr=False, eq=False, slots=True, kw_only=kw_only)(cls)
-    made.__init__ = own.get("__init__") or _initialiser(made)
+    made.__init__ = own.get("__init__") or _PendingInitialiser(made)
     methods: dict[str, Callable[..., Any]] = {
         "__repr__": _repr,
         "__setattr__": _refuse_to_set,
@@ -49,6 +49,17 @@ def _made(cls: type[Any], *, eq: bool, kw_only: bool) -> type[Any]:
         if own.get(name) is None:
             setattr(made, name, method)
     return made  # type: ignore[no-any-return]
+
+
+class _PendingInitialiser:
+    """Takes the place of `__init__` until that is first looked up, whether to call it or to inspect it."""
+
+    def __init__(self, cls: type[Any]) -> None:
+        self._cls = cls
+
+    def __get__(self, instance: object, owner: type[Any] | None = None) -> Any:
+        initialiser = self._cls.__init__ = _initialiser(self._cls)
+        return initialiser.__get__(instance, owner)
 
 
 def _initialiser(cls: type[Any]) -> Callable[..., None]:

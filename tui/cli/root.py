@@ -15,7 +15,7 @@ from click.core import ParameterSource
 
 from ktui import __version__
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.common.garbage import collect_in_short_steps
+from ktui.adapters.common.garbage import collect_in_short_steps, collect_rarely
 from ktui.tui.cli.exits import complain, exit_code_of, failed_unexpectedly, leave
 from ktui.tui.cli.options import VIEWING_OPTIONS, add_connection_options, ascii_option, with_options
 from ktui.tui.cli.repeated_options import HANDED_ON_COUNT, ROOT_ARGUMENTS
@@ -101,6 +101,8 @@ _COMMANDS: Final = {
         "A real cluster on this machine, to try things on.",
     ),
 }
+_ONE_SHOT: Final = frozenset({"status", "topic", "group", "config", "partition", "acl", "user", "quota"})
+"""The commands that neither draw a screen nor serve requests, so that a pause for garbage collection does no harm."""
 
 
 class LazyGroup(click.Group):
@@ -121,6 +123,8 @@ class LazyGroup(click.Group):
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
+        if args[0] in _ONE_SHOT:
+            collect_rarely()
         name, command, rest = super().resolve_command(ctx, args)
         if command is None or ctx.resilient_parsing:  # it completes what is typed
             return name, command, rest

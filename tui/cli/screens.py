@@ -1,15 +1,18 @@
-"""The screens that the console can be opened on, by their names."""
+"""The names that `--screen` accepts.
+
+Every command builds this option, so the names are listed here instead of being read from the catalogue of screens
+(`tui/actions/screens.py`). A test keeps the two in step.
+"""
 
 from __future__ import annotations
 
 from typing import Final
 
-from ktui.tui.actions.screens import SCREENS as ALL
-
-SCREENS: Final = tuple(
-    screen.name for screen in ALL if screen.help and (screen.is_whole or screen.key.isdigit())
-)
-RECORDED: Final = tuple(
-    screen.name for screen in ALL if screen.name in SCREENS and screen.in_replay is not False
-)
-"""Those of which a recording knows something."""
+SCREENS: Final = (
+    "overview", "brokers", "topics", "partitions", "problems", "groups", "events", "tail", "quorum", "connectors",
+    "moves", "acls", "users", "quotas", "schemas",
+)  # fmt: skip
+RECORDED: Final = (
+    "overview", "brokers", "topics", "partitions", "problems", "groups", "events", "quorum", "connectors",
+)  # fmt: skip
+"""The screens that a recording has data for."""

@@ -140,6 +140,31 @@ def struct_of(*fields: WireField) -> WireKind:
     return WireKind(lambda wire, version: _read_fields(fields, wire, version), write)
 
 
+def nullable_array(entry: WireKind, *, least_bytes: int) -> WireKind:
+    """Return an array that reads null as None, for flexible versions only."""
+    present = array(entry, least_bytes=least_bytes)
+
+    def read(wire: WireReader, version: int) -> Any:
+        is_null = wire.data[wire.position] == 0
+        values = present.read(wire, version)
+        return None if is_null else values
+
+    return WireKind(read, present.write)
+
+
+def nullable_struct(*fields: WireField) -> WireKind:
+    """Return a struct that follows a marker byte, which is negative for null (KIP-893)."""
+    present = struct_of(*fields)
+
+    def read(wire: WireReader, version: int) -> Any:
+        return None if INT8.read(wire, version) < 0 else present.read(wire, version)
+
+    def write(values: Fields | None, version: int, is_flexible: bool) -> bytes:
+        return b"\xff" if values is None else b"\x01" + present.write(values, version, is_flexible)
+
+    return WireKind(read, write)
+
+
 def entries(*fields: WireField) -> WireKind:
     """An array of structs."""
     return array(struct_of(*fields), least_bytes=1)

@@ -19,6 +19,8 @@ from ktui.adapters.client.protocol.plain_messages import (
     WireMessage,
     array,
     entries,
+    nullable_array,
+    nullable_struct,
 )
 
 _TEXTS: Final = array(TEXT, least_bytes=1)
@@ -113,6 +115,35 @@ _API_VERSIONS: Final = WireMessage(
             default=(),
         ),
         WireField("zk_migration_ready", BOOL, since=3, tag=3, default=False),
+    ),
+)
+
+_NAME_AND_VALUE: Final = (WireField("name", TEXT), WireField("value", TEXT))
+_RESOURCE: Final = (WireField("resource_type", INT8), WireField("resource_name", TEXT))
+_CONFIGS: Final = entries(
+    *_NAME_AND_VALUE,
+    WireField("read_only", BOOL),
+    WireField("config_source", INT8),
+    WireField("is_sensitive", BOOL),
+    WireField("synonyms", entries(*_NAME_AND_VALUE, WireField("source", INT8))),
+    WireField("config_type", INT8, 3),
+    WireField("documentation", TEXT, 3),
+)
+
+_DESCRIBE_CONFIGS: Final = WireMessage(
+    versions=range(1, 5),
+    flexible_from=4,
+    request=(
+        WireField("resources", entries(*_RESOURCE, WireField("configuration_keys", _TEXTS))),
+        WireField("include_synonyms", BOOL, default=False),
+        WireField("include_documentation", BOOL, 3, default=False),
+    ),
+    answer=(
+        _THROTTLED,
+        WireField(
+            "results",
+            entries(_ERROR, WireField("error_message", TEXT), *_RESOURCE, WireField("configs", _CONFIGS)),
+        ),
     ),
 )
 
@@ -259,14 +290,54 @@ _DESCRIBE_TRANSACTIONS: Final = WireMessage(
     ),
 )
 
+_CURSOR: Final = nullable_struct(WireField("topic_name", TEXT), WireField("partition_index", INT32))
+_PARTITIONS_WITH_ELR: Final = entries(
+    _ERROR,
+    WireField("partition_index", INT32),
+    WireField("leader_id", INT32),
+    WireField("leader_epoch", INT32),
+    WireField("replica_nodes", _IDS),
+    WireField("isr_nodes", _IDS),
+    WireField("eligible_leader_replicas", nullable_array(INT32, least_bytes=4)),
+    WireField("last_known_elr", nullable_array(INT32, least_bytes=4)),
+    WireField("offline_replicas", _IDS),
+)
+
+_DESCRIBE_TOPIC_PARTITIONS: Final = WireMessage(
+    versions=range(1),
+    flexible_from=0,
+    request=(
+        WireField("topics", entries(WireField("name", TEXT))),
+        WireField("response_partition_limit", INT32),
+        WireField("cursor", _CURSOR),
+    ),
+    answer=(
+        _THROTTLED,
+        WireField(
+            "topics",
+            entries(
+                _ERROR,
+                WireField("name", TEXT),
+                WireField("topic_id", UUID),
+                WireField("is_internal", BOOL),
+                WireField("partitions", _PARTITIONS_WITH_ELR),
+                WireField("topic_authorized_operations", INT32),
+            ),
+        ),
+        WireField("next_cursor", _CURSOR),
+    ),
+)
+
 BY_KEY: Final = {
     2: _LIST_OFFSETS,
     16: _LIST_GROUPS,
     18: _API_VERSIONS,
+    32: _DESCRIBE_CONFIGS,
     35: _DESCRIBE_LOG_DIRS,
     46: _LIST_REASSIGNMENTS,
     55: _DESCRIBE_QUORUM,
     60: _DESCRIBE_CLUSTER,
     65: _DESCRIBE_TRANSACTIONS,
+    75: _DESCRIBE_TOPIC_PARTITIONS,
 }
 """By api key."""

@@ -34,7 +34,7 @@ async def broker_entries(
     synonyms: bool = False,
     documented: bool = False,
 ) -> Sequence[Any]:
-    """As kio reads them. Raises AuthorizationError without DescribeConfigs on Cluster."""
+    """Return the entries of the response. Raises AuthorizationError without DescribeConfigs on Cluster."""
     request = {
         "resources": [
             {

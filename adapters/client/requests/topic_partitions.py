@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Any, Final
 
-from ktui.adapters.client.connections.codec import ApiKey, exchange, id_of
+from ktui.adapters.client.connections.codec import ApiKey, exchange
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.authorized_operations import AclOperation, operations_of
 from ktui.adapters.client.protocol.error_codes import check
@@ -66,7 +66,7 @@ async def describe_topic_partitions(link: Link, name: str) -> TopicPartitions:
         cursor = {"topic_name": name, "partition_index": following.partition_index}
     return TopicPartitions(
         name,
-        id_of(topic.topic_id),
+        topic.topic_id if any(topic.topic_id) else None,
         topic.is_internal,
         tuple(rows[index] for index in sorted(rows)),
         operations_of(topic.topic_authorized_operations),

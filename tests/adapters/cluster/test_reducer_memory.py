@@ -7,9 +7,9 @@ from tests.adapters.cluster.histories import history, picture
 
 REMEMBERED = {
     "snapshot", "_held", "_settings", "_moving", "_controllers", "_last_controller", "_is_strict", "_kinds",
-    "_brokers", "_sizes", "_problems",
+    "_brokers", "_sizes", "_problems", "_candidates",
 }  # fmt: skip
-BEGUN_AGAIN = {"timeline", "_timeline_feed"}
+BEGUN_AGAIN = {"timeline", "_observer"}
 """What happened before is not remembered."""
 FOLLOWS = {"_served"}
 """From the rest."""

@@ -125,7 +125,8 @@ async def _status(
     watch = ProblemWatch()
     watch.limits = target.limits
     dated: Dated = {}
-    async with open_cluster(target, counts_hidden=True, ahead=ahead) as cluster:
+    is_watching = watch_s is not None
+    async with open_cluster(target, counts_hidden=True, ahead=ahead, with_timeline=is_watching) as cluster:
         while True:
             look = await look_at(target, cluster, watch, dated, groups_s)
             code = look.code(is_strict=is_strict)

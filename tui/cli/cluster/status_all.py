@@ -153,7 +153,8 @@ async def _ask(asked: Asked, given: dict[str, Any]) -> None:
         target = await daemon_thread.start(partial(unattended_target, asked.profile), "open a profile")
         if isinstance(target, Exception):
             raise target
-        async with open_cluster(replace(target, timeout_s=given["timeout_s"]), counts_hidden=True) as cluster:
+        target, is_watching = replace(target, timeout_s=given["timeout_s"]), given["watch_s"] is not None
+        async with open_cluster(target, counts_hidden=True, with_timeline=is_watching) as cluster:
             await _look_on(asked, cluster, given["groups_s"], given["watch_s"])
     except AdapterError as error:
         asked.tell(None, _why(error))

@@ -22,7 +22,7 @@ from ktui.tui.text.sanitise import safe
 
 async def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool) -> int:
     """Print all groups."""
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, with_timeline=False) as cluster:
         snapshot = await cluster.snapshot()
         reader = GroupReader(
             cluster.pool, with_topics(snapshot) if with_lag else snapshot, timeout_s=target.timeout_s
@@ -48,7 +48,7 @@ async def describe_groups(
 ) -> int:
     """Print the groups that there are, complain of those that there are not, or whose lag may not be told."""
     asked = list(dict.fromkeys(names))
-    async with open_cluster(target) as cluster:
+    async with open_cluster(target, with_timeline=False) as cluster:
         snapshot = with_topics(await cluster.snapshot())
         habits = HabitReader(cluster.pool, lambda: snapshot)
         reader = GroupReader(cluster.pool, snapshot, timeout_s=target.timeout_s, read_habits=habits)

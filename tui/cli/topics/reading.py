@@ -57,7 +57,7 @@ async def list_topics(target: ConnectionConfig, question: ListQuestion) -> int:
     """Print all topics, or the partitions that were asked for."""
     is_whole = not question.is_about_partitions
     async with open_cluster(
-        target, with_log_dirs=is_whole, with_settings=is_whole, counts_hidden=is_whole
+        target, with_log_dirs=is_whole, with_settings=is_whole, counts_hidden=is_whole, with_timeline=False
     ) as cluster:
         snapshot = with_topics(await cluster.snapshot())
         rates = None
@@ -99,7 +99,7 @@ def _print_partitions(snapshot: ClusterSnapshot, question: ListQuestion) -> None
 
 async def describe_topics(target: ConnectionConfig, names: Sequence[str], *, as_json: bool) -> int:
     """Print the topics that there are, complain of those that there are not."""
-    async with open_cluster(target, with_log_dirs=True, with_settings=True) as cluster:
+    async with open_cluster(target, with_log_dirs=True, with_settings=True, with_timeline=False) as cluster:
         snapshot = with_topics(await cluster.snapshot())
         asked = list(dict.fromkeys(names))
         topics = [found for name in asked if (found := snapshot.topics.get(name)) is not None]

@@ -8,6 +8,7 @@ import uuid
 from collections.abc import Mapping
 from dataclasses import fields, is_dataclass
 from datetime import UTC, datetime, timedelta
+from types import NoneType
 from typing import Any, get_args, get_origin
 
 import pytest
@@ -19,6 +20,11 @@ from ktui.adapters.client.protocol.polled_messages import BY_KEY
 
 VERSIONS = [(key, version) for key, message in BY_KEY.items() for version in message.versions]
 ANSWERS = [(key, version) for key, version in VERSIONS if BY_KEY[key].answer]
+NULLABLE = {
+    "configuration_keys", "value", "documentation", "error_message", "cursor", "next_cursor",
+    "eligible_leader_replicas", "last_known_elr",
+}  # fmt: skip
+"""The fields in which null differs from an empty value."""
 
 
 def made_up(cls: Any, rng: random.Random) -> Any:
@@ -27,11 +33,13 @@ def made_up(cls: Any, rng: random.Random) -> Any:
 
 
 def _value(field: Any, kind: Any, rng: random.Random) -> Any:
+    if NoneType in get_args(kind) and field.name in NULLABLE and rng.random() < 0.3:
+        return None
     for part in (kind, *get_args(kind)):
         if get_origin(part) is tuple:
             return tuple(_value(field, get_args(part)[0], rng) for _ in range(rng.randrange(4)))
-    if is_dataclass(kind):
-        return made_up(kind, rng)
+        if is_dataclass(part):
+            return made_up(part, rng)
     match field.metadata["kafka_type"]:
         case "string":
             return rng.choice(["", "päss", "x" * 200])

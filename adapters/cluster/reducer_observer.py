@@ -1,0 +1,72 @@
+"""The steps that a reducer reports while it applies events."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import TypeAlias
+
+from ktui.adapters.cluster.elections import CandidatesByTopic, UncleanByTopic
+from ktui.adapters.cluster.events import (
+    AclsChanged,
+    ConfigsChanged,
+    FeaturesChanged,
+    Gap,
+    SourceName,
+    SourceState,
+    Stamp,
+)
+from ktui.adapters.cluster.model import ClusterSnapshot, Controller, Mode
+from ktui.adapters.cluster.topics import TopicMap, TopicSettings
+from ktui.adapters.cluster.topics_of_source import Pair
+
+Steps: TypeAlias = Mapping[SourceName, tuple[TopicMap, Sequence[Pair]]]
+"""What one event did to the topics of each source: all of them before it, and those that it changed."""
+
+
+class ReducerObserver:
+    """Ignores every step. The timeline's feed overrides all methods."""
+
+    @property
+    def unclean_elections(self) -> UncleanByTopic:
+        """The unclean leader elections that were observed so far."""
+        return {}
+
+    def topics(
+        self, stamp: Stamp, steps: Steps, *, is_fresh: bool = False, unclean: Sequence[tuple[str, int]] = ()
+    ) -> None:
+        """Observe changed topics."""
+
+    def moves_listed(self, stamp: Stamp) -> None:
+        """Observe that the reassignments were listed."""
+
+    def eligible_leaders(self, candidates: CandidatesByTopic) -> None:
+        """Observe the eligible leader replicas."""
+
+    def brokers(self, stamp: Stamp, mode: Mode, *, is_fresh: bool) -> None:
+        """Observe a list of brokers."""
+
+    def brokers_forgotten(self, brokers: Iterable[int]) -> None:
+        """Observe that these brokers no longer belong to the cluster."""
+
+    def controller(self, stamp: Stamp, controller: Controller | None, *, is_absent: bool) -> None:
+        """Observe the controller, as the best source reports it."""
+
+    def source(self, event: SourceState, mode: Mode) -> None:
+        """Observe that a source failed or recovered."""
+
+    def settings(
+        self, stamp: Stamp, before: Mapping[str, TopicSettings], told: Mapping[str, TopicSettings]
+    ) -> None:
+        """Observe topic configs."""
+
+    def identity(self, stamp: Stamp, before: ClusterSnapshot, after: ClusterSnapshot) -> None:
+        """Observe the cluster's id, mode and metadata version."""
+
+    def cluster_replaced(self, stamp: Stamp) -> None:
+        """Observe that another cluster responds at the same address."""
+
+    def other(self, event: ConfigsChanged | AclsChanged | FeaturesChanged | Gap) -> None:
+        """Observe an event that does not affect the snapshot."""
+
+    def settle(self, snapshot: ClusterSnapshot) -> None:
+        """Observe that a batch is complete, or that time has passed."""

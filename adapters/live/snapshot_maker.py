@@ -1,0 +1,105 @@
+"""Collects the events of a cluster's sources and reduces them in batches.
+
+This is all that a one-shot command needs. `PictureMaker` adds the timeline, rates, groups, connectors and problems.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable, Sequence
+from typing import TYPE_CHECKING, Final
+
+from ktui.adapters.cluster.events import ClusterEvent
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.live.snapshot_reducer import SnapshotReducer
+
+if TYPE_CHECKING:
+    from ktui.adapters.connectors.model import ConnectorsView
+    from ktui.adapters.groups.view import GroupsView
+    from ktui.adapters.problems.limits import OwnLimits
+    from ktui.adapters.rates.view import RatesView
+    from ktui.adapters.timeline.timeline import Timeline
+
+BATCH_S: Final = 0.05
+"""Events that arrive within this time after a pass wait for the next one."""
+MOMENT_S: Final = 0.005
+"""An event after a pause is reduced at once, together with those that follow within this time."""
+HELD_S: Final = 0.002
+"""How often we check whether the loop is free for a picture."""
+
+
+class SnapshotMaker:
+    """The sink of every source, on their loop. It keeps only the newest snapshot."""
+
+    def __init__(
+        self, on_change: Callable[[], None] = lambda: None, reducer: SnapshotReducer | None = None
+    ) -> None:
+        self.reducer = reducer or SnapshotReducer()
+        self.is_held: Callable[[], bool] = lambda: False
+        """Whether something else shall be done first."""
+        self.on_lost: Callable[[], None] = lambda: None
+        """Asks the sources to report everything again."""
+        self._on_change = on_change
+        self._waiting: list[ClusterEvent] = []
+        self._is_due = False
+        self._next_at = 0.0
+        """On the clock of the loop."""
+        self._failure: Exception | None = None
+
+    @property
+    def timeline(self) -> Timeline | None:
+        """The history of the changes, if it is kept."""
+        return None
+
+    def snapshot(self) -> ClusterSnapshot:
+        """Return the newest snapshot, without the events that are still waiting."""
+        return self.reducer.snapshot
+
+    def __call__(self, events: Sequence[ClusterEvent]) -> None:
+        self._waiting.extend(events)
+        if self._waiting:
+            self._make_soon()
+
+    def set_limits(self, limits: OwnLimits) -> None:
+        """Ignore the profile's limits: no problems are tracked here."""
+
+    def take_rates(self, view: RatesView) -> None:
+        """Ignore rates, which are not part of a snapshot."""
+
+    def take_groups(self, view: GroupsView) -> None:
+        """Ignore groups, which are not part of a snapshot."""
+
+    def take_connectors(self, view: ConnectorsView) -> None:
+        """Ignore connectors, which are not part of a snapshot."""
+
+    def between_pictures(self, work: Callable[[], None]) -> None:
+        """Run short work that needs the reducer."""
+        work()
+
+    def flush(self) -> None:
+        """Reduce the waiting events now. Raises what the reducer has ever raised, since events were lost then."""
+        self._reduce()
+        if self._failure is not None:
+            raise self._failure
+
+    def _make_soon(self) -> None:
+        if not self._is_due:
+            self._is_due, loop = True, asyncio.get_running_loop()
+            loop.call_at(max(loop.time() + MOMENT_S, self._next_at), self._make)
+
+    def _make(self) -> None:
+        if self._is_due and self.is_held():
+            asyncio.get_running_loop().call_later(HELD_S, self._make)
+        elif self._is_due:
+            self._reduce()
+
+    def _reduce(self) -> None:
+        events, self._waiting, self._is_due = self._waiting, [], False
+        before = self.reducer.snapshot
+        try:
+            self.reducer.apply(events)
+        except Exception as error:  # noqa: BLE001 - a timer has no caller, so `flush` raises it
+            self._failure = error
+        self._next_at = asyncio.get_running_loop().time() + BATCH_S
+        if self.reducer.snapshot is not before:
+            self._on_change()
