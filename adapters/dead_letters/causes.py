@@ -6,14 +6,14 @@ import asyncio
 import contextlib
 import time
 from collections import deque
-from collections.abc import Set
+from collections.abc import Mapping, Set
 from dataclasses import dataclass, field
 from math import inf
 from pathlib import Path
 from typing import Final, NamedTuple
 
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.dead_letters.journal import Ending, ending_of, journal_path, read_journal
+from ktui.adapters.dead_letters.journal import Ending, Sent, ending_of, journal_path, read_journal
 from ktui.adapters.dead_letters.letter import (
     Cause,
     Letter,
@@ -24,6 +24,8 @@ from ktui.adapters.dead_letters.letter import (
     times_sent_back,
 )
 from ktui.adapters.dead_letters.logs import Brokers, TopicLog
+from ktui.adapters.dead_letters.masks import origin_headers
+from ktui.adapters.records.record import Headers
 from ktui.frozen import frozen
 
 MOST_LETTERS: Final = 1_000_000
@@ -44,6 +46,8 @@ class Listed(NamedTuple):
     """None also for a long one."""
     returns: int
     """How often it was sent back before it became this letter."""
+    origin_headers: Headers = ()
+    """The headers that decide which masks apply to the key."""
 
 
 @frozen
@@ -60,6 +64,8 @@ class CauseCount:
     last_ms: int | None
     newest: tuple[Listed, ...]
     """The newest first."""
+    sent_to: Mapping[str, int] = field(default_factory=dict)
+    """How many were sent to each topic, as far as the journal recorded it."""
 
 
 @frozen
@@ -74,6 +80,7 @@ class Causes:
     """Offsets that a next step would go on with."""
     faults: tuple[str, ...]
     sent: Set[LetterId]
+    sent_to: Mapping[str | None, Set[LetterId]] = field(default_factory=dict)
 
     @property
     def is_complete(self) -> bool:
@@ -95,16 +102,21 @@ class _Counted:
         self.letters.append(letter_id)
         self.came_back += bool(returns)
         key = record.key if len(record.key or b"") <= _LONGEST_KEY else None
-        self.newest.append(Listed(letter_id, letter.origin, key, returns))
+        self.newest.append(Listed(letter_id, letter.origin, key, returns, origin_headers(record.headers)))
         if (at := known_time(record.timestamp)) is not None:
             self.first_ms = at if self.first_ms is None else min(at, self.first_ms)
             self.last_ms = max(at, self.last_ms or 0)
 
-    def count(self, cause: Cause, sent: set[LetterId]) -> CauseCount:
-        sent_back = len(sent.intersection(self.letters)) if sent else 0
+    def count(self, cause: Cause, sent: Sent) -> CauseCount:
+        sent_back = len(sent.letters.intersection(self.letters)) if sent.letters else 0
+        sent_to = {
+            topic: count
+            for topic, letters in sent.by_target.items()
+            if sent_back and topic is not None and (count := len(letters.intersection(self.letters)))
+        }
         return CauseCount(
             cause, self.writer, len(self.letters), sent_back, self.came_back, self.first_ms, self.last_ms,
-            tuple(reversed(self.newest)),
+            tuple(reversed(self.newest)), sent_to,
         )  # fmt: skip
 
 
@@ -140,10 +152,12 @@ class CauseCounter:
         if sent.last is not None:
             with contextlib.suppress(AdapterError):  # Until the target answers they count as waiting.
                 sent.end_last(is_stored=await ending_of(brokers, sent.last) is Ending.COMMITTED)
-        causes = [counted.count(cause, sent.letters) for cause, counted in self._counted.items()]
+        causes = [counted.count(cause, sent) for cause, counted in self._counted.items()]
         causes.sort(key=lambda each: (-each.count, each.cause.id))
         faults = (*log.fault_sentences(), *self._limits())
-        return Causes(self.topic, tuple(causes), len(spans), self._records, unread, faults, sent.letters)
+        return Causes(
+            self.topic, tuple(causes), len(spans), self._records, unread, faults, sent.letters, sent.by_target
+        )
 
     def _is_outdated(self, partition: int, span: range) -> bool:
         """Whether letters that were counted are deleted."""

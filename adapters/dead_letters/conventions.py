@@ -36,6 +36,14 @@ class Convention:
     """Whether the headers of a second failure stand before those of the first."""
     is_partial: Callable[[Record], bool] | None = None
     """Whether a dead letter lacks the key or the value of its original."""
+    timestamp: str = ""
+    """The header with the original's timestamp, as a big-endian integer."""
+    keeps_timestamp: bool = False
+    """Whether a dead letter has the timestamp of its original."""
+    reuses_origin: bool = False
+    """Whether the writer keeps origin headers that the record already has, instead of adding its own."""
+    root_cause: tuple[str, str] = ("", "")
+    """The headers with the class and the message of the underlying exception, for writers without a trace."""
 
     def owns(self, header: str) -> bool:
         """Whether this header tells of the failure."""
@@ -55,7 +63,7 @@ def _origin(prefix: str) -> tuple[str, str, str]:
     return f"{prefix}topic", f"{prefix}partition", f"{prefix}offset"
 
 
-def _spring(writer: str, prefix: str, *prefixes: str) -> Convention:
+def _spring(writer: str, prefix: str, *prefixes: str, reuses_origin: bool = False) -> Convention:
     """The exception itself is nearly always Spring's wrapper, so its cause goes first."""
     failed, key_failed = f"{prefix}exception-", f"{prefix}key-exception-"
     return Convention(
@@ -69,6 +77,8 @@ def _spring(writer: str, prefix: str, *prefixes: str) -> Convention:
         prefixes=(failed, key_failed, *prefixes),
         others=(f"{prefix}original-timestamp", f"{prefix}original-timestamp-type"),
         has_binary_numbers=True,
+        timestamp=f"{prefix}original-timestamp",
+        reuses_origin=reuses_origin,
     )
 
 
@@ -101,9 +111,10 @@ CONVENTIONS: Final = (
         group="__connect.errors.connector.name",
         group_prefix="connect-",
         prefixes=("__connect.errors.",),
+        keeps_timestamp=True,
     ),
     _spring("Spring Kafka", "kafka_dlt-", "kafka_dlt-", "retry_topic-"),
-    _spring("Spring Kafka", "kafka_", "kafka_dlt-", "retry_topic-"),
+    _spring("Spring Kafka", "kafka_", "kafka_dlt-", "retry_topic-", reuses_origin=True),
     _spring("Spring Cloud Stream", "x-"),
     Convention(
         "Quarkus",
@@ -114,6 +125,7 @@ CONVENTIONS: Final = (
         prefixes=("dead-letter-", "delayed-retry-", "deserialization-failure-"),
         is_newest_first=True,
         is_partial=_was_not_deserialised,
+        root_cause=("dead-letter-cause-class-name", "dead-letter-cause"),
     ),
     Convention(
         "Kafka Streams",

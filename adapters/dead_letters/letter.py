@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from functools import lru_cache
 from hashlib import sha256
 from typing import Final, NamedTuple
 
 from ktui.adapters.dead_letters.conventions import BY_SIGN, Convention
+from ktui.adapters.dead_letters.names import is_named_after
 from ktui.adapters.records.record import Headers, Record
 
 SENT_BACK: Final = "ktui-sent-back"
@@ -20,6 +21,10 @@ _LONGEST: Final = 300
 """Characters of a message that count for its cause."""
 _WORD: Final = re.compile(r"[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}|[^\W_]+")
 _NUMBERS: Final = re.compile(r"(?:(?<![\w#])-)?#(?:[-.,:_]#)*")
+_CAUSED_BY: Final = b"\nCaused by: "
+"""The causes of suppressed exceptions are indented, so they do not match."""
+_QUOTED_INPUT: Final = re.compile(r"""(?<!\w)'[^']*'(?!\w)|(?:(?<=[Ss]tring )|(?<=[Ss]tring: ))"[^"]*\"""")
+"""Parsers such as Jackson quote the input that they reject, which would make each record a cause of its own."""
 _MOST_DIGITS: Final = 18
 _LATEST_MS: Final = 250_000_000_000_000
 """Shortly before the year 9999, with which calendars end."""
@@ -44,6 +49,14 @@ class Cause(NamedTuple):
     exception: str | None
     message: str | None
     """Its first line, with `#` for each number and id."""
+    root_exception: str | None = None
+    """The innermost exception of the stack trace; None if there is none or it adds nothing."""
+    root_message: str | None = None
+
+    @property
+    def outer_id(self) -> str:
+        """The id without the root cause, which all causes with the same outer exception share."""
+        return self.id if self.root_exception is None else _cause(self.topic, self.exception, self.message).id
 
 
 class Letter(NamedTuple):
@@ -59,6 +72,40 @@ class Letter(NamedTuple):
     @property
     def id(self) -> LetterId:
         return self.record.partition, self.record.offset, self.record.timestamp
+
+    @property
+    def source_topics(self) -> tuple[str, ...]:
+        """Every topic that a failure header names as the source, in header order."""
+        names = {convention.origin[0] for convention in _conventions_of(self.record.headers)}
+        values = (value for name, value in self.record.headers if value and name and name in names)
+        return tuple(dict.fromkeys(value.decode("utf-8", "backslashreplace") for value in values))
+
+    @property
+    def may_inherit_origin(self) -> bool:
+        """Whether the origin may come from headers that the record already had when it failed."""
+        if self.origin is None:
+            return False
+        if len(self.source_topics) > 1:
+            return True
+        first = _conventions_of(self.record.headers)[0]
+        return first.reuses_origin and not is_named_after(self.record.topic, self.origin.topic)
+
+    @property
+    def original_timestamp(self) -> int | None:
+        """The timestamp of the record at the origin, if the dead letter has it."""
+        for convention, values in _failures(self.record):
+            if _origin(convention, values) == self.origin:
+                if convention.keeps_timestamp:
+                    return self.record.timestamp
+                return _binary(values.get(convention.timestamp), 8) if convention.timestamp else None
+        return None
+
+    def with_origin_in(self, topic: str) -> Letter:
+        """Return the letter with the origin of its latest failure if only that one is in the topic."""
+        if self.origin is not None and self.origin.topic == topic:
+            return self
+        origins = (_origin(*failure) for failure in _failures(self.record))
+        return next((self._replace(origin=one) for one in origins if one and one.topic == topic), self)
 
     @property
     def is_partial(self) -> bool:
@@ -104,9 +151,13 @@ def letter_of(record: Record) -> Letter:
         return Letter(record, _cause(None, None, None))
     first, latest = conventions[0], conventions[-1]
     newest = _newest(latest, record)
-    origin = _origin(first, dict(record.headers if first.is_newest_first else reversed(record.headers)))
+    origin = _origin(first, _oldest(first, record))
     message = _text(newest, latest.message)
-    cause = _cause(origin and origin.topic, _text(newest, latest.exception), message and blanked(message))
+    exception, message = _text(newest, latest.exception), message and blanked(message)
+    root_exception, root_message = _root_cause(latest, newest)
+    if root_exception == exception and (root_message or "") in (message or ""):
+        root_exception = root_message = None
+    cause = _cause(origin and origin.topic, exception, message, root_exception, root_message)
     return Letter(record, cause, latest, origin)
 
 
@@ -142,6 +193,35 @@ def _conventions_of(headers: Headers) -> list[Convention]:
     return [BY_SIGN[name] for name, _ in headers if name in BY_SIGN]
 
 
+def _failures(record: Record) -> Iterator[tuple[Convention, Mapping[str, bytes | None]]]:
+    """Yield the convention and the headers of the first failure, then those of the latest."""
+    if conventions := _conventions_of(record.headers):
+        yield conventions[0], _oldest(conventions[0], record)
+        yield conventions[-1], _newest(conventions[-1], record)
+
+
+def _root_cause(convention: Convention, headers: Mapping[str, bytes | None]) -> tuple[str | None, str | None]:
+    """Return the class and the blanked message of the innermost exception."""
+    exception, message = (_text(headers, (name,)) for name in convention.root_cause)
+    trace = next((value for name in convention.trace if (value := headers.get(name))), b"")
+    if (start := trace.rfind(_CAUSED_BY)) >= 0:
+        line = trace[start + len(_CAUSED_BY) : start + 4 * _LONGEST].partition(b"\n")[0]
+        exception, _, message = line.decode("utf-8", "backslashreplace").strip().partition(":")
+    if not exception:
+        return None, None
+    return exception[:_LONGEST], _blanked_root((message or "")[: 4 * _LONGEST]) or None
+
+
+@lru_cache(maxsize=1_024)
+def _blanked_root(message: str) -> str:
+    return blanked(_QUOTED_INPUT.sub("#", message))
+
+
+def _oldest(convention: Convention, record: Record) -> Mapping[str, bytes | None]:
+    """Return each header's value from the first failure."""
+    return dict(record.headers if convention.is_newest_first else reversed(record.headers))
+
+
 def _newest(convention: Convention, record: Record) -> Mapping[str, bytes | None]:
     """Of each header the value that the latest failure wrote."""
     return dict(reversed(record.headers) if convention.is_newest_first else record.headers)
@@ -175,6 +255,14 @@ def _binary(value: bytes | None, size: int) -> int | None:
 
 
 @lru_cache(maxsize=1_024)
-def _cause(topic: str | None, exception: str | None, message: str | None) -> Cause:
-    digest = sha256("\0".join((topic or "", exception or "", message or "")).encode())
-    return Cause(digest.hexdigest()[:_ID_DIGITS], topic, exception, message)
+def _cause(
+    topic: str | None,
+    exception: str | None,
+    message: str | None,
+    root_exception: str | None = None,
+    root_message: str | None = None,
+) -> Cause:
+    # Scripts store ids, so a cause without a root keeps the id that it always had.
+    root = () if root_exception is None else (root_exception, root_message)
+    digest = sha256("\0".join(part or "" for part in (topic, exception, message, *root)).encode())
+    return Cause(digest.hexdigest()[:_ID_DIGITS], topic, exception, message, *root)

@@ -17,6 +17,11 @@ _COPIES: Final = frozenset(
 """Headers in which Quarkus and Spring keep the bytes that they could not read."""
 
 
+def origin_headers(headers: Headers) -> Headers:
+    """Return the headers that `LetterMasks` needs to find the masks of a record."""
+    return tuple(header for header in headers if header[0] in _ORIGINS)
+
+
 class LetterMasks(Masks):
     """For records of any topic: their headers say whether they are dead letters."""
 

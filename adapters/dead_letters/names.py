@@ -14,6 +14,11 @@ def is_named_so(topic: str) -> bool:
     return _PLAIN.search(topic) is not None
 
 
+def is_named_after(topic: str, source: str) -> bool:
+    """Return whether the name marks the topic as the source's own dead-letter topic, as `orders-dlt` does."""
+    return topic.startswith(source) and _PLAIN.fullmatch(topic.removeprefix(source)) is not None
+
+
 def is_worth_a_look(topic: str) -> bool:
     """Whether it may be such a topic: `orders_error` is as often an ordinary one."""
     return _VAGUE.search(topic) is not None

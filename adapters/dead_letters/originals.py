@@ -12,7 +12,10 @@ from ktui.adapters.records.record import Record
 
 NOT_NAMED: Final = "no header says where the original is"
 GONE: Final = "the original is not in its topic any more"
-_CLOCKS_DIFFER_MS: Final = 3_600_000
+NEWER: Final = (
+    "the record at the source offset is newer than the dead letter (the topic may have been recreated)"
+)
+_CLOCKS_DIFFER_MS: Final = 2_000
 _FAR: Final = 1 << 62
 _MOST_BLOCKS: Final = 256
 
@@ -37,7 +40,8 @@ class Originals:
         except AuthorizationError as error:
             found = self._logs[topic] = f"the original may not be read ({error})"
         if isinstance(found, Record) and _is_younger(found, letter.record):
-            return GONE  # The topic was made anew.
+            # Identical bytes show that only the producer's clock is ahead.
+            return found if has_same_bytes(letter, found) else NEWER
         return found
 
     async def _at(self, topic: str, partition: int, offset: int) -> Record | str:

@@ -90,7 +90,10 @@ def test_causes_counts_and_targets_by_the_headers_of_spring_quarkus_and_streams(
     ]
     ran = real.ktui("dlq", "send-back", dlq, "--wait", "0", "--execute")
     assert ran.returncode == 0, ran.stderr
-    assert f"The group {group} (not running) reads {first} and will see these 5 records twice." in ran.stderr
+    assert (
+        f"group {group} (not running) reads {first} and will receive these 5 records a second time."
+        in ran.stderr
+    )
     for name in writers:
         before = [one for one in originals if one.topic == name]
         assert read_all(servers, name, "read_uncommitted") == [
@@ -169,7 +172,7 @@ def test_ten_thousand_are_sent_back_once_with_five_kills_in_between(real: Real, 
         lambda: len(read_all(servers, target)) >= len(due), SERVER_PATIENCE_S, "the last commit is seen"
     )
     assert Counter(read_all(servers, target)) == Counter(due)
-    assert "all 10,000 were sent back before" in real.refused(0, *words)
+    assert "10,000 dead letters were already sent to" in real.refused(0, *words)
     causes = json.loads(real.done("dlq", "causes", dlq, "--json"))["causes"]
     assert [(one["count"], one["sent_back"]) for one in causes] == [(8_000, 8_000), (2_000, 2_000)]
 
@@ -188,7 +191,7 @@ def test_in_a_topic_that_has_grown_the_key_decides(real: Real, new_topic: NewTop
     )
     real.done("topic", "alter", target, "--partitions", "5")
     ran = real.ktui("dlq", "send-back", dlq, "--wait", "0", "--execute")
-    assert f"{target} has 5 partitions now" in ran.stderr
+    assert f"{target} appears to have grown from 2 to 5 partitions" in ran.stderr
     wait_until(lambda: len(read_all(servers, target)) == 80, SERVER_PATIENCE_S, "the commit is seen")
     again = {one.key: one.partition for one in read_all(servers, target) if one.value == b"again"}
     assert again == {one.key: one.partition for one in read_all(servers, like)}

@@ -80,10 +80,10 @@ def test_a_connect_sink_its_causes_and_a_record_that_comes_back_twice(connect: W
     assert ran.returncode == 4, ran.stderr
     assert "Sent 1 of 7 dead letters" in ran.stderr
     assert f"The first of cause {cause['id']} failed again, so the others stay" in ran.stderr
-    assert "The group connect-orders-sink failed on records of orders" in ran.stderr
+    assert "Consumer group connect-orders-sink failed to process records from orders" in ran.stderr
     again = ("dlq", "send-back", "orders-dlq", "--wait", "60", "--execute", "--record")
     assert real.ktui(*again, "0:7").returncode == 4
-    assert "sent back twice before" in real.refused(1, *again, "0:8")
+    assert "already sent back twice" in real.refused(1, *again, "0:8")
     assert [(one["id"], one["count"], one["came_back"]) for one in causes(real, "orders-dlq")] == [
         (cause["id"], 9, 2)
     ]
@@ -145,7 +145,7 @@ def test_a_share_group_of_kafka_4_4(connect: WithConnect, *, copies: bool) -> No
         member.assigned()
         ran = real.ktui(*words)
         assert "Sent 4 dead letters" in ran.stdout, ran.stderr
-        assert f"The group {group} failed on records of {topic}" in ran.stderr
+        assert f"Consumer group {group} failed to process records from {topic}" in ran.stderr
         counted = (TRACE, ("ktui-sent-back", b"%d" % times))
         assert wait_for_records(real, topic, 4 + 4 * times)[-4:] == [
             one._replace(headers=counted) for one in jobs
@@ -153,7 +153,7 @@ def test_a_share_group_of_kafka_4_4(connect: WithConnect, *, copies: bool) -> No
         reject(member, topic_id, offsets)
         wait_for_records(real, dlq, 4 + 4 * times)
     member.leave()
-    assert "4 dead letters stay: sent back twice before" in real.refused(1, *words)
+    assert "4 dead letters cannot be sent: already sent back twice" in real.refused(1, *words)
     named = [int(dict(one.headers)["__dlq.errors.offset"] or b"") for one in read_all(servers, dlq)]
     assert sorted(named) == [*range(8), *range(9, 13)]
 
@@ -182,8 +182,8 @@ def test_without_the_right_to_transactional_ids_it_is_said_beforehand(secured: S
     plan = as_guest()
     assert (plan["state"], plan["transactions"]) == ("planned", False)
     assert (
-        "You may not use the transactional id ktui-send-back-orders-dlt: after a break the last batch "
-        "(up to 25 records) may come twice."
+        "Transactions are disabled (not authorized: requires Write on transactional ID ktui-send-back-orders-dlt). "
+        "After an interruption, the last batch (up to 25 records) may be duplicated."
     ) in plan["warnings"]
     assert as_guest("--first", "30", "--execute")["sent"] == 30
 

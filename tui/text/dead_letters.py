@@ -16,9 +16,19 @@ def exception_name(cause: Cause) -> str:
     return safe((cause.exception or "").rpartition(".")[2])
 
 
+def cause_parts(cause: Cause) -> tuple[str, str]:
+    """Return the exception's short name and its message. A root cause comes first, followed by its wrapper."""
+    name, message = exception_name(cause), safe(cause.message or "")
+    if cause.root_exception is None:
+        return name, message
+    outer = ": ".join(filter(None, (name, message)))
+    details = filter(None, (safe(cause.root_message or ""), outer and f"(in {outer})"))
+    return safe(cause.root_exception.rpartition(".")[2]), " ".join(details)
+
+
 def cause_text(cause: Cause) -> str:
     """`DataException: no customer #`"""
-    return ": ".join(filter(None, (exception_name(cause), safe(cause.message or "")))) or NOT_TOLD
+    return ": ".join(filter(None, cause_parts(cause))) or NOT_TOLD
 
 
 def topic_words(topic: str, writer: str | None) -> str | None:

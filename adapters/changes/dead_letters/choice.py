@@ -4,18 +4,21 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import AsyncIterable, Mapping, Set
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 from threading import Event
 from typing import Final, NamedTuple
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change
+from ktui.adapters.changes.dead_letters.comparison import Comparison
 from ktui.adapters.changes.dead_letters.targets import TargetTopic, target_of
+from ktui.adapters.cluster.topic_names import is_internal_name
 from ktui.adapters.common.decoded_text import RecordPart
+from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.dead_letters.causes import MOST_LETTERS
-from ktui.adapters.dead_letters.journal import Ending
+from ktui.adapters.dead_letters.journal import Ending, Sent
 from ktui.adapters.dead_letters.letter import (
     MOST_RETURNS,
     SENT_BACK,
@@ -27,6 +30,7 @@ from ktui.adapters.dead_letters.letter import (
     times_sent_back,
 )
 from ktui.adapters.dead_letters.originals import Originals, has_same_bytes
+from ktui.adapters.records.partitioning.learner import EarlierCount
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT, batch_size
@@ -34,8 +38,10 @@ from ktui.frozen import frozen
 
 RATE: Final = 100
 WAIT_S: Final = 5
-CAME_BACK_TWICE: Final = "sent back twice before, and failed each time"
-NO_ORIGIN: Final = "no header names a topic to go back to; say where to (--to)"
+CAME_BACK_TWICE: Final = "already sent back twice, and failed again both times"
+NO_ORIGIN: Final = "no header names the source topic. Choose a target topic with --to"
+_LONGEST_NAME: Final = 249
+_MOST_NAMED: Final = 3
 
 
 @dataclass
@@ -67,6 +73,37 @@ class Choice:
     broken_off: tuple[int, Ending] | None = None
     """The size of a batch of an earlier run of which it is not known how it ended, and why not."""
     in_transactions: bool = True
+    history: Mapping[str | None, Set[LetterId]] = field(default_factory=dict)
+    """The letters of earlier runs, by the topic that they were sent to; None if it was not recorded."""
+    sent_before_to: Counter[str | None] = field(default_factory=Counter)
+    """The letters of `sent_before`, by the topic that they were sent to."""
+    sent_elsewhere: int = 0
+    """How many of them went to another topic than this run would use."""
+    resent: dict[LetterId, str | None] = field(default_factory=dict)
+    """Letters that are sent although they were sent before, with their target; None if it already got them."""
+    resent_after: Counter[str | None] = field(default_factory=Counter)
+    """The same letters, by the topic that they were sent to before."""
+    undescribable: set[str] = field(default_factory=set)
+    """Targets on which the principal lacks Describe."""
+    skips_unwritable: bool = True
+    """Whether to skip letters whose target denies Write, so that they do not block the others."""
+    payloads_from: Counter[str] = field(default_factory=Counter)
+    """By source topic: incomplete letters whose key and value are copied from there."""
+    comparison: Comparison = field(default_factory=Comparison)
+    growth: dict[str, EarlierCount | None] = field(default_factory=dict)
+    misplaced: Counter[str] = field(default_factory=Counter)
+    """By target: letters whose key belongs in another partition than they came from."""
+    guessed: Counter[str] = field(default_factory=Counter)
+    """By target: letters whose partition is chosen by a partitioner that is not established."""
+
+    def unsent(self, sent: Sent) -> set[LetterId]:
+        """Return the planned letters that no other run has sent since the plan was made."""
+        again = {
+            letter
+            for letter, target in self.resent.items()
+            if target is None or letter not in sent.by_target.get(target, ())
+        }
+        return (self.letters - sent.letters) | again
 
     @property
     def written_to(self) -> list[TargetTopic]:
@@ -106,6 +143,10 @@ class SendBack(Change):
     """Partition and offset of the one letter that is meant."""
     choice: Choice | None = field(default=None, compare=False)
     tally: Tally = field(default_factory=Tally, compare=False)
+    resends: bool = False
+    """Also send letters that went to another topic before; with `only`, even to the same topic."""
+    partitioner: str | None = None
+    """Overrides the partitioner that is inferred from the target's records."""
 
     @property
     def transactional_id(self) -> str:
@@ -131,56 +172,113 @@ async def choose(
     originals = Originals(admin)
     async for record in records:
         letter = letter_of(record)
-        if change.causes and letter.cause.id not in change.causes:
+        ids = {letter.cause.id, letter.cause.outer_id}
+        if change.causes and ids.isdisjoint(change.causes):
             continue
-        choice.met.add(letter.cause.id)
-        if letter.id in sent:
-            choice.sent_before += 1
-            continue
+        choice.met |= ids
         name = change.to or letter.cause.topic
+        if letter.id in sent and _skips_as_sent(change, choice, letter.id, name):
+            continue
         if name is not None and name not in choice.targets:
-            topic = await admin.topic(name)
-            choice.targets[name] = None if topic is None else await target_of(admin, topic)
-        _note(choice, await outgoing(change, choice, letter, originals))
+            await _add_target(admin, change, choice, name)
+        made = await outgoing(change, choice, letter, originals)
+        if isinstance(made, str):
+            choice.left[made] += 1
+            continue
+        _note(choice, made, was_sent=letter.id in sent)
+        _note_partition(choice, made)
+        if not letter.is_partial:
+            await choice.comparison.add(made.letter, originals)
         if len(choice.letters) >= min(change.first or MOST_LETTERS, MOST_LETTERS):
-            return
+            break
+    _settle_growth(choice)
 
 
-def _note(choice: Choice, made: Outgoing | str) -> None:
-    if isinstance(made, str):
-        choice.left[made] += 1
+def _previous_target(choice: Choice, letter: LetterId, target: str | None) -> str | None:
+    """Return where a letter was sent before, preferring this target; None if it was not recorded."""
+    topics = [topic for topic, letters in choice.history.items() if topic and letter in letters]
+    return target if target in topics else next(reversed(topics), None)
+
+
+def _skips_as_sent(change: SendBack, choice: Choice, letter: LetterId, target: str | None) -> bool:
+    """Return whether a letter that was sent before is skipped, and count it if so."""
+    previous = _previous_target(choice, letter, target)
+    # Skipping what this target already has makes an interrupted --resend safe to repeat.
+    if change.resends and (previous is None or previous != target or change.only is not None):
+        return False
+    choice.sent_before += 1
+    choice.sent_before_to[previous] += 1
+    choice.sent_elsewhere += previous is not None and target not in (None, previous)
+    return True
+
+
+async def _add_target(admin: AdminClient, change: SendBack, choice: Choice, name: str) -> None:
+    try:
+        topic = await admin.topic(name)
+    except AuthorizationError:
+        choice.undescribable.add(name)
+        topic = None
+    if topic is None:
+        choice.targets[name] = None
         return
-    letter, origin = made.letter, made.letter.origin
+    target = await target_of(admin, topic)
+    choice.targets[name] = target = replace(target, partitioner=change.partitioner or target.partitioner)
+    choice.growth[name] = target.growth()
+
+
+def _note(choice: Choice, made: Outgoing, *, was_sent: bool) -> None:
+    letter = made.letter
     choice.letters.add(letter.id)
     choice.causes[letter.cause] += 1
     choice.by_target[made.topic] += 1
     choice.without_headers += made.lacks_headers
     if (group := letter.group) is not None:
         choice.failed_groups.add(group)
-    if origin is not None and origin.topic == made.topic and origin.partition not in (None, made.partition):
+    if letter.is_partial and letter.origin is not None:
+        choice.payloads_from[letter.origin.topic] += 1
+    if was_sent:
+        previous = _previous_target(choice, letter.id, made.topic)
+        choice.resent[letter.id] = None if previous == made.topic else made.topic
+        choice.resent_after[previous] += 1
+
+
+def _note_partition(choice: Choice, made: Outgoing) -> None:
+    target, growth = choice.targets[made.topic], choice.growth.get(made.topic)
+    assert target is not None
+    key, came_from = made.record.key, _source_partition(made.letter, made.topic)
+    choice.guessed[made.topic] += target.is_guess(key, came_from)
+    if came_from is not None and not target.has_partition(came_from):
         choice.moved[made.topic] += 1
+    elif came_from is not None and key and growth is not None:
+        choice.misplaced[made.topic] += growth.hear(came_from, key)
+
+
+def _settle_growth(choice: Choice) -> None:
+    """Move a target's letters only if one earlier partition count explains all of them."""
+    for target in choice.written_to:
+        name = target.topic.name
+        growth = choice.growth.get(name) if choice.misplaced[name] else None
+        earlier = growth and growth.confirmed(is_partitioner_certain=target.partitioner is not None)
+        if earlier is not None:
+            choice.targets[name] = replace(target, grown_from=earlier)
+            choice.moved[name] += choice.misplaced.pop(name)
 
 
 async def outgoing(change: SendBack, choice: Choice, letter: Letter, originals: Originals) -> Outgoing | str:
     """What is written for a letter, or why nothing can be. AdapterError."""
-    name = change.to or letter.cause.topic
-    if name is None:
-        return NO_ORIGIN
-    if name == change.topic:
-        return f"the headers name {name} itself; say where to (--to)"
-    target = choice.targets.get(name)
-    if target is None:
-        return f"there is no topic {name}"
-    if masked := _loses_mask(choice.masks, letter, name):
-        return f"{masked} has a mask that {name} lacks; give {name} the same masks first"
-    source = await _source(letter, originals)
+    target = _target_for(change, choice, letter)
+    if isinstance(target, str):
+        return target
+    name = target.topic.name
+    letter = letter.with_origin_in(name)
+    source = await _source(change, letter, originals)
     if isinstance(source, str):
-        return f"the dead letter holds no full copy, and {source}"
+        return source
     returns = max(times_sent_back(source.headers), times_sent_back(letter.record.headers))
     if returns >= MOST_RETURNS:
         return CAME_BACK_TWICE
     if source.key is None and target.is_compacted:
-        return f"{name} is compacted and takes no record without a key"
+        return f"{name} is compacted and rejects records without a key"
     headers = (*own_headers(source.headers), (SENT_BACK, b"%d" % (returns + 1)))
     at = source.timestamp if change.keeps_timestamp and source.timestamp >= 0 else None
     record = NewRecord(source.value, source.key, headers, timestamp_ms=at)
@@ -189,29 +287,93 @@ async def outgoing(change: SendBack, choice: Choice, letter: Letter, originals: 
         return f"larger than {JAVA_LIMIT:,} bytes, and max.message.bytes of {name} could not be read"
     if target.largest_batch is not None and size > target.largest_batch:
         return f"larger than the {target.largest_batch:,} bytes that {name} takes (max.message.bytes)"
-    came_from = letter.origin.partition if letter.origin is not None and letter.origin.topic == name else None
-    partition = target.partition_for(source.key, came_from, letter.record.offset)
-    lacks_headers = source is letter.record and not letter.keeps_headers and len(headers) == 1
+    partition = target.partition_for(source.key, _source_partition(letter, name), letter.record.offset)
+    if partition is None:
+        return f"no known partitioner matches the keys in {name}. Choose one with --partitioner"
+    lacks_headers = source.topic == letter.record.topic and not letter.keeps_headers and len(headers) == 1
     return Outgoing(letter, name, partition, record, size, lacks_headers)
 
 
+def _source_partition(letter: Letter, target: str) -> int | None:
+    return letter.origin.partition if letter.origin is not None and letter.origin.topic == target else None
+
+
+def _target_for(change: SendBack, choice: Choice, letter: Letter) -> TargetTopic | str:
+    """Return the topic that the letter goes to, or why it cannot go there."""
+    name = change.to or letter.cause.topic
+    if name is None:
+        return NO_ORIGIN
+    if name == change.topic:
+        return f"the headers name {name} itself as the source topic. Choose a target topic with --to"
+    if name in choice.undescribable:
+        return f"not authorized: requires Describe on topic {name}"
+    target = choice.targets.get(name)
+    if target is None:
+        return f"topic {_shortened(name)} does not exist"
+    # For Kafka's own topics, a guard refuses the whole plan.
+    if change.to is None and name.startswith("_") and not is_internal_name(name):
+        return f"{name} looks like an internal topic. To send records there, name it with --to"
+    if change.to is None and target.is_unwritable and choice.skips_unwritable:
+        return f"not authorized: requires Write on topic {name}"
+    if masked := _loses_mask(choice.masks, letter, name):
+        return f"{_shortened(masked)} has a mask that {name} lacks. Add the same mask to {name} first"
+    return target
+
+
+def _shortened(name: str) -> str:
+    """Return a topic name from a header, cut to the longest name that Kafka allows."""
+    return name if len(name) <= _LONGEST_NAME else f"{name[:_LONGEST_NAME]}…"
+
+
 def _loses_mask(masks: Masks, letter: Letter, target: str) -> str | None:
-    """The topic whose masked parts could be read in the target. Where it came from, a record shows nothing new."""
-    if target == letter.cause.topic:
+    """Return a topic whose masked parts of this letter would be readable in the target."""
+    if not masks.rules:
         return None
+    # The dead-letter topic's own masks do not matter for a record that returns to where it already was.
+    topics = (*letter.source_topics, *(() if target == letter.cause.topic else (letter.record.topic,)))
     for part in RecordPart:
         kept = {rule.field for rule in masks.rules_of(target, part)}
-        for topic in filter(None, (letter.cause.topic, letter.record.topic)):
+        for topic in topics:
             if None not in kept and any(rule.field not in kept for rule in masks.rules_of(topic, part)):
                 return topic
     return None
 
 
-async def _source(letter: Letter, originals: Originals) -> Record | str:
-    """The letter itself, or its original where the letter lacks something of it."""
-    if letter.keeps_headers and not letter.is_partial:
-        return letter.record
+async def _source(change: SendBack, letter: Letter, originals: Originals) -> Record | str:
+    """Return the record to send, with the original's timestamp if that is known, or why there is none.
+
+    The original replaces the letter only where the letter lacks a part of it.
+    """
+    record, timestamp = letter.record, letter.original_timestamp if change.keeps_timestamp else None
+    if timestamp is not None:
+        record = record._replace(timestamp=timestamp)
+    needs_proof = (change.to is None or letter.is_partial) and letter.may_inherit_origin
+    needs_timestamp = change.keeps_timestamp and timestamp is None
+    if letter.keeps_headers and not (letter.is_partial or needs_proof or needs_timestamp):
+        return record
     original = await originals.of(letter)
-    if letter.is_partial or (isinstance(original, Record) and has_same_bytes(letter, original)):
+    is_same = isinstance(original, Record) and _matches(letter, original)
+    if needs_proof and not is_same:
+        return _unproven_origin(letter)
+    if isinstance(original, str):
+        return f"the key or value is missing, and {original}" if letter.is_partial else record
+    if letter.is_partial or (is_same and not letter.keeps_headers):
         return original
-    return letter.record
+    return record._replace(timestamp=original.timestamp) if is_same and needs_timestamp else record
+
+
+def _matches(letter: Letter, original: Record) -> bool:
+    """Return whether the bytes that the letter has show that this is its original."""
+    if letter.is_partial:
+        return letter.record.value is not None and letter.record.value == original.value
+    return has_same_bytes(letter, original)
+
+
+def _unproven_origin(letter: Letter) -> str:
+    topics = [_shortened(topic) for topic in letter.source_topics]
+    names = ", ".join(topics[:_MOST_NAMED]) + (", …" if len(topics) > _MOST_NAMED else "")
+    doubt = f"the header that names {names} may be inherited from another record"
+    doubt = f"the headers name several source topics ({names})" if len(topics) > 1 else doubt
+    if letter.is_partial:
+        return f"the key or value is missing and cannot be copied safely, because {doubt}"
+    return f"{doubt}, and no identical original record was found. Choose the target topic with --to"

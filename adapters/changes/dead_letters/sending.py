@@ -58,7 +58,7 @@ class Sending:
         await self._note(partial(self._journal.renew, self._choice.firsts))
         await self._writer.start()
         await self._settle_last()
-        letters = self._choice.letters - self._journal.sent.letters
+        letters = self._choice.unsent(self._journal.sent)
         self.due = len(letters)
         log = TopicLog(admin, await topic_there(admin, self._change.topic, self._choice.topic_id))
         originals = Originals(admin)

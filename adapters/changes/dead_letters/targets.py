@@ -3,12 +3,12 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import field, replace
 from functools import partial
-from itertools import takewhile
-from math import log2
 from typing import Final
 
+from ktui import old_names_of
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
@@ -18,15 +18,13 @@ from ktui.adapters.client.requests.topic_configs import describe_topic_configs_a
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.dead_letters.letter import times_sent_back
 from ktui.adapters.dead_letters.logs import TopicLog
-from ktui.adapters.records.partitioning.partitioners import PARTITIONERS, partition_of
+from ktui.adapters.records.partitioning.learner import EarlierCount, Fit, Learner
+from ktui.adapters.records.partitioning.partitioners import partition_of
 from ktui.adapters.records.record import Record
 from ktui.frozen import frozen
 
-_USUAL: Final = ("murmur2", "crc32", "fnv1a")
-"""Of Java, librdkafka and sarama."""
+_DEFAULT_PARTITIONER: Final = "murmur2"
 _SAMPLED: Final = 32
-_SURE_BITS: Final = 10
-"""Keys that stand where they do by chance are taken for a partitioner's once in about a thousand topics."""
 
 
 @frozen
@@ -39,26 +37,68 @@ class TargetTopic:
     is_compacted: bool | None = None
     """None: its settings could not be read."""
     partitioner: str | None = None
-    """What puts its keys into partitions; None: nothing that is known here."""
+    """The partitioner that the samples establish, or that the user named; None if it is unknown."""
     is_sampled: bool = True
     """False: its records could not be read, so nothing is known of its keys."""
     is_unreadable: bool = False
     """Whether the right to read it is known to be missing."""
+    is_unwritable: bool = False
+    """Whether the Write permission is known to be missing."""
+    guess: str | None = _DEFAULT_PARTITIONER
+    """The likeliest partitioner where none is established; None if the samples contradict all of them."""
+    samples: Mapping[bytes, int] = field(default_factory=dict)
+    """The partition of the newest record of each sampled key."""
+    grown_from: int | None = None
+    """The earlier partition count that explains where the dead letters came from, if there is one."""
 
-    def partition_for(self, key: bytes | None, came_from: int | None, turn: int) -> int:
-        """The one that it came from, unless the topic has grown and its key belongs to another one by now."""
+    def with_samples(self, newest: Sequence[Record]) -> TargetTopic:
+        """Return a copy with what the topic's newest records, newest first, reveal about its partitioner."""
         count = len(self.topic.partitions)
-        if came_from is not None and came_from < count and not self._has_moved(key, came_from):
-            return came_from
-        return turn % count if key is None else partition_of(self.partitioner or _USUAL[0], key, count)
+        samples = sampled_keys(newest)
+        fit = best_fit(samples, count)
+        if fit is not None and fit.is_certain:
+            return replace(self, partitioner=fit.partitioner, samples=samples)
+        # Records that ktui sent back prove nothing, but a resumed run should place keys as the last run did.
+        guess = fit and (best_fit(_partitions_by_key(newest) | samples, count) or fit)
+        return replace(self, guess=guess and guess.partitioner, samples=samples)
 
-    def _has_moved(self, key: bytes | None, came_from: int) -> bool:
-        if key is None or self.partitioner is None:
+    def growth(self) -> EarlierCount | None:
+        """Start the search for an earlier partition count with the samples; None without a usable partitioner."""
+        name = self.partitioner or self.guess
+        if name is None:
+            return None
+        growth = EarlierCount(name, len(self.topic.partitions))
+        for key, partition in self.samples.items():
+            growth.hear(partition, key)
+        return growth
+
+    def has_partition(self, partition: int | None) -> bool:
+        return partition is not None and partition < len(self.topic.partitions)
+
+    def partition_for(self, key: bytes | None, came_from: int | None, turn: int) -> int | None:
+        """Return the source partition, or the key's partition if there is none or the topic has grown.
+
+        Return None if the key must decide and the samples contradict every partitioner.
+        """
+        count, name = len(self.topic.partitions), self.partitioner or self.guess
+        if self.has_partition(came_from) and not self._has_moved(key, came_from):
+            return came_from
+        if key is None:
+            return turn % count
+        if self.partitioner is None and self.grown_from is None and key in self.samples:
+            return self.samples[key]
+        return None if name is None else partition_of(name, key, count)
+
+    def is_guess(self, key: bytes | None, came_from: int | None) -> bool:
+        """Return whether `partition_for` relies on a partitioner that is not established."""
+        is_by_key = key is not None and not self.has_partition(came_from) and len(self.topic.partitions) > 1
+        return is_by_key and self.partitioner is None and key not in self.samples
+
+    def _has_moved(self, key: bytes | None, came_from: int | None) -> bool:
+        name = self.partitioner or self.guess
+        if not key or name is None or self.grown_from is None:
             return False
-        hashed, choose = PARTITIONERS[self.partitioner]
-        number, count = hashed(key), len(self.topic.partitions)
-        earlier = range(came_from + 1, count)
-        return choose(number, count) != came_from and any(choose(number, n) == came_from for n in earlier)
+        return partition_of(name, key, self.grown_from) == came_from
 
 
 async def target_of(admin: AdminClient, topic: TopicDescription) -> TargetTopic:
@@ -71,39 +111,41 @@ async def target_of(admin: AdminClient, topic: TopicDescription) -> TargetTopic:
     )
     values = {} if settings is UNKNOWN else {name: each.value or "" for name, each in settings.items()}
     largest, policy = values.get("max.message.bytes", ""), values.get("cleanup.policy")
-    return TargetTopic(
+    denied = () if rights is UNKNOWN or rights is None else {AclOperation.READ, AclOperation.WRITE} - rights
+    target = TargetTopic(
         topic,
         int(largest) if largest.isdecimal() else None,
         None if policy is None else "compact" in policy,
-        None if newest is UNKNOWN else partitioner_of(newest, len(topic.partitions)),
         is_sampled=newest is not UNKNOWN,
-        is_unreadable=rights is not UNKNOWN and rights is not None and AclOperation.READ not in rights,
+        is_unreadable=AclOperation.READ in denied,
+        is_unwritable=AclOperation.WRITE in denied,
     )
+    return target if newest is UNKNOWN else target.with_samples(newest)
 
 
 async def _newest(admin: AdminClient, topic: TopicDescription) -> Sequence[Record]:
     return await TopicLog(admin, topic).newest(_SAMPLED) if len(topic.partitions) > 1 else ()
 
 
-def partitioner_of(newest: Sequence[Record], count: int) -> str | None:
-    """The one that explains where the newest keys stand, with the partitions of today or with fewer.
+def sampled_keys(newest: Iterable[Record]) -> dict[bytes, int]:
+    """Return the partition in which the topic's own producers last put each key."""
+    return _partitions_by_key(record for record in newest if not times_sent_back(record.headers))
 
-    None also where producers use different ones: a key that seems out of place is then no sign of growth.
-    """
-    places: dict[bytes, int] = {}
+
+def _partitions_by_key(newest: Iterable[Record]) -> dict[bytes, int]:
+    partitions: dict[bytes, int] = {}
     for record in newest:
-        if record.key and len(places) < _SAMPLED and not times_sent_back(record.headers):
-            places.setdefault(record.key, record.partition)
-    for name in _USUAL:
-        hashed, choose = PARTITIONERS[name]
-        samples = [(hashed(key), partition) for key, partition in places.items()]
-        others = [(number, partition) for number, partition in samples if choose(number, count) != partition]
-        if not any(all(choose(number, n) == at for number, at in others) for n in range(count, 0, -1)):
-            continue
-        for n in range(count, 1, -1):
-            explained = sum(
-                takewhile(bool, (choose(number, n) == partition for number, partition in samples))
-            )
-            if explained * log2(n) >= _SURE_BITS + log2(len(_USUAL) * count):
-                return name
-    return None
+        if record.key:
+            partitions.setdefault(record.key, record.partition)
+    return partitions
+
+
+def best_fit(samples: Mapping[bytes, int], count: int) -> Fit | None:
+    """Return the partitioner that the learner finds for these keys and their partitions."""
+    learner = Learner(count)
+    for key, partition in samples.items():
+        learner.hear(partition, key)
+    return learner.best_fit()
+
+
+__getattr__ = old_names_of(__name__)

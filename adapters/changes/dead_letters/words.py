@@ -7,6 +7,7 @@ from math import ceil
 from typing import Final
 
 from ktui.adapters.changes.dead_letters.choice import Choice, SendBack
+from ktui.adapters.changes.dead_letters.comparison import BUDGET_S, Comparison
 from ktui.adapters.changes.dead_letters.sending import batch_length
 from ktui.adapters.changes.dead_letters.targets import TargetTopic
 from ktui.adapters.changes.groups.readers import ReadingGroup
@@ -29,19 +30,31 @@ def letters(count: int) -> str:
 def facts(change: SendBack, choice: Choice) -> Iterator[str]:
     """What is sent, and how."""
     for name, count in choice.by_target.most_common():
-        yield f"Sends {letters(count)} of {change.topic} to {name}, without the headers of the failure."
+        yield f"Sends {letters(count)} from {change.topic} to {name}, with the failure headers removed."
     if choice.sent_before:
-        yield f"Leaves out {choice.sent_before:,} that {_was(choice.sent_before)} sent back before."
+        yield f"Not included: {already_sent(change, choice)}"
+    yield from _not_compared(choice.comparison)
     tried = sum(count > 1 for count in choice.causes.values()) if change.wait_s else 0
     if tried:
-        first = "The first goes" if len(choice.causes) == 1 else "The first of each cause goes"
-        yield f"{first} alone. If it fails again within {change.wait_s} s, the others stay."
+        first = "One record" if len(choice.causes) == 1 else "One record per cause"
+        rest = "the rest" if len(choice.causes) == 1 else "the rest of that cause"
+        yield f"{first} is sent first as a trial. If it fails again within {change.wait_s}s, ktui skips {rest}."
     if len(choice.letters) > 1:
         seconds = ceil(len(choice.letters) / change.rate) + tried * change.wait_s
-        takes = f"{seconds} s" if seconds < 2 * _MINUTE_S else f"{round(seconds / _MINUTE_S):,} min"
-        yield f"At {change.rate:,} a second it takes about {takes}."
+        takes = f"{seconds}s" if seconds < 2 * _MINUTE_S else f"{round(seconds / _MINUTE_S):,} min"
+        yield f"At {counted(change.rate, 'record')} per second, this takes about {takes}."
     if choice.in_transactions and not any(target.is_unreadable for target in choice.written_to):
-        yield "Each batch is a transaction: with read_committed each record is seen once, also after a break."
+        yield "Batches are transactional: read_committed consumers see each record once, even after an interruption."
+
+
+def already_sent(change: SendBack, choice: Choice) -> str:
+    """Say where the skipped letters were sent before, and how to send them again."""
+    sentences = [f"{_sent_to(topic, count)}." for topic, count in choice.sent_before_to.most_common()]
+    if change.only is not None:
+        sentences.append("Use --resend to send it again.")
+    elif choice.sent_elsewhere:
+        sentences.append(f"Use --resend to also send to {change.to or 'the source topic'}.")
+    return " ".join(sentences)
 
 
 def retry_topics(choice: Choice, topics: TopicMap) -> Iterator[str]:
@@ -49,44 +62,87 @@ def retry_topics(choice: Choice, topics: TopicMap) -> Iterator[str]:
     for name in choice.by_target:
         retry = next((name + end for end in _RETRY_ENDS if topics.get(name + end) is not None), None)
         if retry is not None:
-            yield f"There is a topic {retry}. Send them there (--to), and other groups do not see them twice."
+            yield f"The retry topic {retry} exists. Use --to {retry} so that other consumer groups get no duplicates."
 
 
 def warnings(change: SendBack, choice: Choice, readers: Readers) -> Iterator[str]:
     """What one would regret not to have known."""
+    yield from _of_content(choice)
+    yield from _of_selection(change, choice)
     for target in choice.written_to:
         name = target.topic.name
         yield from _of_readers(name, choice.by_target[name], readers[name], choice)
+        yield from _of_partitions(change, target, choice)
         yield from _of_target(change, target, choice)
     if not choice.in_transactions:
-        most = min(len(choice.letters), batch_length(change.rate))
-        why = f"You may not use the transactional id {change.transactional_id}"
-        why = "No transactions are used" if change.without_transactions else why
-        yield f"{why}: after a break the last batch (up to {counted(most, 'record')}) may come twice."
-    if choice.without_headers:
-        yield (
-            f"{letters(choice.without_headers)} will go without the application's headers: only the originals have "
-            "them, and those are gone, differ or cannot be read."
-        )
+        most = counted(min(len(choice.letters), batch_length(change.rate)), "record")
+        why = f" (not authorized: requires Write on transactional ID {change.transactional_id})"
+        why = "" if change.without_transactions else why
+        yield f"Transactions are disabled{why}. After an interruption, the last batch (up to {most}) may be duplicated."
     if choice.broken_off is not None:
         count, ending = choice.broken_off
-        batch = f"An earlier run broke off in a batch of {counted(count, 'record')}"
+        batch = f"An earlier run was interrupted during a batch of {counted(count, 'record')}"
         if ending is Ending.OPEN:
-            yield f"{batch}. Its transaction is ended first; they are sent only if it was not committed."
+            yield f"{batch}. Its transaction is ended first, and the batch is resent only if it was not committed."
         else:
-            yield f"{batch}, and whether they were stored is not known. They may come twice."
+            yield f"{batch}. The outcome of that batch is unknown, so it may be duplicated."
     if len(choice.letters) >= MOST_LETTERS:
-        yield f"One run sends {MOST_LETTERS:,} at most; the next one goes on."
+        yield f"One run sends at most {letters(MOST_LETTERS)}. Run it again to send the rest."
     yield from staying(choice)
 
 
 def staying(choice: Choice) -> Iterator[str]:
     """Those that cannot be sent, the most frequent reasons first."""
     for why, count in choice.left.most_common(_NAMED):
-        yield f"{letters(count)} {'stays' if count == 1 else 'stay'}: {why}."
+        yield f"{letters(count)} cannot be sent: {why}."
     others = sum(count for _, count in choice.left.most_common()[_NAMED:])
     if others:
         yield f"{others:,} more cannot be sent for other reasons."
+
+
+def _sent_to(topic: str | None, count: int) -> str:
+    where = "(target topic not recorded)" if topic is None else f"to {topic}"
+    return f"{letters(count)} {'was' if count == 1 else 'were'} already sent {where}"
+
+
+def _not_compared(comparison: Comparison) -> Iterator[str]:
+    if count := comparison.unavailable:
+        originals = "the original record, which is" if count == 1 else "the original records, which are"
+        yield f"{letters(count)} could not be compared with {originals} deleted or unreadable."
+    if count := comparison.skipped:
+        yield f"Comparing with the original records stopped after {BUDGET_S:g}s, leaving {letters(count)} unchecked."
+
+
+def _of_content(choice: Choice) -> Iterator[str]:
+    comparison = choice.comparison
+    if comparison.example is not None:
+        parts = ", ".join(f"{part}: {count:,}" for part, count in comparison.parts.items())
+        place = "{}:{}".format(*comparison.example)
+        if comparison.different == 1:
+            found = f"Dead letter {place} differs from the original record ({', '.join(comparison.parts)})"
+        else:
+            found = f"{letters(comparison.different)} differ from the original records ({parts}; for example {place})"
+        yield f"{found}. ktui sends the dead letter's content, not the original's."
+    for topic, count in choice.payloads_from.most_common():
+        yield (
+            f"The missing key and value of {letters(count)} will be copied from {topic}, using the offset in the "
+            "headers. ktui cannot verify that the record at that offset is the one that failed."
+        )
+    if choice.without_headers:
+        yield (
+            f"{letters(choice.without_headers)} will be sent without the application's headers. Only the original "
+            "records have those headers, and they are deleted, unreadable or different."
+        )
+
+
+def _of_selection(change: SendBack, choice: Choice) -> Iterator[str]:
+    for topic, count in choice.resent_after.most_common():
+        yield f"{_sent_to(topic, count)} and will be resent."
+    for wanted in change.causes:
+        ids = sorted(cause.id for cause in choice.causes if wanted in (cause.id, cause.outer_id))
+        if len(ids) > 1:
+            names = ", ".join(ids[:_NAMED]) + (", …" if len(ids) > _NAMED else "")
+            yield f"Cause ID {wanted} matches {len(ids):,} causes with the same outer exception: {names}."
 
 
 def _of_readers(
@@ -94,43 +150,65 @@ def _of_readers(
 ) -> Iterator[str]:
     records = "this record" if count == 1 else f"these {count:,} records"
     if groups is None:
-        yield f"Every group that reads {name} gets {records} again; which groups those are is not known."
+        yield f"Every consumer group of {name} will receive {records} again. The groups could not be listed."
         return
     if not groups:
-        yield f"No group that you may see reads {name}: perhaps nobody will handle {records}."
+        yield f"No consumer group that you can describe reads {name}, so {records} may never be processed."
         return
     failed = [each for each in groups if each.group in choice.failed_groups]
     others = [each for each in groups if each.group not in choice.failed_groups]
     if failed:
-        yield f"{_named(failed)} failed on records of {name} and will get {records} again."
+        yield f"{_named(failed)} failed to process records from {name} and will receive {records} again."
     if others:
-        also = " too" if failed else ""
-        yield f"{_named(others)} {'reads' if len(others) == 1 else 'read'} {name}{also} and will see {records} twice."
+        reads = f"{'also ' if failed else ''}{'reads' if len(others) == 1 else 'read'}"
+        yield f"{_named(others)} {reads} {name} and will receive {records} a second time."
 
 
 def _named(groups: Sequence[ReadingGroup]) -> str:
     names = ", ".join(each.group if each.members else f"{each.group} (not running)" for each in groups)
-    return f"The group {names}" if len(groups) == 1 else f"The groups {names}"
+    return f"Consumer group {names}" if len(groups) == 1 else f"Consumer groups {names}"
+
+
+def _of_partitions(change: SendBack, target: TargetTopic, choice: Choice) -> Iterator[str]:
+    name, count = target.topic.name, len(target.topic.partitions)
+    moved = f"{letters(choice.moved[name])} will go to a different partition than before"
+    if target.grown_from is not None:
+        yield (
+            f"{name} appears to have grown from {target.grown_from:,} to {count:,} partitions, so {moved} "
+            f"(by key, using {target.partitioner or target.guess})."
+        )
+    elif choice.moved[name]:
+        yield f"{name} now has only {counted(count, 'partition')}, so {moved}."
+    elif not target.is_sampled and change.to is None:
+        yield f"{name} could not be read to check for added partitions. Each record keeps its original partition."
+    if target.partitioner is not None and (kept := choice.misplaced[name]):
+        yield (
+            f"{letters(kept)} will keep the original partition, although {target.partitioner} would choose a "
+            f"different one. There is not enough evidence that partitions were added to {name}."
+        )
+    if guessed := choice.guessed[name]:
+        why = "has too few keys to identify" if target.is_sampled else "could not be read to identify"
+        yield (
+            f"The partition of {letters(guessed)} is a guess ({target.guess}), because {name} {why} its "
+            "partitioner. A wrong guess splits a key across two partitions. Use --partitioner to choose one."
+        )
 
 
 def _of_target(change: SendBack, target: TargetTopic, choice: Choice) -> Iterator[str]:
     name = target.topic.name
     if target.is_compacted:
-        yield f"{name} is compacted: each record that is sent back replaces any newer one of its key."
+        yield f"{name} is compacted: each record sent back replaces any newer record with the same key."
     elif target.is_compacted is None:
-        yield f"Whether {name} is compacted is not known. If so, these records replace newer ones of their keys."
-    if moved := choice.moved[name]:
-        count = len(target.topic.partitions)
-        yield f"{name} has {counted(count, 'partition')} now: {moved:,} will go by key to another one than before."
-    elif not target.is_sampled and change.to is None:
-        yield f"{name} could not be read to see whether it has grown: each record keeps its partition."
+        yield (
+            f"The config of {name} could not be read. If the topic is compacted, each record sent back replaces "
+            "any newer record with the same key."
+        )
     if target.is_unreadable and choice.in_transactions:
-        yield f"You may not read {name}: after a break the last batch cannot be looked up, and may come twice."
+        yield (
+            f"You are not authorized to read {name}. After an interruption, the last batch cannot be checked and "
+            "may be duplicated."
+        )
     if leaderless := target.topic.leaderless:
-        yield f"{len(leaderless)} of the {len(target.topic.partitions)} partitions of {name} have no leader now."
+        yield f"{name} has {counted(len(leaderless), 'offline partition')} out of {len(target.topic.partitions):,}."
     if change.keeps_timestamp:
-        yield f"The records keep their times: {name} may delete old ones before anybody reads them."
-
-
-def _was(count: int) -> str:
-    return "was" if count == 1 else "were"
+        yield f"The records keep their timestamps, so retention in {name} may delete them before they are consumed."

@@ -43,6 +43,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.dead_letters.journal import Ending, Journal, ending_of, journal_path, read_journal
 from ktui.adapters.dead_letters.logs import TopicLog
+from ktui.adapters.records.partitioning.partitioners import PARTITIONERS
 from ktui.adapters.typed.fields import Field, Now, whole_number
 
 _CAUSE: Final = re.compile("[0-9a-f]{8}")
@@ -89,6 +90,12 @@ class SendBackOperation(Operation[SendBack]):
               hint="seconds in which the first one may fail again"),
         Field("keeps_timestamp", "Keep times", "Keep the time of each record; default: now.",
               option="--keep-timestamp", is_flag=True, hint="no: each record gets the current time"),
+        Field("resends", "Resend", "Also send dead letters that were already sent to a different topic. With --record, "
+              "send that record again even to the same topic.", option="--resend", is_flag=True,
+              hint="yes: include those already sent to another topic"),
+        Field("partitioner", "Partitioner", "Partitioner of the target topic, such as murmur2 (Java), "
+              "crc32 (librdkafka) or fnv1a (Sarama). By default it is inferred from the topic's newest records.",
+              option="--partitioner", metavar="NAME", is_for_shell=True),
         Field("without_transactions", "No transactions", "For clusters that have no transactions.",
               option="--no-transactions", is_flag=True, is_for_shell=True),
     )  # fmt: skip
@@ -105,6 +112,10 @@ class SendBackOperation(Operation[SendBack]):
             raise ConfigError(f"The rate must be from 1 to {_MOST_RATE:,} records a second.")
         if not 0 <= change.wait_s <= _LONGEST_WAIT_S:
             raise ConfigError(f"The wait must be from 0 to {_LONGEST_WAIT_S:,} seconds.")
+        if change.partitioner not in (None, *PARTITIONERS):
+            raise ConfigError(
+                f"Unknown partitioner {change.partitioner!r}. Choose one of: {', '.join(PARTITIONERS)}."
+            )
         if change.to == change.topic:
             raise ConfigError(
                 f"The dead letters are in {change.topic} already; name another topic to send them to."
@@ -133,10 +144,12 @@ class SendBackOperation(Operation[SendBack]):
             ("--first", change.first),
             ("--rate", None if change.rate == RATE else change.rate),
             ("--to", change.to),
+            ("--partitioner", change.partitioner),
             ("--wait", None if change.wait_s == WAIT_S else change.wait_s),
         )
         flags = (
             ("--keep-timestamp", change.keeps_timestamp),
+            ("--resend", change.resends),
             ("--no-transactions", change.without_transactions),
         )
         given = (word for option, value in options if value is not None for word in (option, str(value)))
@@ -154,7 +167,10 @@ class SendBackOperation(Operation[SendBack]):
         log = TopicLog(admin, await topic_there(admin, change.topic))
         if change.to is not None:
             await topic_there(admin, change.to)
-        choice = await _chosen(context, change, log)
+        choice = await _chosen(context, change, log, skips_unwritable=True)
+        if not choice.letters and any(target and target.is_unwritable for target in choice.targets.values()):
+            # Nothing else is blocked, so show the whole plan and let the permission guard refuse it.
+            choice = await _chosen(context, change, log, skips_unwritable=False)
         faults = log.fault_sentences()
         if not choice.letters:
             raise _nothing_to_send(change, choice, faults)
@@ -180,6 +196,7 @@ class SendBackOperation(Operation[SendBack]):
         return {
             "from": change.topic,
             "records": dict(change.choice.by_target),
+            "payloads_from": dict(change.choice.payloads_from),
             "causes": sorted(cause.id for cause in change.choice.causes),
             "rate": change.rate,
             "transactional_id": change.transactional_id if change.choice.in_transactions else None,
@@ -218,17 +235,18 @@ class SendBackOperation(Operation[SendBack]):
         return _evidence(change, sending)
 
 
-async def _chosen(context: PlanContext, change: SendBack, log: TopicLog) -> Choice:
+async def _chosen(context: PlanContext, change: SendBack, log: TopicLog, *, skips_unwritable: bool) -> Choice:
     spans = await log.spans()
     path = journal_path(context.state_folder, context.identity.cluster_id, log.name, log.id)
     firsts = {partition: span.start for partition, span in spans.items()}
-    choice = Choice(log.id, path, firsts, Masks(context.target.mask_rules))
+    choice = Choice(log.id, path, firsts, Masks(context.target.mask_rules), skips_unwritable=skips_unwritable)
     sent = await asyncio.to_thread(read_journal, path)
     if sent.last is not None:
         ending = await ending_of(context.admin, sent.last)
         if ending in (Ending.OPEN, Ending.UNTOLD):
             choice.broken_off = len(sent.last.letters), ending
         sent.end_last(is_stored=ending is Ending.COMMITTED)
+    choice.history = sent.by_target
     if change.only is not None:
         partition, offset = change.only
         spans = {partition: range(offset, offset + 1)} if offset in spans.get(partition, ()) else {}
@@ -254,8 +272,7 @@ def _nothing_to_send(change: SendBack, choice: Choice, faults: tuple[str, ...]) 
     if reasons:
         return _refused(" ".join(("Nothing can be sent back.", *reasons)))
     if choice.sent_before:
-        which = "this dead letter was" if choice.sent_before == 1 else f"all {choice.sent_before:,} were"
-        return NothingToDo(f"Nothing is left to send: {which} sent back before.")
+        return NothingToDo(f"Nothing is left to send: {words.already_sent(change, choice)}")
     return NothingToDo(f"{change.topic} holds no dead letters.")
 
 

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from itertools import islice
-from typing import Final
+from math import log2
+from typing import Final, NamedTuple
 
 from ktui.adapters.common.schema_ids import has_schema_prefix
 from ktui.adapters.records.keys import is_text
@@ -25,6 +27,54 @@ _ENOUGH_TO_COMPARE: Final = 200
 """Keys by which the best of those that do not explain everything is found."""
 _ENOUGH_TO_EXPLAIN: Final = 3_000
 """Keys by which it is told what else there is: some hundredths of a second of hashing."""
+_MOST_COUNTED: Final = 64
+"""More distinct keys than this add no useful certainty."""
+
+
+class Fit(NamedTuple):
+    """A partitioner that no sample contradicts."""
+
+    partitioner: str
+    is_certain: bool
+    """False if there are so few samples that it may fit by chance."""
+
+
+class EarlierCount:
+    """Finds one smaller partition count that explains every key that a partitioner would now put elsewhere."""
+
+    def __init__(self, partitioner: str, count: int) -> None:
+        self._hash, self._choose = PARTITIONERS[partitioner]
+        self._count = count
+        self._candidates: Sequence[int] = range(count - 1, 0, -1)
+        self._misplaced: set[bytes] = set()
+
+    def hear(self, partition: int, key: bytes) -> bool:
+        """Record where a key was found, and return whether it belongs in another partition today."""
+        value = self._hash(key)
+        if self._choose(value, self._count) == partition:
+            return False
+        self._candidates = [n for n in self._candidates if self._choose(value, n) == partition]
+        if len(self._misplaced) < _MOST_COUNTED:
+            self._misplaced.add(key)
+        return True
+
+    @property
+    def is_ruled_out(self) -> bool:
+        return not self._candidates
+
+    @property
+    def candidate(self) -> int | None:
+        """The largest count that explains the misplaced keys, if only by chance."""
+        return self._candidates[0] if self._misplaced and self._candidates else None
+
+    def confirmed(self, *, is_partitioner_certain: bool) -> int | None:
+        """Return the earlier count if there are too many misplaced keys for it to be a coincidence."""
+        earlier = self.candidate
+        if earlier is None:
+            return None
+        # If the partitioner is a guess, the same keys must also tell it apart from the other partitioners.
+        outcomes = self._count if is_partitioner_certain else earlier
+        return earlier if outcomes ** len(self._misplaced) >= _LEAST_ODDS else None
 
 
 class Learner:
@@ -95,11 +145,37 @@ class Learner:
             return self._unread(known, f"{names} both explain the samples and place the key differently")
         return Evidence(self._alive[0], self.samples, self.keys, places.pop())
 
+    def best_fit(self) -> Fit | None:
+        """Return the partitioner that best explains every sample, with today's partition count or one earlier count.
+
+        Return None if the samples contradict every known partitioner.
+        """
+        if self._alive:
+            return Fit(self._alive[0], self._is_enough())
+        evidence = {name: bits for name in PARTITIONERS if (bits := self._bits_if_grown(name)) is not None}
+        if not evidence:
+            return None
+        best = max(evidence, key=evidence.__getitem__)
+        return Fit(best, evidence[best] >= log2(_LEAST_ODDS))
+
+    def _bits_if_grown(self, name: str) -> float | None:
+        """Return the bits of evidence for this partitioner in a topic that grew once; None if it is contradicted."""
+        growth = EarlierCount(name, self.count)
+        for partition, key in self._pairs:
+            if growth.hear(partition, key) and growth.is_ruled_out:
+                return None
+        earlier = growth.candidate or self.count
+        if all(partition_of(name, key, earlier) == partition for partition, key in self._pairs):
+            return self.keys * log2(earlier)
+        # A key in one of the old partitions had two chances to fit.
+        chances = (1 / self.count + (partition < earlier) / earlier for partition, _ in self._pairs)
+        return sum(-log2(min(1.0, chance)) for chance in chances)
+
     def _unread(self, known: Evidence, why: str) -> Evidence:
         return Evidence(None, known.samples, known.keys, None, why)
 
     def _is_enough(self) -> bool:
-        return bool(self.count ** min(self.keys, 64) >= _LEAST_ODDS)
+        return bool(self.count ** min(self.keys, _MOST_COUNTED) >= _LEAST_ODDS)
 
     def _why_none(self) -> str:
         """Which partitioner explains most, and what the rest looks like; found once, when the last one fell."""
@@ -110,16 +186,14 @@ class Learner:
 
 def _why_none(pairs: list[tuple[int, bytes]], count: int) -> str:
     best = max(PARTITIONERS, key=lambda name: _fitting(name, pairs[:_ENOUGH_TO_COMPARE], count))
-    hashed, choose = PARTITIONERS[best]
-    hashes = [(partition, hashed(key)) for partition, key in pairs]  # Once: there may be thousands of each.
-    others = [(partition, value) for partition, value in hashes if choose(value, count) != partition]
-    fitting = len(pairs) - len(others)
+    growth = EarlierCount(best, count)
+    others = sum(growth.hear(partition, key) for partition, key in pairs)
+    fitting = len(pairs) - others
     if fitting * 2 < len(pairs):
         return f"no known partitioner explains the {len(pairs)} keys that were looked at"
     share = f"{best} explains {fitting} of {len(pairs)} keys"
-    numbers = range(count - 1, 0, -1)
-    before = next((n for n in numbers if all(choose(value, n) == at for at, value in others)), None)
-    if before is not None and len(others) > 1:
+    before = growth.candidate
+    if before is not None and others > 1:
         return f"{share}, the others lie where it put them among {before} partitions: the topic was expanded"
     return f"{share}, the others lie elsewhere: more than one partitioner, or partitions were added"
 

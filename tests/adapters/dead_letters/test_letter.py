@@ -45,7 +45,7 @@ def test_origin_and_cause_are_read_and_only_the_headers_of_the_failure_go(
     headers = (*OWN[:2], *headers_of("orders", 3, 12_345, "com.shop.Unknown", "no customer c42"), *OWN[2:])
     read = letter(headers)
     assert read.origin == ("orders", 3, 12_345)
-    assert read.cause[1:] == ("orders", "com.shop.Unknown", "no customer #")
+    assert read.cause[1:4] == ("orders", "com.shop.Unknown", "no customer #")
     assert read.message == "no customer c42"
     assert own_headers(headers) == OWN
 
@@ -69,7 +69,7 @@ def test_of_two_failures_the_first_says_where_from_and_the_last_why() -> None:
     for second in (connect_headers, spring_headers):
         headers = (*connect_headers("orders", 1, 2, "A", "first"), *second("orders-dlq", 0, 9, "B", "second"))
         assert letter(headers).origin == ("orders", 1, 2)
-        assert letter(headers).cause[1:] == ("orders", "B", "second")
+        assert letter(headers).cause[1:4] == ("orders", "B", "second")
         assert own_headers(headers) == ()
 
 
@@ -81,7 +81,56 @@ def test_a_record_that_was_only_copied_is_no_dead_letter() -> None:
 
 def test_the_id_of_a_cause_is_the_same_tomorrow() -> None:
     """Scripts hold it: the first digits of the SHA-256 of the three texts with a NUL between them."""
-    assert letter(connect_headers("orders", 1, 2, "X", "no customer c42")).cause.id == "3efe96c7"
+    headers = connect_headers("orders", 1, 2, "X", "no customer c42")
+    assert letter(headers).cause.outer_id == "3efe96c7"
+    assert letter(headers[:-1]).cause.id == "3efe96c7"
+
+
+def with_trace(headers_of: Callable[..., Headers], *lines: str) -> Letter:
+    trace = "\r\n".join(("a.Wrapper: failed", "\tat a.B.c(B.java:1)", *lines)).encode()
+    headers = headers_of("orders", 0, 0, "a.Wrapper", "failed")
+    return letter([(name, trace if name.endswith("stacktrace") else value) for name, value in headers])
+
+
+@pytest.mark.parametrize(
+    "headers_of", [connect_headers, spring_headers, retry_headers, cloud_stream_headers, streams_headers]
+)
+def test_the_root_cause_separates_failures_behind_one_wrapper(headers_of: Callable[..., Headers]) -> None:
+    roots = ("a.Timeout: node 1", "a.Timeout: node 2", "a.Invalid")
+    suppressed = ("\tSuppressed: a.Close", "\tCaused by: a.Other")
+    one, two, other = (
+        with_trace(headers_of, "Caused by: a.Middle: x", f"Caused by: {root}", *suppressed).cause
+        for root in roots
+    )
+    assert one == two
+    assert (one[4:], other[4:]) == (("a.Timeout", "node #"), ("a.Invalid", None))
+    assert one.id != other.id
+    assert one.outer_id == other.outer_id == with_trace(headers_of).cause.id
+
+
+def test_quarkus_has_the_root_cause_in_headers() -> None:
+    assert letter(quarkus_headers("orders", 0, 0, "X", "no")).cause[4:] == (
+        "java.sql.SQLException",
+        "no rows",
+    )
+
+
+def test_a_root_cause_that_repeats_the_exception_keeps_the_id() -> None:
+    assert (
+        with_trace(spring_headers, "Caused by: a.Wrapper: failed").cause == with_trace(spring_headers).cause
+    )
+
+
+@pytest.mark.parametrize(
+    ("message", "without"),
+    [
+        ("Unrecognized token 'ann': can't parse", "Unrecognized token #: can't parse"),
+        ('For input string: "ann"', "For input string: #"),
+        ('"customer" is null', '"customer" is null'),
+    ],
+)
+def test_quoted_input_makes_no_other_root_cause(message: str, without: str) -> None:
+    assert with_trace(connect_headers, f"Caused by: a.Parse: {message}").cause.root_message == without
 
 
 @pytest.mark.parametrize(

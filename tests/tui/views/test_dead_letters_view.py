@@ -53,11 +53,11 @@ async def test_from_the_topics_to_one_letter_sent_back(little: LittleLetters, tm
         await ui.press("Q")
         await ui.until(lambda: "Original  orders-1 at 1" in ui.text)
         assert "2 dead letters of 1 cause" in ui.text
-        assert "Its key or value has other bytes." in ui.text
+        assert "Differs in: value" in ui.text
         assert "\x1b" not in ui.text
         await ui.press("enter", "down")
         await ui.until(lambda: "Original  orders-1 at 0" in ui.text)
-        assert "other bytes" not in ui.text
+        assert "Differs in" not in ui.text
         await ui.press("K")
         await ui.until(lambda: "the letter 0:0" in ui.text)
         await ui.press("tab", "backspace", "0", "ctrl+s")

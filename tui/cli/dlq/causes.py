@@ -49,11 +49,13 @@ def _document(counted: CauseCount) -> dict[str, Any]:
     partition, offset, _ = counted.newest[0].id
     return {
         **counted.cause._asdict(),
+        "outer_id": counted.cause.outer_id,
         "count": counted.count,
         "first": _time(counted.first_ms),
         "last": _time(counted.last_ms),
         "example": {"partition": partition, "offset": offset},
         "sent_back": counted.sent_back,
+        "sent_to": dict(counted.sent_to),
         "came_back": counted.came_back,
         "written_by": counted.writer,
     }

@@ -65,6 +65,9 @@ def _document(asked: SendBack, plan: Plan | None, outcome: Outcome | None) -> di
         "left": []
         if choice is None
         else [{"reason": why, "count": n} for why, n in choice.left.most_common()],
+        "payloads_from": {} if choice is None else dict(choice.payloads_from),
+        "differ": None if choice is None else choice.comparison.different,
+        "not_compared": None if choice is None else choice.comparison.unavailable + choice.comparison.skipped,
         "failed_again": [cause.id for cause in change.tally.came_back],
         "transactions": None if choice is None else choice.in_transactions,
         "warnings": [] if plan is None else list(plan.warnings),

@@ -9,9 +9,10 @@ from typing import Final, NamedTuple
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.masking import Masks
+from ktui.adapters.dead_letters.differences import differing_parts
 from ktui.adapters.dead_letters.letter import Letter, LetterId, known_time, letter_of, own_headers
 from ktui.adapters.dead_letters.logs import Brokers, TopicLog
-from ktui.adapters.dead_letters.originals import Originals, has_same_bytes
+from ktui.adapters.dead_letters.originals import Originals
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.json_text import is_json, laid_out
 from ktui.adapters.records.record import Headers, Record
@@ -86,8 +87,8 @@ def pair_lines(pair: Pair, texts: LetterTexts, times: Times, width: int, height:
     if isinstance(original, str):
         right += wrap_line((Run(f"{safe(original[:1].upper() + original[1:])}.", Tone.WARN),), half)
     else:
-        if not letter.is_partial and not has_same_bytes(letter, original):
-            right.append((Run("▲ Its key or value has other bytes.", Tone.WARN),))
+        if not letter.is_partial and (parts := differing_parts(letter, original)):
+            right.append((Run(f"▲ Differs in: {', '.join(parts)}", Tone.WARN),))
         right += _record(original, origin, texts, times, half, room + 1 - len(right))
     both = zip_longest(left, right, fillvalue=())
     lines = [*why, *((*fit_line(one, half), Run(" " * _GAP), *cut_line(other, half)) for one, other in both)]
@@ -120,6 +121,9 @@ def _why(letter: Letter, width: int, *, is_roomy: bool) -> Iterator[Line]:
     deepest = next((line for line in reversed(trace) if line.startswith(_CAUSED_BY)), None)
     if deepest is not None:
         yield (Run(cut(safe(deepest[:_SHOWN]), width)),)
+    if len(topics := letter.source_topics) > 1:
+        names = safe(", ".join(topics)[:_SHOWN])
+        yield (Run(cut(f"▲ The headers name several source topics: {names}", width), Tone.WARN),)
     if is_roomy:
         failed = "" if letter.group is None else f"; the group {safe(letter.group)} failed on it"
         yield (_muted(cut(f"Written by {letter.writer}{failed}.", width)),)

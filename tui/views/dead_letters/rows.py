@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Set
+from collections.abc import Mapping, Set
 from typing import Final
 
 from ktui.adapters.dead_letters.causes import CauseCount, Causes, Listed
 from ktui.adapters.dead_letters.letter import MOST_RETURNS, LetterId, Origin, known_time
-from ktui.tui.text.dead_letters import NOT_TOLD, exception_name
+from ktui.tui.text.dead_letters import NOT_TOLD, cause_parts
 from ktui.tui.text.formats import UNKNOWN, counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import Times
@@ -20,7 +20,7 @@ LETTER_COLUMNS: Final = (
     ColumnSpec("offset", "OFFSET", 10, Align.RIGHT, min_width=7),
     ColumnSpec("key", "KEY", 10, grow=True, min_width=8, max_width=40),
     ColumnSpec("from", "CAME FROM", 30, grow=True, min_width=24, max_width=50),
-    ColumnSpec("state", "STATE", 15),
+    ColumnSpec("state", "STATE", 15, grow=True, min_width=15, max_width=40),
 )
 
 
@@ -58,13 +58,20 @@ def cause_row(each: CauseCount, times: Times, now: float) -> Row:
 
 
 def _cause(each: CauseCount) -> Line:
-    name, message = exception_name(each.cause), safe(each.cause.message or "")
+    name, message = cause_parts(each.cause)
     if not name:
         return (Run(message),) if message else (Run(NOT_TOLD, Tone.MUTED),)
     return Run(name), Run(f"  {message}", Tone.MUTED)
 
 
-def letter_row(letter: Listed, key: str, sent: Set[LetterId], times: Times, now: float) -> Row:
+def letter_row(
+    letter: Listed,
+    key: str,
+    sent: Set[LetterId],
+    times: Times,
+    now: float,
+    sent_to: Mapping[str | None, Set[LetterId]] | None = None,
+) -> Row:
     """Its key is the id of the letter; `key`: the text of the record's."""
     partition, offset, at = letter.id
     cells = (
@@ -73,14 +80,16 @@ def letter_row(letter: Listed, key: str, sent: Set[LetterId], times: Times, now:
         Run(number(offset)),
         Run(safe(key)),
         Run(place_text(letter.origin)),
-        _state(letter, sent),
+        _state(letter, sent, sent_to or {}),
     )
     return Row(letter.id, cells)
 
 
-def _state(letter: Listed, sent: Set[LetterId]) -> Run:
+def _state(letter: Listed, sent: Set[LetterId], sent_to: Mapping[str | None, Set[LetterId]]) -> Run:
     if letter.id in sent:
-        return Run("sent back", Tone.GOOD)
+        topics = [topic for topic, letters in sent_to.items() if topic and letter.id in letters]
+        is_back = not topics or (letter.origin is not None and letter.origin.topic in topics)
+        return Run("sent back" if is_back else f"sent to {safe(topics[-1])}", Tone.GOOD)
     if letter.returns >= MOST_RETURNS:
         return Run("came back twice", Tone.BAD)
     return Run("came back once", Tone.WARN) if letter.returns else Run("waiting")

@@ -163,9 +163,13 @@ class DeadLettersView(DetailedTableView):
         elif known is not None and cause is not None:
             texts = self._texts()
             for letter in cause.newest:
-                key = "" if letter.key is None else texts.of(letter.key, cause.cause.topic, RecordPart.KEY)
+                key = (
+                    ""
+                    if letter.key is None
+                    else texts.of(letter.key, cause.cause.topic, RecordPart.KEY, letter.origin_headers)
+                )
                 if matches(key):
-                    made.append(rows.letter_row(letter, key, known.sent, times, now))
+                    made.append(rows.letter_row(letter, key, known.sent, times, now, known.sent_to))
                 yield
         return TupleModel(made)
 

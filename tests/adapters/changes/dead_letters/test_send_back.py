@@ -101,10 +101,10 @@ def stage(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Stage:
 def test_one_first_then_the_rest_and_then_nothing(stage: Stage) -> None:
     assert stage.send(first=1).sentence == f"Sent 1 dead letter of {DLQ} back to orders."
     assert stage.seen == ALL[:1]
-    assert "Leaves out 1 that was sent back before." in stage.plan().facts
+    assert "Not included: 1 dead letter was already sent to orders." in stage.plan().facts
     assert stage.send().is_done
     assert stage.seen == ALL
-    with pytest.raises(NothingToDo, match="all 6 were sent back before"):
+    with pytest.raises(NothingToDo, match="6 dead letters were already sent to orders"):
         stage.plan()
 
 
@@ -128,17 +128,17 @@ def test_the_plan_warns_of_a_compacted_target_and_names_a_retry_topic(stage: Sta
     operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("orders-retry-0")]))
     plan = run_virtual(operator.plan(SendBack(DLQ)), stage.patch)
     assert (
-        "orders is compacted: each record that is sent back replaces any newer one of its key."
+        "orders is compacted: each record sent back replaces any newer record with the same key."
         in plan.warnings
     )
-    assert plan.facts[-1].startswith("There is a topic orders-retry-0.")
+    assert plan.facts[-1].startswith("The retry topic orders-retry-0 exists.")
 
 
 def test_a_letter_that_the_target_would_not_take_stays(stage: Stage) -> None:
     LittleCluster(stage.little.admin, topics={"orders": {"max.message.bytes": "200"}})
     stage.little.admin.link.answer(ApiKey.LIST_OFFSETS, stage.little.list_offsets)
     stage.little.fail(6, besides=[("long", b"x" * 200)])
-    assert "stays: larger than the 200 bytes that orders takes" in " ".join(stage.plan().warnings)
+    assert "cannot be sent: larger than the 200 bytes that orders takes" in " ".join(stage.plan().warnings)
 
 
 @pytest.mark.parametrize("masked", ["orders", DLQ])
@@ -152,7 +152,9 @@ def test_what_is_masked_goes_to_no_topic_where_it_could_be_read(stage: Stage, ma
         MaskRule("whole"),
     )
     stage.target = ConnectionConfig(mask_rules=rules)
-    with pytest.raises(RequestError, match=f"6 dead letters stay: {masked} has a mask that open lacks"):
+    with pytest.raises(
+        RequestError, match=f"6 dead letters cannot be sent: {masked} has a mask that open lacks"
+    ):
         stage.plan(to="open")
     for to in (None, "alike", "whole"):
         assert stage.plan(to=to).request.startswith("Produce 6 ")
@@ -181,7 +183,7 @@ def test_of_a_letter_that_lacks_key_or_value_only_the_original_is_sent(
     stage: Stage, key: bytes | None, value: bytes | None, headers: Headers
 ) -> None:
     stage.little.put((DLQ, 0), key, value, headers)
-    with pytest.raises(RequestError, match="holds no full copy, and the original is not in its topic"):
+    with pytest.raises(RequestError, match="key or value is missing, and the original is not in its topic"):
         stage.plan(only=(0, 6))
     stage.little.put(("orders", 1), b"key", b"value", [("own", b"1")])
     stage.send(only=(0, 6))
@@ -195,7 +197,7 @@ def test_of_a_letter_that_lacks_key_or_value_only_the_original_is_sent(
 
 def test_the_plan_warns_when_the_headers_of_the_application_are_lost(stage: Stage) -> None:
     stage.little.put((DLQ, 0), b"key", b"value", streams_headers("orders", 1, 0, "X", "no"))
-    assert "1 dead letter will go without the application's headers" in " ".join(stage.plan().warnings)
+    assert "1 dead letter will be sent without the application's headers" in " ".join(stage.plan().warnings)
     stage.little.put(("orders", 1), b"key", b"value")
     assert "headers" not in " ".join(stage.plan().warnings)
 
@@ -237,15 +239,17 @@ def test_after_a_lost_commit_the_target_says_whether_it_was_made(stage: Stage, *
 def test_where_the_target_has_lost_the_last_batch_that_is_said_beforehand(stage: Stage) -> None:
     stage.break_off(ApiKey.END_TXN, has_effect=True)
     stage.little.logs["orders", 0][0].data = stage.little.logs[DLQ, 0][0].data
-    assert "whether they were stored is not known. They may come twice." in " ".join(stage.plan().warnings)
+    assert "The outcome of that batch is unknown, so it may be duplicated." in " ".join(stage.plan().warnings)
     assert stage.send().sentence.startswith("Sent 6 dead letters")
 
 
 def test_without_transactions_no_more_than_the_last_batch_comes_twice(stage: Stage) -> None:
     stage.little.allows_transactions = False
-    assert "after a break the last batch (up to 2 records) may come twice." in " ".join(stage.plan().warnings)
+    assert "After an interruption, the last batch (up to 2 records) may be duplicated." in " ".join(
+        stage.plan().warnings
+    )
     stage.break_off(ApiKey.PRODUCE, has_effect=True)
-    assert "They may come twice." in " ".join(stage.plan().warnings)
+    assert "so it may be duplicated." in " ".join(stage.plan().warnings)
     stage.send()
     assert stage.seen == [b"v0", *ALL]
 
@@ -253,8 +257,8 @@ def test_without_transactions_no_more_than_the_last_batch_comes_twice(stage: Sta
 def test_who_may_not_read_the_target_is_not_promised_once(stage: Stage) -> None:
     stage.little.admin.granted[SubjectKind.TOPIC, "orders"] = frozenset({AclOperation.WRITE})
     plan = stage.plan()
-    assert "seen once" not in " ".join(plan.facts)
-    assert "the last batch cannot be looked up, and may come twice." in " ".join(plan.warnings)
+    assert "each record once" not in " ".join(plan.facts)
+    assert "the last batch cannot be checked and may be duplicated." in " ".join(plan.warnings)
 
 
 def test_a_batch_that_is_refused_is_aborted_and_sent_by_the_next_run(stage: Stage) -> None:
@@ -317,12 +321,16 @@ def test_what_cannot_be_sent_stays_and_the_plan_says_why(stage: Stage) -> None:
     ]
     little.put((DLQ, 0), None, None, pointer)
     plan = stage.plan()
-    assert [told.removeprefix("1 dead letter stays: ") for told in plan.warnings if " stays: " in told] == [
-        "sent back twice before, and failed each time.",
-        "no header names a topic to go back to; say where to (--to).",
+    assert [
+        told.removeprefix("1 dead letter cannot be sent: ")
+        for told in plan.warnings
+        if " cannot be sent: " in told
+    ] == [
+        "already sent back twice, and failed again both times.",
+        "no header names the source topic. Choose a target topic with --to.",
         "larger than 1,048,576 bytes, and max.message.bytes of orders could not be read.",
-        "there is no topic gone.",
-        "the dead letter holds no full copy, and the original is not in its topic any more.",
+        "topic gone does not exist.",
+        "the key or value is missing, and the original is not in its topic any more.",
     ]
     stage.apply(plan)
     assert stage.seen == [*ALL, b"v6"]
@@ -371,7 +379,8 @@ def test_what_is_not_there_is_refused(stage: Stage, given: dict[str, Any], said:
 
 
 @pytest.mark.parametrize(
-    "given", [{"causes": ("x",)}, {"first": 0}, {"rate": 0}, {"wait_s": 3_601}, {"to": DLQ}]
+    "given",
+    [{"causes": ("x",)}, {"first": 0}, {"rate": 0}, {"wait_s": 3_601}, {"to": DLQ}, {"partitioner": "x"}],
 )
 def test_values_that_cannot_be_used(given: dict[str, Any]) -> None:
     change = SendBack(DLQ, **given)

@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import random
 from collections.abc import Callable
+from dataclasses import replace
 from zlib import crc32
 
 import pytest
 from aiokafka.partitioner import murmur2
 
-from ktui.adapters.changes.dead_letters.targets import TargetTopic, partitioner_of
+from ktui.adapters.changes.dead_letters.targets import TargetTopic
 from ktui.adapters.records.record import Record, TimestampType
 from tests.adapters.changes.fake_admin import FakeAdmin
 
@@ -25,29 +26,64 @@ def target(count: int, place: Callable[[bytes], int]) -> TargetTopic:
     admin = FakeAdmin()
     admin.put("orders", ((1,),) * count)
     newest = [Record("orders", place(key), 0, 0, TimestampType.CREATE, key, b"") for key in KEYS]
-    return TargetTopic(admin.topics["orders"], partitioner=partitioner_of(newest, count))
+    return TargetTopic(admin.topics["orders"]).with_samples(newest)
+
+
+def partitions(
+    topic: TargetTopic, came_from: Callable[[bytes], int], keys: list[bytes] = KEYS
+) -> list[int | None]:
+    """Return where a plan with these dead letters sends each of them."""
+    if (growth := topic.growth()) is not None:
+        for key in keys:
+            growth.hear(came_from(key), key)
+        topic = replace(
+            topic, grown_from=growth.confirmed(is_partitioner_certain=topic.partitioner is not None)
+        )
+    return [topic.partition_for(key, came_from(key), 0) for key in keys]
 
 
 @pytest.mark.parametrize("hashed", [java, crc32])
 @pytest.mark.parametrize("written_with", [3, 8], ids=["before it grew", "since it grew"])
 def test_in_a_topic_that_has_grown_the_key_decides(hashed: Callable[[bytes], int], written_with: int) -> None:
     grown = target(8, lambda key: hashed(key) % written_with)
-    assert [grown.partition_for(key, hashed(key) % 3, 0) for key in KEYS] == [hashed(key) % 8 for key in KEYS]
+    assert partitions(grown, lambda key: hashed(key) % 3) == [hashed(key) % 8 for key in KEYS]
 
 
 def test_partitions_that_an_application_chooses_itself_are_kept() -> None:
     for seed in range(30):
         chance = random.Random(seed)
         own = target(8, lambda key, chance=chance: chance.randrange(8))
-        assert {own.partition_for(key, 2, 0) for key in KEYS} == {2}
+        assert set(partitions(own, lambda key: 2)) == {2}
 
 
 def test_without_a_partition_to_go_back_to() -> None:
     small = target(2, lambda key: 0)
-    assert [small.partition_for(key, 5, 0) for key in KEYS] == [java(key) % 2 for key in KEYS]
+    assert {small.partition_for(key, 5, 0) for key in KEYS} == {0}
+    unseen = [b"new-" + key for key in KEYS]
+    assert [small.partition_for(key, 5, 0) for key in unseen] == [java(key) % 2 for key in unseen]
+    assert all(small.is_guess(key, 5) for key in unseen)
     assert [small.partition_for(None, None, turn) for turn in range(3)] == [0, 1, 0]
 
 
 def test_producers_with_different_partitioners_are_not_taken_for_growth() -> None:
     mixed = target(12, lambda key: (java if key in KEYS[:10] else crc32)(key) % 12)
-    assert [mixed.partition_for(key, crc32(key) % 12, 0) for key in KEYS] == [crc32(key) % 12 for key in KEYS]
+    assert partitions(mixed, lambda key: crc32(key) % 12) == [crc32(key) % 12 for key in KEYS]
+
+
+def test_one_letter_is_no_evidence_of_growth() -> None:
+    steady = target(12, lambda key: java(key) % 12)
+    for came_from in range(12):
+        for key in KEYS:
+            assert partitions(steady, lambda _, came_from=came_from: came_from, [key]) == [came_from]
+
+
+def test_one_letter_moves_if_the_samples_show_the_growth() -> None:
+    grown = target(8, lambda key: java(key) % 3)
+    for key in KEYS:
+        assert partitions(grown, lambda key: java(key) % 3, [key]) == [java(key) % 8]
+
+
+def test_a_topic_that_grew_from_one_partition() -> None:
+    grown = target(6, lambda key: crc32(key) % 6)
+    assert partitions(grown, lambda key: 0) == [crc32(key) % 6 for key in KEYS]
+    assert set(partitions(target(6, lambda key: 0), lambda key: 0)) == {0}

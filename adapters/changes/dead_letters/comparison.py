@@ -1,0 +1,50 @@
+"""The comparison of a plan's dead letters with their originals."""
+
+from __future__ import annotations
+
+import time
+from collections import Counter
+from dataclasses import dataclass, field
+from typing import Final
+
+from ktui.adapters.changes.extras import best_effort
+from ktui.adapters.dead_letters.differences import differing_parts
+from ktui.adapters.dead_letters.letter import Letter
+from ktui.adapters.dead_letters.originals import Originals
+from ktui.adapters.records.record import Record
+
+BUDGET_S: Final = 10.0
+"""The time that one plan may spend on comparing. Scattered originals cost a fetch each."""
+
+
+@dataclass
+class Comparison:
+    """Only informs the user, so an original that cannot be read never fails the plan."""
+
+    different: int = 0
+    parts: Counter[str] = field(default_factory=Counter)
+    """How many letters differ in key, in value and in headers."""
+    example: tuple[int, int] | None = None
+    """The partition and offset of the first letter that differs."""
+    unavailable: int = 0
+    """Letters whose originals were deleted or could not be read."""
+    skipped: int = 0
+    """Letters that came after the time budget was spent."""
+    spent_s: float = 0.0
+
+    async def add(self, letter: Letter, originals: Originals) -> None:
+        """Compare one letter, if its headers locate an original."""
+        if letter.origin is None or None in letter.origin:
+            return
+        if self.spent_s >= BUDGET_S:
+            self.skipped += 1
+            return
+        started = time.monotonic()
+        original = await best_effort(originals.of(letter))
+        self.spent_s += time.monotonic() - started
+        if not isinstance(original, Record):
+            self.unavailable += 1
+        elif parts := differing_parts(letter, original):
+            self.different += 1
+            self.parts.update(parts)
+            self.example = self.example or letter.record.place

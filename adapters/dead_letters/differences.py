@@ -1,0 +1,20 @@
+"""How a dead letter differs from its original: some frameworks serialize the record again."""
+
+from __future__ import annotations
+
+from collections import Counter
+
+from ktui.adapters.dead_letters.letter import Letter, own_headers
+from ktui.adapters.records.record import Record
+
+
+def differing_parts(letter: Letter, original: Record) -> tuple[str, ...]:
+    """Return which of "key", "value" and "headers" differ, ignoring failure headers and header order."""
+    record = letter.record
+    differs = {
+        "key": record.key != original.key,
+        "value": record.value != original.value,
+        "headers": letter.keeps_headers
+        and Counter(own_headers(record.headers)) != Counter(own_headers(original.headers)),
+    }
+    return tuple(part for part, is_different in differs.items() if is_different)
