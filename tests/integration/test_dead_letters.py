@@ -219,7 +219,7 @@ def test_by_keyboard_from_the_topic_to_sent_back_and_stopped(real: Real, new_top
             lambda lines: any(line.count('"order": 2999') == 2 for line in lines), SERVER_PATIENCE_S
         )
         terminal.press("K")
-        terminal.wait_for("How many", SERVER_PATIENCE_S)
+        terminal.wait_for("Limit", SERVER_PATIENCE_S)
         terminal.press("ctrl+s")
         terminal.wait_for("Sends 3,000 dead letters", SERVER_PATIENCE_S)
         terminal.type("yes")

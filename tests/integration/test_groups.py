@@ -102,7 +102,7 @@ def test_a_group_of_the_new_protocol(cluster: Sandbox, topic: str) -> None:
 def test_a_group_that_is_not_there(cluster: Sandbox) -> None:
     done = shell(cluster, "describe", "nobody")
     assert (done.returncode, done.stdout) == (1, "")
-    assert done.stderr == "ktui: There is no group nobody, or this principal may not Describe it.\n"
+    assert done.stderr == "ktui: Group nobody does not exist, or you are not authorized to describe it.\n"
 
 
 def test_by_keyboard(cluster: Sandbox, topic: str) -> None:

@@ -104,13 +104,13 @@ def fill(terminal: Terminal, label: str, value: str) -> None:
 
 def fill_all(terminal: Terminal, **values: str) -> None:
     """Fill in the form from its first field on; what is not named is left as it is offered."""
-    for label in ("Name", "Partitions", "Replication factor", "Min in-sync", "Clean-up", "Retention"):
+    for label in ("Name", "Partitions", "Replication factor", "Min ISR", "Cleanup policy", "Retention"):
         value = values.get(label.split()[0].split("-")[0].lower())
         if value is not None:
             fill(terminal, label, value)
         terminal.wait_for(lambda _, label=label: has_focus(terminal, label), 10)  # type: ignore[misc]
         terminal.press("tab")
-    terminal.wait_for(lambda _: has_focus(terminal, "More settings"), 10)
+    terminal.wait_for(lambda _: has_focus(terminal, "Other configs"), 10)
     if "more" in values:
         terminal.type(values["more"])
         terminal.wait_for(values["more"], 5)

@@ -89,7 +89,7 @@ def test_a_share_group(real: Real) -> None:
     member.leave()
     wait_until(lambda: described(real, "sharing")["state"] == "Empty", WITHIN_S, "it is empty")
     assert real.done("group", "delete", "sharing", "--confirm", "sharing") == "Deleted group sharing.\n"
-    assert "There is no group sharing" in real.refused(1, "group", "describe", "sharing")
+    assert "Group sharing does not exist" in real.refused(1, "group", "describe", "sharing")
 
 
 def part_of(real: Real) -> tuple[int, int, int, int]:

@@ -126,7 +126,7 @@ def test_the_twelve_jobs_take_fewer_keys_than_before(
         hands.begin("empty a broker")
         hands.press("2", until="Broker 1")
         hands.press("down", until="─ ● Broker 2")
-        hands.press("M", until="off a broker")
+        hands.press("M", until="drain a broker")
         hands.press("ctrl+s", until="→")
         hands.confirm("Type yes", "Moved")
         hands.home()

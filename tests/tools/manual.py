@@ -12,29 +12,40 @@ import click
 
 import ktui
 from ktui.tui.actions.permissions import document
+from ktui.tui.cli.examples import example_lines
+from ktui.tui.cli.help_pages import path_of
 from ktui.tui.cli.root import command_line
 
 PAGE: Final = Path(__file__).resolve().parents[2] / "docs" / "ktui.1"
 CODES: Final = (
-    ("0", "done; for status: healthy"),
+    ("0", "Success. For status: the cluster is healthy."),
     (
         "1",
-        "status: offline or under-min-ISR partitions, no controller, a broker missing; broker may-stop: no; "
-        "else: the cluster refused",
+        "The cluster rejected the request. For status: partitions are offline or under min ISR, "
+        "there is no active controller, or a broker is missing. For broker safe-to-stop: the nodes "
+        "are not safe to stop.",
     ),
     (
         "2",
-        "usage, configuration, or no connection: one line says which address failed, at which step, and why",
+        "Usage, configuration or connection error. For a connection error, the message shows which "
+        "address failed, at which step, and why.",
     ),
-    ("3", "refused by a guard: read-only, protected topic, wrong cluster, name not confirmed"),
-    ("4", "sent, outcome unknown: the connection broke, and the truth could not be established"),
-    ("129, 130, 143", "ended by hang-up, interrupt, terminate"),
+    (
+        "3",
+        "Blocked by a safeguard: read-only mode, a protected topic, the wrong cluster, or a missing confirmation.",
+    ),
+    (
+        "4",
+        "The outcome is unknown. The change was sent, but the connection was lost and the result could "
+        "not be verified.",
+    ),
+    ("129, 130, 143", "Terminated by SIGHUP, SIGINT or SIGTERM."),
 )
 FILES: Final = (
-    ("~/.config/ktui/config.toml", "clusters by name, theme, keys (XDG_CONFIG_HOME is followed)"),
-    ("~/.local/state/ktui/ktui.log", "the program's own log (XDG_STATE_HOME is followed)"),
-    ("~/.local/state/ktui/audit.jsonl", "every change that was asked for, and what came of it"),
-    ("~/.local/state/ktui/crash-*.txt", "reports of errors in ktui itself, without names or values"),
+    ("~/.config/ktui/config.toml", "Profiles, theme and key bindings. Respects XDG_CONFIG_HOME."),
+    ("~/.local/state/ktui/ktui.log", "ktui's own log. Respects XDG_STATE_HOME."),
+    ("~/.local/state/ktui/audit.jsonl", "The audit log, with every requested change and its outcome."),
+    ("~/.local/state/ktui/crash-*.txt", "Crash reports. They contain no names or values from your cluster."),
 )
 
 
@@ -62,6 +73,14 @@ def options(context: click.Context, command: click.Command) -> Iterator[str]:
         yield ".TP"
         yield f".B {escaped(names)}"
         yield escaped(" ".join(help_text.split()) + told)
+
+
+def examples(context: click.Context) -> Iterator[str]:
+    """Yield the command's examples as an indented block that is not refilled."""
+    yield from (".PP", ".RS", ".nf")
+    for line in example_lines(path_of(context)):
+        yield escaped(line).replace("'", "\\(aq") or ".sp"
+    yield from (".fi", ".RE")
 
 
 def commands(context: click.Context, group: click.Group) -> Iterator[tuple[click.Context, click.Command]]:
@@ -94,18 +113,21 @@ def page() -> str:
     root = command_line()
     context = click.Context(root, info_name="ktui")
     lines = [
-        '.\\" Made from the command line by `python3 dev.py man`: change it there.',
+        '.\\" Generated from the command-line help by `python3 dev.py man`. Do not edit.',
         f'.TH KTUI 1 "" "ktui {ktui.__version__}" "User Commands"',
         ".SH NAME",
-        "ktui \\- a terminal console for Apache Kafka, on ZooKeeper and on KRaft",
+        "ktui \\- monitor and manage Apache Kafka clusters from the terminal",
         ".SH SYNOPSIS",
         ".B ktui",
         "[\\fIoptions\\fR] [\\fIcommand\\fR ...]",
         ".SH DESCRIPTION",
         *paragraphs(root.help or ""),
+        *paragraphs(
+            "Without a command, ktui opens the interactive console. It supports KRaft and ZooKeeper clusters."
+        ),
         ".SH OPTIONS",
         ".PP",
-        "Those about the connection are taken before a command's name and after it.",
+        "Connection options can appear before or after the command name.",
         *options(context, root),
         ".SH COMMANDS",
     ]
@@ -120,8 +142,10 @@ def page() -> str:
             ],
             add_help_option=False,
         )
-        lines += options(inner, own)
+        lines += [*options(inner, own), ".PP", "Examples:", *examples(inner)]
     lines += [
+        ".SH EXAMPLES",
+        *examples(context),
         ".SH EXIT STATUS",
         *(line for code, text in CODES for line in (".TP", f".B {code}", escaped(text))),
     ]
@@ -129,7 +153,14 @@ def page() -> str:
         ".SH FILES",
         *(line for path, text in FILES for line in (".TP", f".I {escaped(path)}", escaped(text))),
     ]
-    lines += [".SH SEE ALSO", ".PP", escaped("The guide, the numbers and the messages: docs/ of the source.")]
+    lines += [
+        ".SH SEE ALSO",
+        ".PP",
+        escaped(
+            "The docs/ directory of the source distribution contains the user guide, benchmarks and "
+            "troubleshooting help."
+        ),
+    ]
     return "\n".join(line for line in lines if line) + "\n"
 
 

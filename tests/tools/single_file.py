@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import Final
 
-TRIALS: Final = (("--version", "ktui "), ("status", "no cluster given"), ("demo", "Recording "))
+TRIALS: Final = (("--version", "ktui "), ("status", "no cluster specified"), ("demo", "Recording "))
 """What is typed, and what must be said; `demo` without a terminal reads the recording within."""
 
 

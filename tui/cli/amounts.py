@@ -19,7 +19,7 @@ class Seconds(click.FloatRange):
             try:
                 value = duration_ms(value) / 1000
             except ValueError as error:
-                self.fail(f"{value!r} is not a duration: {error}, or a number of seconds", param, ctx)
+                self.fail(f"{value!r} is not a valid duration: {error}, or a number of seconds", param, ctx)
         seconds: float = super().convert(value, param, ctx)
         return seconds
 
@@ -36,7 +36,7 @@ class Bytes(click.IntRange):
             try:
                 value = size_bytes(value)
             except ValueError as error:
-                self.fail(f"{value!r} is not a size: {error}", param, ctx)
+                self.fail(f"{value!r} is not a valid size: {error}", param, ctx)
         size: int = super().convert(value, param, ctx)
         return size
 

@@ -8,24 +8,23 @@ import click
 from click.shell_completion import CompletionItem, get_completion_class
 
 from ktui.adapters.common.errors import ConfigError
+from ktui.tui.cli.help_pages import Command
 from ktui.tui.cli.printing import print_lines
 
 VARIABLE: Final = "_KTUI_COMPLETE"
 SHELLS: Final = ("bash", "zsh", "fish")
-_HOW: Final = {
-    "bash": 'eval "$(ktui completion bash)"            # in ~/.bashrc',
-    "zsh": 'eval "$(ktui completion zsh)"             # in ~/.zshrc',
-    "fish": "ktui completion fish | source            # in ~/.config/fish/config.fish",
-}
 
 
-@click.command(epilog="\b\n" + "\n".join(_HOW.values()))
+@click.command(cls=Command)
 @click.argument("shell", type=click.Choice(SHELLS))
 def completion(shell: str) -> None:
-    """Print the script that completes ktui's commands, options and profiles in this shell."""
+    """Print a shell completion script.
+
+    The script completes commands, options and profile names.
+    """
     made = get_completion_class(shell)
     if made is None:
-        raise ConfigError(f"{shell} cannot be completed")
+        raise ConfigError(f"completion is not supported for {shell}")
     # `source` would start bash to look at its version; the script needs 4.4, which is ten years old.
     script = made.source_template % made(click.Command("ktui"), {}, "ktui", VARIABLE).source_vars()
     print_lines((script.rstrip("\n"),))

@@ -14,7 +14,7 @@ connect_option: Final = click.option(
     "--kafka-connect",
     "connect",
     metavar="URL[,URL]",
-    help="A worker of Kafka Connect, as http://HOST:8083; of several clusters of it one each.",
+    help="Kafka Connect REST URL, e.g. http://HOST:8083. For several Connect clusters, list one worker from each.",
 )
 
 
@@ -27,7 +27,7 @@ def with_connect(target: ConnectionConfig, typed: str | None) -> ConnectionConfi
         return target
     from ktui.adapters.common.web_address import parse_web_addresses
 
-    typed_here = parse_web_addresses((typed,), "--kafka-connect: give an address such as http://connect:8083")
+    typed_here = parse_web_addresses((typed,), "--kafka-connect: expected a URL such as http://connect:8083")
     known = {address.url: address for address in target.connect}
     addresses = tuple(each if each.login else known.get(each.url, each) for each in typed_here)
     return replace(target, connect=addresses, connect_is_typed=True)

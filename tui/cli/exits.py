@@ -79,9 +79,21 @@ def run_command(work: Callable[[], Coroutine[Any, Any, int | None]]) -> NoReturn
             logging.getLogger("ktui").warning("the command ended: %s", error)
             complain(with_advice(error))
         code = exit_code_of(error)
+        if isinstance(error, RequestError):
+            _suggest_names(error)
     except Exception as error:  # noqa: BLE001 - it is reported
         code = failed_unexpectedly(error)
     leave(code)
+
+
+def _suggest_names(error: RequestError) -> None:
+    """Suggest similar names if a topic or group does not exist. Nothing here may change the exit code."""
+    import asyncio
+
+    from ktui.tui.cli.missing_names import suggest_after
+
+    with contextlib.suppress(Exception):
+        asyncio.run(_until_signal(lambda: suggest_after(error)))
 
 
 def failed_unexpectedly(error: Exception) -> Exit:

@@ -13,7 +13,9 @@ LEVELS: Final = ("debug", "info", "warning", "error")
 
 LOG_OPTIONS: Final = (
     click.option(
-        "--log-file", metavar="FILE", help="Where the program's own log goes; default: the state folder."
+        "--log-file",
+        metavar="FILE",
+        help="Write ktui's own log to this file.  [default: ktui.log in the state directory]",
     ),
     click.option(
         "--log-level",
@@ -21,7 +23,7 @@ LOG_OPTIONS: Final = (
         envvar="KTUI_LOG",
         default="info",
         show_default=True,
-        help="How much of what happens is written there; never a secret.",
+        help="Minimum level to log. Secrets are never logged.",
     ),
 )
 

@@ -22,6 +22,8 @@ if TYPE_CHECKING:
     from ktui.adapters.client.connections.config import ConnectionConfig
 
 R = TypeVar("R")
+TARGET: Final = "ktui.target"
+"""The key in `Context.meta` for the cluster that the command runs against."""
 
 
 def _complete_profile(context: click.Context, option: click.Parameter, begun: str) -> list[CompletionItem]:
@@ -33,7 +35,7 @@ def _complete_profile(context: click.Context, option: click.Parameter, begun: st
 def _named(_: click.Context, __: click.Parameter, name: str | None) -> str | None:
     """An empty one is a variable that is not set: without its guards another cluster could be changed."""
     if name is not None and not name.strip():
-        raise click.BadParameter("it is empty; name a profile, or leave the option out")
+        raise click.BadParameter("the name is empty. Specify a profile, or omit the option")
     return name
 
 
@@ -44,45 +46,50 @@ def _without_blanks(_: click.Context, __: click.Parameter, text: str | None) -> 
 
 _OPTIONS = (
     click.option(
-        "-b", "--bootstrap-server", metavar="H:P[,H:P]", envvar="KTUI_BOOTSTRAP_SERVER", help="Brokers."
+        "-b",
+        "--bootstrap-server",
+        metavar="HOST:PORT",
+        envvar="KTUI_BOOTSTRAP_SERVER",
+        help="Brokers to connect to (comma-separated).",
     ),
     click.option(
         "--bootstrap-controller",
-        metavar="H:P[,H:P]",
+        metavar="HOST:PORT",
         envvar="KTUI_BOOTSTRAP_CONTROLLER",
-        help="KRaft controllers; otherwise they are asked for.",
+        help="KRaft controllers to connect to (comma-separated).  [default: discovered from the brokers]",
     ),
     click.option(
         "-z",
         "--zookeeper",
-        metavar="H:P[,H:P][/chroot]",
+        metavar="HOST:PORT[/CHROOT]",
         envvar="KTUI_ZOOKEEPER",
-        help="ZooKeeper ensemble; alone it is enough.",
+        help="ZooKeeper servers to connect to (comma-separated). Works without -b.",
     ),
     click.option(
         "-c",
         "--command-config",
         metavar="FILE",
         envvar="KTUI_COMMAND_CONFIG",
-        help="A Java client.properties file (security.protocol, sasl.*, ssl.*).",
+        help="Client properties for TLS and SASL, in Java or librdkafka format.",
     ),
     click.option(
         "--controller-command-config",
         metavar="FILE",
         envvar="KTUI_CONTROLLER_COMMAND_CONFIG",
-        help="The same for controller listeners; default: as for brokers.",
+        help="Client properties for controller listeners.  [default: same as for brokers]",
     ),
     click.option(
         "--zk-config",
         metavar="FILE",
         envvar="KTUI_ZK_CONFIG",
-        help="ZooKeeper digest, SASL, TLS (names of zookeeper-client.properties).",
+        help="ZooKeeper client properties for digest authentication, SASL and TLS.",
     ),
     click.option(
         "--via",
-        metavar="WAY",
+        metavar="ROUTE",
         envvar="KTUI_VIA",
-        help="Reach everything through ssh:[USER@]H[:P], socks5://H:P, http://H:P, or 'COMMAND {host} {port}'.",
+        help="Connect through SSH, a proxy or a command: ssh:[USER@]HOST[:PORT], socks5://HOST:PORT, "
+        "http://HOST:PORT or 'COMMAND {host} {port}'.",
     ),
     click.option(
         "-p",
@@ -91,23 +98,26 @@ _OPTIONS = (
         envvar="KTUI_PROFILE",
         callback=_named,
         shell_complete=_complete_profile,
-        help="A profile of config.toml in the user's configuration folder.",
+        help="Use a profile from config.toml.",
     ),
-    click.option("--read-only", is_flag=True, help="Lock changes; cannot be undone from inside."),
     click.option(
-        "--allow-writes", is_flag=True, help="Start unlocked also where the profile says production."
+        "--read-only", is_flag=True, help="Disable all changes. Cannot be turned off from the console."
+    ),
+    click.option(
+        "--allow-writes", is_flag=True, help="Allow changes even if the profile is marked as production."
     ),
     click.option(
         "--live-log/--no-live-log",
         default=None,
-        help="Follow the metadata log of KRaft controllers. Needs ClusterAction on Cluster: whoever has that "
-        "can act as anyone, so use it only where such a login is at home.  [default: off]",
+        help="Follow the KRaft metadata log. Requires ClusterAction on Cluster, which lets a principal "
+        "act as any user. Use it only on hosts that you trust with broker credentials.  [default: "
+        "off]",
     ),
     click.option(
         "--expect-cluster-id",
         metavar="ID",
         callback=_without_blanks,
-        help="Refuse to go on with any other cluster.",
+        help="Fail if the cluster has a different ID.",
     ),
     click.option(
         "--timeout",
@@ -115,8 +125,8 @@ _OPTIONS = (
         type=Seconds(min=0.1, max=3600),
         default=10.0,
         show_default=True,
-        metavar="SECONDS",
-        help="How long a command waits for each answer.",
+        metavar="DURATION",
+        help="How long to wait for each response.",
     ),
     *LOG_OPTIONS,
 )
@@ -126,10 +136,10 @@ VIEWING_OPTIONS: Final = (
         "--schema-registry",
         metavar="URL",
         envvar="KTUI_SCHEMA_REGISTRY",
-        help="Confluent-compatible schema registry for keys and values.",
+        help="Schema Registry (Confluent-compatible) for decoding keys and values.",
     ),
     connect_option,
-    click.option("--utc", is_flag=True, help="Show times in UTC; the key U switches."),
+    click.option("--utc", is_flag=True, help="Show times in UTC (toggle with U)."),
 )
 """Of the console, in a terminal and in a browser."""
 
@@ -144,7 +154,7 @@ ascii_option = click.option(
     default=None,
     callback=_say_ascii,
     expose_value=False,
-    help="Draw signs and frames in ASCII, or never.  [default: as locale and TERM say]",
+    help="Force or disable ASCII symbols and borders.  [default: detected from the locale and TERM]",
 )
 
 _NAMES: Final = frozenset({
@@ -167,7 +177,7 @@ def connection_options(command: Callable[..., R]) -> Callable[..., R]:
         for name in _NAMES & before.keys():
             if context.get_parameter_source(name) is not ParameterSource.COMMANDLINE:
                 given[name] = before[name]
-        target = take_target(given)
+        target = context.meta[TARGET] = take_target(given)
         if target.via is not None:
             target.via.log_in()
         return command(target=target, **given)
@@ -202,7 +212,7 @@ def target_from(taken: dict[str, Any]) -> ConnectionConfig:
 
     start_log(taken["log_file"], taken["log_level"])
     if taken["read_only"] and taken["allow_writes"]:
-        raise ConfigError("--read-only and --allow-writes exclude each other")
+        raise ConfigError("--read-only and --allow-writes cannot be used together")
     return target_of(taken)
 
 
@@ -216,6 +226,6 @@ def require_address(target: ConnectionConfig) -> ConnectionConfig:
     if has_address(target):
         return target
     raise ConfigError(
-        "no cluster given: name brokers with -b HOST:PORT or ZooKeeper with -z HOST:PORT "
-        "(or set KTUI_BOOTSTRAP_SERVER, KTUI_ZOOKEEPER), or name a profile with -p NAME"
+        "no cluster specified. Use -b HOST:PORT for brokers, -z HOST:PORT for ZooKeeper, or -p NAME "
+        "for a profile. You can also set KTUI_BOOTSTRAP_SERVER or KTUI_ZOOKEEPER."
     )

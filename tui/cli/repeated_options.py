@@ -8,6 +8,8 @@ from typing import Any, Final
 
 import click
 
+from ktui.tui.cli.help_pages import Command
+
 ROOT_ARGUMENTS: Final = "ktui.root_arguments"
 """The key in `Context.meta` under which the root command keeps the whole command line."""
 HANDED_ON_COUNT: Final = "ktui.handed_on_count"
@@ -19,7 +21,7 @@ _HARMLESS: Final = frozenset({
 """These select neither a cluster nor a change, so a later value may override that of an alias."""
 
 
-class StrictCommand(click.Command):
+class StrictCommand(Command):
     """A command for which a dropped value would be dangerous.
 
     An option after the command's name still overrides the same option before it, which is how aliases set defaults.
@@ -49,8 +51,8 @@ class StrictCommand(click.Command):
             is_checked = self._strict_options is None or any(name in self._strict_options for name in names)
             if is_checked and len(values or before.get(names, ())) > 1:
                 raise click.UsageError(
-                    f"{'/'.join(names)} was given more than once with different values, but it takes only one. "
-                    "Give it once, or run the command once for each value.",
+                    f"{'/'.join(names)} was specified more than once with different values, but "
+                    "accepts only one. Specify it once, or run the command once for each value.",
                     ctx,
                 )
 

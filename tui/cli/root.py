@@ -6,9 +6,9 @@ import gc
 import importlib
 import os
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from io import TextIOWrapper
-from typing import Any, Final
+from typing import Any, ClassVar, Final
 
 import click
 from click.core import ParameterSource
@@ -17,13 +17,14 @@ from ktui import __version__
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.garbage import collect_in_short_steps, collect_rarely
 from ktui.tui.cli.exits import complain, exit_code_of, failed_unexpectedly, leave
+from ktui.tui.cli.help_pages import CONNECTION_FLAGS, LOG_FLAGS, CommandGroup, write_section
 from ktui.tui.cli.options import VIEWING_OPTIONS, add_connection_options, ascii_option, with_options
 from ktui.tui.cli.repeated_options import HANDED_ON_COUNT, ROOT_ARGUMENTS
 from ktui.tui.cli.screens import SCREENS
 
 _CONSOLE_OPTIONS: Final = (
-    click.option("--screen", type=click.Choice(SCREENS), help="Open the console on this screen."),
-    click.option("--topic", metavar="T", help="Open the console on this topic."),
+    click.option("--screen", type=click.Choice(SCREENS), help="Start on this screen."),
+    click.option("--topic", metavar="TOPIC", help="Start on this topic."),
     *VIEWING_OPTIONS,
     ascii_option,
 )
@@ -36,80 +37,71 @@ _HANDED_ON: Final = {
 _NARROWS: Final = "topic"
 """A command that passes it over may change more than was meant."""
 
-_COMMANDS: Final = {
-    "status": (
-        "ktui.tui.cli.cluster.status",
-        "status",
-        "One picture of the cluster; exits 1 when it is not healthy.",
-    ),
-    "events": (
-        "ktui.tui.cli.cluster.events",
-        "events",
-        "The stream of changes, one a line, until interrupted.",
-    ),
-    "topic": ("ktui.tui.cli.topics.commands", "topic", "List, describe, create, change and delete topics."),
-    "config": (
-        "ktui.tui.cli.settings.commands",
-        "config",
-        "Settings of topics and brokers: get, set, delete.",
-    ),
-    "partition": (
-        "ktui.tui.cli.partitions.commands",
-        "partition",
-        "Preferred leaders; moves from broker to broker.",
-    ),
-    "broker": ("ktui.tui.cli.brokers.commands", "broker", "Unregister a broker that is gone."),
-    "completion": ("ktui.tui.cli.completion", "completion", "The script for bash, zsh or fish."),
-    "doctor": (
-        "ktui.tui.cli.cluster.doctor",
-        "doctor",
-        "What is installed, what is reached, which step fails.",
-    ),
-    "tail": ("ktui.tui.cli.records.tail", "tail", "The records of topics, by key or another filter."),
-    "produce": (
-        "ktui.tui.cli.records.produce",
-        "produce",
-        "Write standard input to a topic, a record a line.",
-    ),
-    "dlq": ("ktui.tui.cli.dlq.commands", "dlq", "Dead letters: by cause; send them back."),
-    "schema": (
-        "ktui.tui.cli.schemas.commands",
-        "schema",
-        "Schemas of a registry: list, show, compare, check.",
-    ),
-    "group": ("ktui.tui.cli.groups.commands", "group", "Groups: members, offsets, lag; set offsets, delete."),
-    "connector": (
-        "ktui.tui.cli.connectors.commands",
-        "connector",
-        "Connectors of Kafka Connect: what runs, what failed, and why.",
-    ),
-    "watch": ("ktui.tui.cli.watch.command", "watch", "Metrics and alerts, while nobody looks."),
-    "record": ("ktui.tui.cli.recordings.record", "record", "Record what the console would show to a file."),
-    "replay": (
-        "ktui.tui.cli.recordings.replay",
-        "replay",
-        "Play a recording through the screens of the console.",
-    ),
-    "demo": ("ktui.tui.cli.recordings.demo", "demo", "Play a recorded incident; needs nothing else."),
-    "acl": ("ktui.tui.cli.acls.commands", "acl", "Access rules, and what a principal may do by them."),
-    "user": ("ktui.tui.cli.users.commands", "user", "SCRAM users: list, make, new password, delete."),
-    "quota": ("ktui.tui.cli.quotas.commands", "quota", "Limits of users, clients and addresses."),
-    "serve": ("ktui.tui.cli.serve", "serve", "The console as a web page on this machine, read-only."),
-    "sandbox": (
-        "ktui.tui.cli.sandboxes.commands",
-        "sandbox",
-        "A real cluster on this machine, to try things on.",
-    ),
+_SECTIONS: Final = {
+    "Monitor": {
+        "status": ("cluster.status", "Check cluster health (exits 1 if unhealthy)"),
+        "events": ("cluster.events", "Stream broker, leader and ISR changes"),
+        "watch": ("watch.command", "Export Prometheus metrics and send alerts"),
+        "record": ("recordings.record", "Record cluster state to a file"),
+        "replay": ("recordings.replay", "Replay a recording or a KRaft metadata log"),
+        "serve": ("serve", "Serve a read-only console in the browser"),
+    },
+    "Manage": {
+        "topic": ("topics.commands", "List, describe, create, alter and delete topics"),
+        "group": ("groups.commands", "Inspect consumer groups, diagnose lag and reset offsets"),
+        "partition": ("partitions.commands", "Reassign partitions and elect preferred leaders"),
+        "broker": ("brokers.commands", "Check if brokers are safe to stop, or unregister a broker"),
+        "config": ("settings.commands", "Get, set and delete topic and broker configs"),
+        "connector": ("connectors.commands", "Manage Kafka Connect connectors"),
+        "schema": ("schemas.commands", "Manage Schema Registry subjects and compatibility"),
+    },
+    "Records": {
+        "tail": ("records.tail", "Consume and search records"),
+        "produce": ("records.produce", "Produce records from standard input"),
+        "dlq": ("dlq.commands", "Inspect dead-letter queues and send records back"),
+    },
+    "Access": {
+        "acl": ("acls.commands", "List, create, delete and check ACLs"),
+        "user": ("users.commands", "Manage SCRAM users"),
+        "quota": ("quotas.commands", "Manage client quotas"),
+    },
+    "Set up": {
+        "demo": ("recordings.demo", "Replay a sample incident (no cluster needed)"),
+        "sandbox": ("sandboxes.commands", "Run a local Kafka cluster"),
+        "doctor": ("cluster.doctor", "Diagnose installation, connection and permission problems"),
+        "completion": ("completion", "Print a shell completion script"),
+    },
 }
+"""The module and summary of each command. The summary repeats the command's help, so that `--help` imports none."""
+_MODULES: Final = {name: module for section in _SECTIONS.values() for name, (module, _) in section.items()}
+_USAGE: Final = """\
+Usage: ktui [OPTIONS]            Open the interactive console
+       ktui COMMAND [OPTIONS]    Run one command
+"""
+_COMMON_OPTIONS: Final = ("--bootstrap-server", "--command-config", "--profile", "--via", "--read-only")
 _ONE_SHOT: Final = frozenset({"status", "topic", "group", "config", "partition", "acl", "user", "quota"})
 """The commands that neither draw a screen nor serve requests, so that a pause for garbage collection does no harm."""
 
 
-class LazyGroup(click.Group):
-    """Loads a command's module when the command is used; the list shows the short help kept here."""
+class LazyGroup(CommandGroup):
+    """The `ktui` command. It imports a subcommand's module only when that subcommand is used."""
+
+    sections: ClassVar[Mapping[str, tuple[str, ...]]] = {
+        "Common options": (*_COMMON_OPTIONS, "--version", "--help"),
+        "Connection options": tuple(flag for flag in CONNECTION_FLAGS if flag not in _COMMON_OPTIONS),
+        "Console options": (
+            "--screen",
+            "--topic",
+            "--schema-registry",
+            "--kafka-connect",
+            "--utc",
+            "--ascii",
+        ),
+        "Logging options": LOG_FLAGS,
+    }
 
     def list_commands(self, ctx: click.Context) -> list[str]:
-        return list(_COMMANDS)
+        return list(_MODULES)
 
     def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
         ctx.meta[ROOT_ARGUMENTS] = list(args)
@@ -131,15 +123,25 @@ class LazyGroup(click.Group):
         return name, command, _handed_on(ctx, command, rest)
 
     def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
-        if cmd_name not in _COMMANDS:
+        if cmd_name not in _MODULES:
             return None
-        module, name, _ = _COMMANDS[cmd_name]
-        command: click.Command = getattr(importlib.import_module(module), name)
+        command: click.Command = getattr(
+            importlib.import_module(f"ktui.tui.cli.{_MODULES[cmd_name]}"), cmd_name
+        )
         return command
 
+    def format_help(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        formatter.write(f"{self.help}\n\n{_USAGE}")
+        self.format_options(ctx, formatter)
+        self.format_epilog(ctx, formatter)
+        formatter.write("\nRun 'ktui COMMAND --help' for details.\n")
+
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
-        with formatter.section("Commands"):
-            formatter.write_dl([(name, short) for name, (_, _, short) in _COMMANDS.items()])
+        width = max(map(len, _MODULES))
+        for title, section in _SECTIONS.items():
+            write_section(
+                formatter, title, ((name.ljust(width), text) for name, (_, text) in section.items())
+            )
 
 
 def _console() -> Callable[..., int | None]:
@@ -164,9 +166,10 @@ def _handed_on(context: click.Context, command: click.Command, rest: list[str]) 
     """
     place, name = 0, f"ktui {command.name}"
     if isinstance(command, click.Group):
-        if not rest or rest[0] not in command.commands:
+        subcommand = command.get_command(context, rest[0]) if rest else None
+        if subcommand is None:
             return rest
-        place, name, command = 1, f"{name} {rest[0]}", command.commands[rest[0]]
+        place, name, command = 1, f"{name} {rest[0]}", subcommand
     taken = {
         flag
         for option in command.params
@@ -181,10 +184,13 @@ def _handed_on(context: click.Context, command: click.Command, rest: list[str]) 
             value = context.params[option]
             words += [flag] if value is True else [flag, value]
         elif option == _NARROWS:
-            sentence = f"{flag} before a command is for the console; write it after {name}, if that has it"
+            sentence = (
+                f"{flag} before the command name applies only to the console. If {name} accepts it, put "
+                "it after the command name."
+            )
             raise click.UsageError(sentence)
         else:
-            complain(f"{flag} is for the console; {name} goes on without it")
+            complain(f"ignoring {flag}: {name} does not use this option")
     context.meta[HANDED_ON_COUNT] = len(words)
     return [*rest[:place], *words, *rest[place:]]
 
@@ -198,10 +204,7 @@ def command_line() -> click.Group:
         params=list(reversed(getattr(callback, "__click_params__", []))),
         invoke_without_command=True,
         context_settings={"help_option_names": ["-h", "--help"], "terminal_width": _width()},
-        help=(
-            "A terminal console for Apache Kafka, on ZooKeeper and on KRaft.\n\n"
-            "Without a command it opens the console: ktui -b HOST:PORT, or ktui -z HOST:PORT."
-        ),
+        help="Monitor and manage Apache Kafka clusters from the terminal.",
     )
     return click.version_option(__version__, prog_name="ktui", message="%(prog)s %(version)s")(group)
 
@@ -245,6 +248,10 @@ def run() -> None:
 
 
 def _one_line(error: click.ClickException) -> str:
+    if isinstance(error, click.NoSuchOption):
+        from ktui.tui.cli.suggestions import GUARD_OPTIONS
+
+        error.possibilities = [flag for flag in error.possibilities or () if flag not in GUARD_OPTIONS]  # type: ignore[misc]
     context = getattr(error, "ctx", None)
     hint = f" (see {context.command_path} --help)" if context is not None else ""
     return " ".join(error.format_message().split()) + hint

@@ -13,6 +13,7 @@ import click
 from ktui.adapters.common.addresses import is_loopback
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.connect_option import with_connect
+from ktui.tui.cli.help_pages import Command
 from ktui.tui.cli.options import (
     VIEWING_OPTIONS,
     add_connection_options,
@@ -28,28 +29,31 @@ _FILES: Final = ("command_config", "controller_command_config", "zk_config")
 _NOT_HANDED_ON: Final = frozenset({"read_only", "allow_writes", "live_log", "timeout_s"})
 
 
-@click.command()
-@click.option("--host", default="127.0.0.1", show_default=True, metavar="ADDRESS", help="Where it listens.")
+@click.command(cls=Command)
+@click.option(
+    "--host", default="127.0.0.1", show_default=True, metavar="ADDRESS", help="Address to listen on."
+)
 @click.option(
     "--port",
     type=click.IntRange(1, 65535),
     default=8000,
     show_default=True,
     metavar="N",
-    help="The port there.",
+    help="Port to listen on.",
 )
 @click.option(
     "--allow-remote",
     is_flag=True,
-    help="Listen on an address that others reach. Whoever reaches it sees all that you may see: there is no login.",
+    help="Allow a non-loopback --host. There is no authentication, so anyone who can connect sees "
+    "everything that you can.",
 )
 @with_options(*VIEWING_OPTIONS)
 @add_connection_options
 def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
-    """The console in a browser, for people without a login here. Nothing can be changed from it.
+    """Serve a read-only console in the browser.
 
-    Each visitor gets a console of its own, with your rights to read. /groups/NAME or /topics/NAME opens it there.
-    It ends with ctrl+c.
+    Each visitor gets a separate console that reads the cluster with your credentials. Link to /groups/NAME or
+    /topics/NAME to open a specific group or topic. Press ctrl+c to stop the server.
     """
     context = click.get_current_context()
     before: dict[str, Any] = context.find_root().obj or {}

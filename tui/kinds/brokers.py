@@ -70,7 +70,7 @@ def _seen() -> tuple[Seen, ...]:
         Seen("brokers, what they are and which are up", (), "brokers", ("status", "doctor"),
              without="nothing is needed"),
         Seen("the controller and the quorum (KRaft)", (DESCRIBE_CLUSTER,), "controller",
-             ("status", "broker may-stop"), without="not known, and why"),
+             ("status", "broker safe-to-stop"), without="not known, and why"),
         Seen("settings of brokers", (CONFIGS_OF_CLUSTER,), "broker-settings", ("config get --broker",),
              without=THE_SCREEN_SAYS_IT),
     )  # fmt: skip

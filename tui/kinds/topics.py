@@ -86,10 +86,10 @@ def _seen() -> tuple[Seen, ...]:
 
     return (
         Seen("topics, leaders, in-sync replicas, throughput", (DESCRIBE_TOPIC,), "topics",
-             ("status", "events", "topic list", "topic describe", "record", "watch", "broker may-stop"),
+             ("status", "events", "topic list", "topic describe", "record", "watch", "broker safe-to-stop"),
              without="the topic is missing from every list; with Describe on Cluster their number is told"),
         Seen("settings of topics", (CONFIGS_OF_TOPIC, DESCRIBE_TOPIC), "topic-settings",
-             ("config get", "topic describe", "broker may-stop"),
+             ("config get", "topic describe", "broker safe-to-stop"),
              without="`?` or `no right`; partitions are not judged by min ISR"),
         Seen("sizes on disk, failed log directories", (DESCRIBE_CLUSTER,), "sizes", ("topic list",),
              without="`no right` in the column"),

@@ -42,7 +42,7 @@ class ConnectorChange(Change):
 
 C = TypeVar("C", bound=ConnectorChange)
 CONNECTOR: Final = Field("connector", "Connector", metavar="NAME", is_needed=True, is_here=True)
-NAME_AGAIN: Final = ("NAME", "The name once more.")
+NAME_AGAIN: Final = ("NAME", "Confirm without a prompt by repeating the connector name.")
 
 
 class ConnectorOperation(Operation[C]):

@@ -108,25 +108,31 @@ def _partitions(text: str, now: Now) -> tuple[str, tuple[int, ...] | None]:
 
 
 FIELDS: Final = (
-    Field("group", "Group", metavar="G", is_needed=True, is_here=True),
+    Field("group", "Group", metavar="GROUP", is_needed=True, is_here=True),
     OneOf("aim", "To", (
-        Field("skip_record", "skip one record", "Skip the record that it would read next; with --topic T:P.",
+        Field("skip_record", "skip one record", "Skip the next record. Requires --topic TOPIC:P.",
               option="--skip-record", is_flag=True),
-        Field("to_latest", "the end", "To the end of each partition.", option="--to-latest", is_flag=True),
-        Field("to_time", "a time", "To the first record since then: 2026-01-31T12:00, yesterday 12:00, 2h (ago). "
-              "UTC without a zone.", option="--to-time", metavar="TIME", read=moment, value_label="Time"),
-        Field("shift_by", "go on by N records", "Skip N records; a negative number goes back.", option="--shift-by",
-              metavar="N", read=signed_number, value_label="Records", hint="-100 goes back"),
-        Field("to_offset", "an offset", "To this offset.", option="--to-offset", metavar="N", read=whole_number,
+        Field("to_latest", "latest", "Reset to the end offset of each partition.", option="--to-latest", is_flag=True),
+        Field("to_time", "a time",
+              "Reset to the first record at or after this time, e.g. 2026-01-31T12:00, 'yesterday 12:00' "
+              "or 2h (ago). The default time zone is UTC.", option="--to-time", metavar="TIME", read=moment,
+              value_label="Time"),
+        Field("shift_by", "shift by N records",
+              "Shift the offsets by N. A negative number rewinds.", option="--shift-by",
+              metavar="N", read=signed_number, value_label="Records", hint="a negative number rewinds"),
+        Field("to_offset", "an offset", "Reset to this offset.", option="--to-offset", metavar="N", read=whole_number,
               value_label="Offset"),
-        Field("from_file", "as in a file", "To those in a file with the lines topic,partition,offset, or "
+        Field("from_file", "offsets from a file",
+              "Reset to the offsets in a CSV file. Each line is topic,partition,offset or "
               "group,topic,partition,offset.", option="--from-file", metavar="FILE", is_file=True,
-              value_label="File", hint="with the lines topic,partition,offset"),
-        Field("to_earliest", "the first record", "To the first record of each partition.", option="--to-earliest",
+              value_label="File", hint="CSV lines of topic,partition,offset"),
+        Field("to_earliest", "earliest", "Reset to the log start offset of each partition.", option="--to-earliest",
               is_flag=True),
     )),
-    Field("only", "Topics", "Only these; default: all that it committed. A group that does not exist yet needs them.",
-          option="--topic", metavar="T[:P,P]", read=_partitions, is_many=True,
-          hint="empty: all; orders; orders:0,2, which a skip needs"),
+    Field("only", "Topics",
+          "Reset only this topic or these partitions (repeatable). Required for a new group.  [default: "
+          "all with committed offsets]",
+          option="--topic", metavar="TOPIC[:P,P]", read=_partitions, is_many=True,
+          hint="orders or orders:0,2 (needed to skip); empty: all"),
 )  # fmt: skip
 """The ways have the names of `ResetTarget`. A form opens on the first: the most likely one, and the least harmful."""

@@ -53,12 +53,13 @@ class AddPartitionsOperation(Operation[AddPartitions]):
     change = AddPartitions
     uses = (DocumentedChange("add partitions", "topic alter", Grant(AclOperation.ALTER, SubjectKind.TOPIC)),)
     fields = (
-        Field("topic", "Topic", metavar="T", is_needed=True, is_here=True),
-        Field("count", "Partitions", "The new total of partitions.", option="--partitions", metavar="N",
+        Field("topic", "Topic", metavar="TOPIC", is_needed=True, is_here=True),
+        Field("count", "Partitions", "New total number of partitions.", option="--partitions", metavar="N",
               read=whole_number, is_needed=True),
-        Field("assignment", "Brokers", "Brokers of each new partition.", option="--replica-assignment",
+        Field("assignment", "Assignment",
+              "Broker IDs for each new partition, e.g. 1:2,2:3.", option="--replica-assignment",
               metavar="ID:ID,ID:ID", read=assignment_of,
-              hint="of each new partition, as 1:2,2:3; empty: the cluster chooses"),
+              hint="brokers per new partition, e.g. 1:2,2:3; empty: automatic"),
     )  # fmt: skip
     can_be_tried = True
     done = "changed"

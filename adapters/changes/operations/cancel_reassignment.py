@@ -65,7 +65,14 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
     action = "Stop moving"
     fields = (
         PARTITIONS,
-        Field("is_all", "All", "All that are being moved.", option="--all", is_flag=True, is_for_shell=True),
+        Field(
+            "is_all",
+            "All",
+            "Cancel all running reassignments.",
+            option="--all",
+            is_flag=True,
+            is_for_shell=True,
+        ),
     )
 
     def asked(self, values: Values) -> CancelReassignment:

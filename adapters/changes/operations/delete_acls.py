@@ -38,7 +38,7 @@ class DeleteAclsOperation(RulesOperation[DeleteAcls]):
     uses = (
         DocumentedChange("delete access rules", "acl delete", Grant(AclOperation.ALTER, SubjectKind.CLUSTER)),
     )
-    typed_again = ("PRINCIPAL", "The principal once more.")
+    typed_again = ("PRINCIPAL", "Confirm without a prompt by repeating the principal.")
     done = "changed"
     did = "deleted"
     unseen = "The cluster took the deletion, but the broker that was asked still tells of the rules."

@@ -47,8 +47,8 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
     uses = (
         DocumentedChange("delete a group", "group delete", Grant(AclOperation.DELETE, SubjectKind.GROUP)),
     )
-    fields = (Field("group", "Group", metavar="G", is_needed=True, is_here=True),)
-    typed_again = ("NAME", "The name once more.")
+    fields = (Field("group", "Group", metavar="GROUP", is_needed=True, is_here=True),)
+    typed_again = ("NAME", "Confirm without a prompt by repeating the group name.")
     done = "deleted"
 
     def subject(self, change: DeleteGroup) -> Subject:

@@ -42,13 +42,13 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         ),
     )
     fields = (
-        Field("group", "Group", metavar="G", is_needed=True, is_here=True),
+        Field("group", "Group", metavar="GROUP", is_needed=True, is_here=True),
         Field(
-            "topics", "Topic", "On this topic; again for more.", option="--topic", metavar="T",
+            "topics", "Topic", "Delete the offsets for this topic (repeatable).", option="--topic", metavar="TOPIC",
             is_many=True, is_needed=True, is_here=True,
         ),
     )  # fmt: skip
-    typed_again = ("NAME", "The group's name once more.")
+    typed_again = ("NAME", "Confirm without a prompt by repeating the group name.")
     did = "deleted"
 
     def check(self, change: DeleteGroupOffsets) -> None:

@@ -52,15 +52,18 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
         *WHOSE,
         Field(
             "keys",
-            "Limits",
-            "Only this limit, such as producer-rate; again for more.",
+            "Quotas",
+            "Delete only this quota, e.g. producer-rate (repeatable).",
             option="--limit",
             metavar="NAME",
             read=named_limit,
             is_many=True,
         ),
     )
-    typed_again = ("NAME", "The name once more; default where it is for all others.")
+    typed_again = (
+        "NAME",
+        "Confirm without a prompt by repeating the name, or 'default' for a default quota.",
+    )
     done = "freed of limits"
     did = "Deleted"
 

@@ -60,17 +60,21 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         ),
     )
     fields = (
-        Field("topic", "Topic", metavar="T", is_needed=True, is_here=True),
+        Field("topic", "Topic", metavar="TOPIC", is_needed=True, is_here=True),
         OneOf("until", "Up to", (
-            Field("offset", "an offset", "Records below this offset.", option="--before-offset", metavar="N",
-                  read=whole_number, value_label="Offset", hint="the first one that stays"),
-            Field("time", "a time", "Records older than this: 2026-01-31T12:00, yesterday 12:00, 7d (ago), now. "
-                  "UTC without a zone.", option="--before", metavar="TIME", read=moment, value_label="Time"),
+            Field("offset", "an offset",
+                  "Delete the records before this offset.", option="--before-offset", metavar="N",
+                  read=whole_number, value_label="Offset", hint="the first offset to keep"),
+            Field("time", "a time",
+                  "Delete the records before this time, e.g. 2026-01-31T12:00, 'yesterday 12:00', 7d (ago) "
+                  "or now. The default time zone is UTC.", option="--before", metavar="TIME", read=moment,
+                  value_label="Time"),
         )),
-        Field("partitions", "Partitions", "Only this one; again for more.", option="--partition", metavar="P",
-              read=whole_number, is_many=True, hint="0,3; empty: all of them"),
+        Field("partitions", "Partitions",
+              "Delete only from this partition (repeatable).", option="--partition", metavar="P",
+              read=whole_number, is_many=True, hint="e.g. 0,3; empty: all partitions"),
     )  # fmt: skip
-    typed_again = ("NAME", "The topic's name once more.")
+    typed_again = ("NAME", "Confirm without a prompt by repeating the topic name.")
     done = "changed"
 
     def asked(self, values: Values) -> DeleteRecords:

@@ -90,11 +90,12 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
     done = "deleted"
     fields = (
         Field("subject", "Subject", metavar="SUBJECT", is_needed=True, is_here=True),
-        Field("version", "Version", metavar="[VERSION]", read=whole_number, hint="empty: all of them"),
-        Field("for_good", "For good", "Its id too: records that it wrote are lost.", option="--permanent",
-              is_flag=True, hint="yes: records that it wrote cannot be decoded any more"),
+        Field("version", "Version", metavar="[VERSION]", read=whole_number, hint="empty: all versions"),
+        Field("for_good", "Permanent",
+              "Also delete the schema ID. Records written with it can no longer be decoded.", option="--permanent",
+              is_flag=True, hint="yes: its records can no longer be decoded"),
     )  # fmt: skip
-    typed_again = ("SUBJECT", "The subject's name once more.")
+    typed_again = ("SUBJECT", "Confirm without a prompt by repeating the subject name.")
 
     def check(self, change: DeleteSchema) -> None:
         if change.version == 0:

@@ -48,7 +48,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         ),
     )
     done = "deleted"
-    fields = (Field("name", "Topic", metavar="T", is_needed=True, is_here=True),)
+    fields = (Field("name", "Topic", metavar="TOPIC", is_needed=True, is_here=True),)
 
     def subject(self, change: DeleteTopic) -> Subject:
         return Subject.topics(change.name)

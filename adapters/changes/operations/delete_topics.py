@@ -40,7 +40,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         ),
     )
     done = "deleted"
-    fields = (Field("topics", "Topics", metavar="T...", is_needed=True, is_many=True, is_here=True),)
+    fields = (Field("topics", "Topics", metavar="TOPIC...", is_needed=True, is_many=True, is_here=True),)
 
     def asked(self, values: Values) -> DeleteTopics:
         return DeleteTopics(tuple(map(DeleteTopic, values["topics"])))

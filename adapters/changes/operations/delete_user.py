@@ -44,10 +44,11 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
     )
     fields = (
         USER,
-        Field("mechanisms", "Mechanism", "Only the password of this one; default: of all.", option="--mechanism",
+        Field("mechanisms", "Mechanism",
+              "Delete only the credentials for this mechanism.  [default: all]", option="--mechanism",
               metavar="SCRAM-SHA-256|SCRAM-SHA-512", read=mechanism, is_many=True, hint="empty: all"),
     )  # fmt: skip
-    typed_again = ("NAME", "The name once more.")
+    typed_again = ("NAME", "Confirm without a prompt by repeating the user name.")
     done = "deleted"
     unknown = "Whether {} was deleted is not known."
 

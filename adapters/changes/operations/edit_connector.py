@@ -56,9 +56,10 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
     request = ("PUT", "/config")
     fields = (
         CONNECTOR,
-        Field("pairs", "Settings", metavar="[K=V]...", is_many=True),
-        Field("deletes", "Without", "Take this one away.", option="--delete-config", metavar="K", is_many=True),
-        Field("file", "File", "More values, as JSON or properties: secrets are not typed here.",
+        Field("pairs", "Configs", metavar="[KEY=VALUE]...", is_many=True),
+        Field("deletes", "Remove",
+              "Remove this config (repeatable).", option="--delete-config", metavar="KEY", is_many=True),
+        Field("file", "File", "Read more configs from a JSON or properties file. Use this for secrets.",
               option="--file", metavar="FILE", is_file=True),
     )  # fmt: skip
 

@@ -34,7 +34,7 @@ MOST: Final = 10_000
 _MOST_FACTS: Final = 200
 PartitionsToElect = Mapping[str, tuple[int, ...]]
 """Partition indexes by topic."""
-PARTITIONS: Final = Field("partitions", "Partitions", metavar="[T[:P,P]]...", is_many=True, is_here=True)
+PARTITIONS: Final = Field("partitions", "Partitions", metavar="[TOPIC[:P,P]]...", is_many=True, is_here=True)
 
 
 @frozen
@@ -59,7 +59,9 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
     spares_internal = False
     fields = (
         PARTITIONS,
-        Field("is_all", "All", "All that another replica leads.", option="--all-topic-partitions", is_flag=True,
+        Field("is_all", "All",
+              "Include every partition that is not led by its preferred leader.", option="--all-topic-partitions",
+              is_flag=True,
               is_for_shell=True),
     )  # fmt: skip
 

@@ -38,37 +38,44 @@ def _size(text: str, now: Now) -> int:
     return positive_number(str(size_bytes(text)) if any(map(str.isalpha, text)) else text, now)
 
 
-KEY: Final = Field("key", "Key", "Key of every record.", option="--key", metavar="K", may_be_blank=True,
+KEY: Final = Field("key", "Key", "Use this key for every record.", option="--key", metavar="KEY", may_be_blank=True,
                    hint="empty: none")  # fmt: skip
-HEADERS: Final = Field("headers", "Headers", "Header of every record; again for more.", option="--header",
-                       metavar="K=V", is_many=True, split=each_line, hint="NAME=VALUE, one a line")  # fmt: skip
-PARTITION: Final = Field("partition", "Partition", "Default: by the key, as Java's producer does.",
-                         option="--partition", metavar="P", read=whole_number, hint="empty: by the key")  # fmt: skip
+HEADERS: Final = Field("headers", "Headers", "Add this header to every record (repeatable).", option="--header",
+                       metavar="NAME=VALUE", is_many=True, split=each_line,
+                       hint="NAME=VALUE, one per line")  # fmt: skip
+PARTITION: Final = Field("partition", "Partition",
+      "Produce to this partition.  [default: chosen by key, like the Java producer]",
+                         option="--partition", metavar="P", read=whole_number, hint="empty: chosen by key")  # fmt: skip
 _OF_LINES: Final = (
-    Field("key_separator", "Separator", r"What stands before the first S of a line is its key; \t is a tab. Blank "
-          "lines are passed over.", option="--key-separator", metavar="S", may_be_blank=True),
-    Field("null_marker", "Null", "A key or a value that is this text is null; a null value is a tombstone.",
+    Field("key_separator", "Separator",
+          "Split each line into key and value at the first SEP (\\t for a tab). Blank lines are skipped.",
+          option="--key-separator", metavar="SEP", may_be_blank=True),
+    Field("null_marker", "Null", "Treat a key or value equal to TEXT as null. A null value is a tombstone.",
           option="--null-marker", metavar="TEXT", may_be_blank=True),
-    Field("as_json", "JSON", "Lines as `ktui tail --json` writes them.", option="--json", is_flag=True),
-    Field("keep_partition", "Same partition", "With --json: into the partition that each line names.",
+    Field("as_json", "JSON", "Read lines in the format that `ktui tail --json` prints.", option="--json", is_flag=True),
+    Field("keep_partition", "Same partition", "With --json, keep each record's partition.",
           option="--keep-partition", is_flag=True),
-    Field("keep_timestamp", "Same timestamp", "With --json: with the timestamp that each line has.",
+    Field("keep_timestamp", "Same timestamp", "With --json, keep each record's timestamp.",
           option="--keep-timestamp", is_flag=True),
-    Field("keep_bytes", "Same bytes", "Do not drop a byte-order mark at the start and the carriage returns of "
-          "Windows' line ends.", option="--keep-bytes", is_flag=True),
-    Field("largest_record", "Largest record", "Refuse larger records where the topic's max.message.bytes may not be "
-          f"read.  [default: {JAVA_LIMIT}]", option="--max-record-size", metavar="SIZE", read=_size,
+    Field("keep_bytes", "Same bytes",
+          "Keep a leading byte-order mark and the carriage returns of Windows line endings.", option="--keep-bytes",
+          is_flag=True),
+    Field("largest_record", "Largest record",
+          "Record size limit to use if the topic's max.message.bytes cannot be read.  [default: "
+          f"{JAVA_LIMIT}]", option="--max-record-size", metavar="SIZE", read=_size,
           first=str(JAVA_LIMIT)),
-    Field("schema_registry", "Registry", "Confluent-compatible: write by its newest schemas.",
+    Field("schema_registry", "Registry",
+          "Encode records with the latest schemas from this Schema Registry (Confluent-compatible).",
           option="--schema-registry", metavar="URL"),
-    Field("value_subject", "Value's subject", "The subject of the values' schema.  [default: T-value]",
+    Field("value_subject", "Value's subject", "Subject of the value schema.  [default: TOPIC-value]",
           option="--value-subject", metavar="SUBJECT"),
-    Field("key_subject", "Key's subject", "The subject of the keys' schema.  [default: T-key]",
+    Field("key_subject", "Key's subject", "Subject of the key schema.  [default: TOPIC-key]",
           option="--key-subject", metavar="SUBJECT"),
-    Field("message", "Message", "The message of a Protobuf schema to use.  [default: the first one]",
+    Field("message", "Message", "Protobuf message type to use.  [default: the first in the schema]",
           option="--message", metavar="NAME"),
-    Field("names_in_headers", "Schema in headers", "Name schemas in headers and not before the content, as newer "
-          "serializers can. Needs Confluent 8 or later.", option="--schema-in-headers", is_flag=True),
+    Field("names_in_headers", "Schema in headers",
+          "Identify the schema in a header instead of a payload prefix. Requires Confluent 8 or later.",
+          option="--schema-in-headers", is_flag=True),
 )  # fmt: skip
 """How the shell makes records of its input; the form asks for one record."""
 
@@ -116,7 +123,7 @@ class ProduceOperation(Operation[Produce]):
     uses = (DocumentedChange("write records", "produce", Grant(AclOperation.WRITE, SubjectKind.TOPIC)),)
     done = "written to"
     fields = (
-        Field("topic", "Topic", metavar="T", is_needed=True, is_here=True),
+        Field("topic", "Topic", metavar="TOPIC", is_needed=True, is_here=True),
         KEY,
         HEADERS,
         PARTITION,

@@ -63,10 +63,12 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
     fields = (
         Field("subject", "Subject", metavar="SUBJECT", is_needed=True),
         Field("file", "File", metavar="FILE", is_needed=True, is_file=True),
-        Field("kind", "Type", "The type of a new subject. Default: by file name (.avsc, .json, .proto).",
+        Field("kind", "Type",
+              "Schema type for a new subject.  [default: from the file extension (.avsc, .json, .proto)]",
               option="--type", metavar="[avro|json|protobuf]", choices=tuple(_KINDS.values())),
-        Field("references", "References", "A schema that it refers to by this name. Default: those of the newest "
-              "version.", option="--reference", metavar="NAME=SUBJECT[:VERSION]", is_many=True),
+        Field("references", "References",
+              "Add a schema reference (repeatable).  [default: the references of the latest version]",
+              option="--reference", metavar="NAME=SUBJECT[:VERSION]", is_many=True),
     )  # fmt: skip
 
     def asked(self, values: Values) -> RegisterSchema:

@@ -75,20 +75,26 @@ class SendBackOperation(Operation[SendBack]):
     reads_snapshot = True
     fields = (
         Field("topic", "Topic", metavar="TOPIC", is_needed=True, is_here=True),
-        Field("causes", "Causes", "Only this cause, by its id in `ktui dlq causes`; may be repeated.", option="--cause",
-              metavar="ID", is_many=True, hint="ids; empty: all"),
-        Field("only", "Record", "Only the dead letter at this partition and offset.", option="--record",
+        Field("causes", "Causes",
+              "Send back only this cause, using its ID from `ktui dlq causes` (repeatable).", option="--cause",
+              metavar="ID", is_many=True, hint="cause IDs; empty: all causes"),
+        Field("only", "Record", "Send back only the dead letter at this partition and offset.", option="--record",
               metavar="P:OFFSET", read=_place, is_for_shell=True),
-        Field("first", "How many", "Only the oldest N that were not sent back yet.", option="--first", metavar="N",
-              read=whole_number, hint="the oldest first; empty: all that wait"),
-        Field("rate", "Rate", f"Records a second; default: {RATE}.", option="--rate", metavar="N", read=whole_number,
-              first=str(RATE), hint="records a second"),
-        Field("to", "To", "Send them to this topic, and not to the one that their headers name.", option="--to",
-              metavar="TOPIC", hint="empty: where each one came from"),
-        Field("wait_s", "Wait", f"How long to watch whether the first of a cause fails again; default: {WAIT_S}.",
+        Field("first", "Limit",
+              "Send back only the N oldest dead letters that have not been sent back yet.", option="--first",
+              metavar="N",
+              read=whole_number, hint="oldest first; empty: all not yet sent back"),
+        Field("rate", "Rate",
+              f"Maximum records per second.  [default: {RATE}]", option="--rate", metavar="N", read=whole_number,
+              first=str(RATE), hint="records per second"),
+        Field("to", "To", "Send to this topic instead of the source topic in the headers.", option="--to",
+              metavar="TOPIC", hint="empty: each record's source topic"),
+        Field("wait_s", "Wait",
+              "How long to wait and see whether the first record of each cause fails again.  [default: "
+              f"{WAIT_S}]",
               option="--wait", metavar="SECONDS", read=whole_number, first=str(WAIT_S),
-              hint="seconds in which the first one may fail again"),
-        Field("keeps_timestamp", "Keep times", "Keep the time of each record; default: now.",
+              hint="seconds to see if the first record fails again"),
+        Field("keeps_timestamp", "Keep timestamps", "Keep each record's timestamp instead of using the current time.",
               option="--keep-timestamp", is_flag=True, hint="no: each record gets the current time"),
         Field("resends", "Resend", "Also send dead letters that were already sent to a different topic. With --record, "
               "send that record again even to the same topic.", option="--resend", is_flag=True,
@@ -96,7 +102,8 @@ class SendBackOperation(Operation[SendBack]):
         Field("partitioner", "Partitioner", "Partitioner of the target topic, such as murmur2 (Java), "
               "crc32 (librdkafka) or fnv1a (Sarama). By default it is inferred from the topic's newest records.",
               option="--partitioner", metavar="NAME", is_for_shell=True),
-        Field("without_transactions", "No transactions", "For clusters that have no transactions.",
+        Field("without_transactions", "No transactions",
+              "Send without transactions, for clusters that do not support them.",
               option="--no-transactions", is_flag=True, is_for_shell=True),
     )  # fmt: skip
 

@@ -51,11 +51,15 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
     fields = (
         Field("subject", "Subject", metavar="[SUBJECT]", is_here=True),
         Field("is_for_all", "For all subjects", is_flag=True, is_for_form=True,
-              hint="yes: for those without a rule of their own"),
-        Field("rule", "Compatibility", f"{', '.join(RULES)}; {INHERITED} is that of the registry.", option="--set",
-              metavar="RULE", choices=(*RULES, INHERITED), hint=f"{INHERITED}: that of the registry"),
+              hint="yes: set the global compatibility level"),
+        Field("rule", "Compatibility",
+              f"Set the level to one of {', '.join(RULES)}, or to {INHERITED} to use the global level.", option="--set",
+              metavar="LEVEL", choices=(*RULES, INHERITED), hint=f"{INHERITED}: use the global level"),
     )  # fmt: skip
-    typed_again = ("TEXT", f"'{ALL_SUBJECTS}', where none is named.")
+    typed_again = (
+        "TEXT",
+        f"Confirm a change to the global level without a prompt by passing '{ALL_SUBJECTS}'.",
+    )
 
     def asked(self, values: Values) -> SetCompatibility:
         return SetCompatibility(

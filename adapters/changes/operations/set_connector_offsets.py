@@ -34,7 +34,9 @@ class SetConnectorOffsetsOperation(ConnectorOffsetsOperation[SetConnectorOffsets
     fields = (
         CONNECTOR,
         Field("file", "File", metavar="[FILE]", is_file=True),
-        Field("typed", "Offsets", "The offset a sink reads next.", option="--offset", metavar="T:P=O", is_many=True),
+        Field("typed", "Offsets",
+              "Set the next offset that a sink reads (repeatable).", option="--offset", metavar="TOPIC:P=OFFSET",
+              is_many=True),
     )  # fmt: skip
 
     def asked(self, values: Values) -> SetConnectorOffsets:

@@ -68,11 +68,14 @@ class SetUserOperation(CredentialsOperation[SetUser]):
     fields = (
         USER,
         Field("password", "Password", option="--password", read=secret, is_needed=True, is_secret=True),
-        Field("mechanisms", "Mechanism", "By which the user logs in; default: those it has, a new one SCRAM-SHA-512.",
+        Field("mechanisms", "Mechanism",
+              "SCRAM mechanism (repeatable).  [default: the user's current mechanisms, or SCRAM-SHA-512 "
+              "for a new user]",
               option="--mechanism", metavar="SCRAM-SHA-256|SCRAM-SHA-512", read=mechanism, is_many=True,
-              hint="empty: those it has, a new one SCRAM-SHA-512"),
-        Field("iterations", "Iterations", "From 4096 to 16384; default: as before, and 4096 for a new one.",
-              option="--iterations", metavar="N", read=iterations, hint="empty: as before, 4096 for a new one"),
+              hint="empty: unchanged, or SCRAM-SHA-512 for a new user"),
+        Field("iterations", "Iterations",
+              "Iteration count, from 4096 to 16384.  [default: unchanged, or 4096 for a new user]",
+              option="--iterations", metavar="N", read=iterations, hint="empty: unchanged, or 4096 for a new user"),
     )  # fmt: skip
     done = "changed"
     unknown = "Whether {} has the new password is not known. Set it again: twice the same does no harm."

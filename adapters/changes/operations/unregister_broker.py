@@ -44,7 +44,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
         ),
     )
     fields = (Field("broker", "Broker", metavar="ID", read=whole_number, is_needed=True, is_here=True),)
-    typed_again = ("ID", "The id once more.")
+    typed_again = ("ID", "Confirm without a prompt by repeating the broker ID.")
     done = "unregistered"
     reads_snapshot = True
 

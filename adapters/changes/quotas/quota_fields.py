@@ -21,7 +21,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.typed.fields import Field, Now, OneOf, Read, Values, bytes_a_second
 
 NAMED: Final = "named"
-OTHERS: Final = "each other"
+OTHERS: Final = "default"
 ANY: Final = "any"
 NONE: Final = "none"
 """As a value: the limit is taken away."""
@@ -36,7 +36,7 @@ def _whose(kind: str, label: str, option: str, metavar: str, text: str, *, hint:
             Field(
                 f"{option}_name",
                 NAMED,
-                f"For this {text}.",
+                f"Select the quotas for this {text}.",
                 option=f"--{option}",
                 metavar=metavar,
                 hint=hint,
@@ -45,7 +45,7 @@ def _whose(kind: str, label: str, option: str, metavar: str, text: str, *, hint:
             Field(
                 f"{option}_default",
                 OTHERS,
-                f"For each {text} without a closer quota.",
+                f"Select the defaults, used for each {text} without a more specific quota.",
                 option=f"--{option}-defaults",
                 is_flag=True,
             ),
@@ -56,9 +56,9 @@ def _whose(kind: str, label: str, option: str, metavar: str, text: str, *, hint:
 
 
 WHOSE: Final = (
-    _whose(USER, "User", "user", "NAME", "user", hint="as it logs in, without User:"),
-    _whose(CLIENT, "Client id", "client", "ID", "client id", hint="client.id in the settings of the client"),
-    _whose(ADDRESS, "Address", "ip", "ADDRESS", "IP address", hint="from which clients connect"),
+    _whose(USER, "User", "user", "NAME", "user", hint="principal name, without User:"),
+    _whose(CLIENT, "Client ID", "client", "ID", "client ID", hint="the client's client.id"),
+    _whose(ADDRESS, "Address", "ip", "ADDRESS", "IP address", hint="the address that clients connect from"),
 )
 _OPTIONS: Final = {USER: "--user", CLIENT: "--client", ADDRESS: "--ip"}
 
@@ -145,15 +145,16 @@ def _limit(
 
 
 TO_SET: Final = (
-    _limit(PRODUCER, "Bytes a second: 20M, 500k; none takes a limit away.", "RATE", _rate,
-           hint="bytes a second, as 20M or 500k"),
-    _limit(CONSUMER, "Bytes a second.", "RATE", _rate, hint="bytes a second"),
-    _limit(REQUESTS, "Percent of one request thread's time; 200 is two whole threads.", "PERCENT",
-           hint="of a thread's time; 200 is all of two"),
-    _limit(MUTATIONS, "Partitions made and deleted a second, in the whole cluster.", "RATE",
-           label="Topic changes", hint="partitions made and deleted a second"),
-    _limit(CONNECTIONS, "New connections a second; for addresses, which have no other limit.", "RATE",
-           hint="new connections a second"),
+    _limit(PRODUCER,
+          "Produce quota in bytes per second, e.g. 20M or 500k. Set any quota to 'none' to remove it.", "RATE", _rate,
+           hint="bytes per second, e.g. 20M or 500k"),
+    _limit(CONSUMER, "Fetch quota in bytes per second.", "RATE", _rate, hint="bytes per second"),
+    _limit(REQUESTS, "Request quota as a percentage of one thread's time. 200 means two full threads.", "PERCENT",
+           hint="% of one thread's time; 200 is two threads"),
+    _limit(MUTATIONS, "Partitions created or deleted per second, cluster-wide.", "RATE",
+           label="Topic changes", hint="partitions created or deleted per second"),
+    _limit(CONNECTIONS, "New connections per second. This is the only quota for IP addresses.", "RATE",
+           hint="new connections per second"),
 )  # fmt: skip
 
 

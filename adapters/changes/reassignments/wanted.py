@@ -22,22 +22,26 @@ from ktui.frozen import frozen
 
 ChosenPartitions = dict[str, tuple[int, ...]]
 _MOST_NAMES: Final = 5
-OFF_BROKER: Final = "off a broker"
+OFF_BROKER: Final = "drain a broker"
 MOVE_FIELDS: Final = (
-    OneOf("how", "Move", (
-        Field("factor", "other replication factor", "Give each partition N replicas.", option="--replication-factor",
-              metavar="N", read=whole_number, value_label="Replication factor", hint="replicas of each partition"),
-        Field("from_broker", OFF_BROKER, "Move everything off this broker.", option="--from-broker", metavar="ID",
-              read=whole_number, value_label="Broker", hint="its id"),
-        Field("moves", "one by one", "One partition, to these brokers.", option="--move", metavar="T:P=ID:ID",
-              is_many=True, value_label="Moves", hint="orders:0=1:2"),
-        Field("file", "as a file says", "Moves as kafka-reassign-partitions reads them.",
+    OneOf("how", "Action", (
+        Field("factor", "change replication factor",
+              "Change the replication factor to N.", option="--replication-factor",
+              metavar="N", read=whole_number, value_label="Replication factor", hint="replicas per partition"),
+        Field("from_broker", OFF_BROKER, "Move all replicas off this broker.", option="--from-broker", metavar="ID",
+              read=whole_number, value_label="Broker", hint="broker ID"),
+        Field("moves", "assign manually",
+              "Assign a partition to these brokers (repeatable).", option="--move", metavar="TOPIC:P=ID:ID",
+              is_many=True, value_label="Assignments", hint="orders:0=1:2"),
+        Field("file", "use a JSON file", "Read the assignments from a file in the kafka-reassign-partitions format.",
               option="--reassignment-json-file", metavar="FILE", is_file=True, value_label="File"),
     )),
-    Field("topics", "Topics", "Only partitions of this topic; again for more.", option="--topic", metavar="T",
-          is_many=True, hint="empty: all topics; another factor needs one"),
-    Field("throttle", "Throttle", "Bytes a second that each broker may use for it: 20M.", option="--throttle",
-          metavar="BYTES", read=bytes_a_second, hint="bytes a second a broker, as 20M; empty: none"),
+    Field("topics", "Topics",
+          "Reassign only the partitions of this topic (repeatable).", option="--topic", metavar="TOPIC",
+          is_many=True, hint="empty: all topics; required to change the RF"),
+    Field("throttle", "Throttle",
+          "Limit replication to this many bytes per second per broker, e.g. 20M.", option="--throttle",
+          metavar="BYTES", read=bytes_a_second, hint="bytes/s per broker, e.g. 20M; empty: no throttle"),
 )  # fmt: skip
 
 

@@ -85,18 +85,21 @@ class ConfigOwner:
         return ConfigSource.BROKER_DEFAULT if self.name == ALL_BROKERS else ConfigSource.BROKER
 
 
-SETTINGS: Final = Field("sets", "More settings", metavar="K=V...", is_needed=True, is_many=True, split=each_line,
-                        hint="NAME=VALUE, one a line; ctrl+n completes")  # fmt: skip
+SETTINGS: Final = Field("sets", "Other configs", metavar="KEY=VALUE...", is_needed=True, is_many=True, split=each_line,
+                        hint="NAME=VALUE, one per line; ctrl+n completes")  # fmt: skip
 SETTING_FIELDS: Final = (
     SETTINGS,
-    Field("deletes", "Reset", "Take this one away in the same step.", option="--delete-config", metavar="K",
+    Field("deletes", "Reset",
+          "Remove this override in the same change (repeatable).", option="--delete-config", metavar="KEY",
           is_many=True),
     OneOf("whose", "For", (
-        Field("topic", "topics", "A topic; again for more.", option="--topic", metavar="T", is_many=True,
+        Field("topic", "topics",
+              "Change the configs of this topic (repeatable).", option="--topic", metavar="TOPIC", is_many=True,
               value_label="Topics"),
-        Field("broker", "a broker", "A broker.", option="--broker", metavar="ID", value_label="Broker",
+        Field("broker", "a broker",
+              "Change the configs of this broker.", option="--broker", metavar="ID", value_label="Broker",
               read=lambda text, now: whole_number(text.removeprefix("+"), now)),
-        Field("broker_defaults", "all brokers", "The defaults for all brokers.", option="--broker-defaults",
+        Field("broker_defaults", "all brokers", "Change the cluster-wide broker defaults.", option="--broker-defaults",
               is_flag=True),
     )),
 )  # fmt: skip

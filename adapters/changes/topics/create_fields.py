@@ -18,7 +18,6 @@ POLICIES: Final = (BROKERS_DEFAULT, "delete", "compact", "compact,delete")
 MIN_ISR: Final = "min.insync.replicas"
 OWN_LINES: Final = {"min_isr": MIN_ISR, "retention": "retention.ms", "cleanup": "cleanup.policy"}
 """Settings that have a line of their own in the form."""
-_BY_DEFAULT: Final = "Default: as the cluster's configuration says."
 
 
 def parse_duration(text: str) -> str:
@@ -32,19 +31,23 @@ def parse_duration(text: str) -> str:
 
 
 CREATE_FIELDS: Final = (
-    Field("name", "Name", metavar="T", is_needed=True, may_be_blank=True, hint="letters, digits, . _ -"),
-    Field("partitions", "Partitions", _BY_DEFAULT, option="--partitions", metavar="N", read=positive_number),
-    Field("replication_factor", "Replication factor", _BY_DEFAULT, option="--replication-factor", metavar="N",
+    Field("name", "Name", metavar="TOPIC", is_needed=True, may_be_blank=True, hint="letters, digits, . _ -"),
+    Field("partitions", "Partitions", "Number of partitions.  [default: the brokers' num.partitions]",
+          option="--partitions", metavar="N", read=positive_number),
+    Field("replication_factor", "Replication factor",
+          "Replicas per partition.  [default: the brokers' default.replication.factor]",
+          option="--replication-factor", metavar="N",
           read=positive_number),
-    Field("min_isr", "Min in-sync", read=positive_number, is_for_form=True),
-    Field("cleanup", "Clean-up", choices=POLICIES, is_for_form=True),
+    Field("min_isr", "Min ISR", read=positive_number, is_for_form=True),
+    Field("cleanup", "Cleanup policy", choices=POLICIES, is_for_form=True),
     Field("retention", "Retention", read=lambda text, _: parse_duration(text), is_for_form=True,
           hint="7d, 36h, 90m, forever; empty: the brokers' default"),
-    Field("configs", "More settings", "Configuration of the topic; again for more.", option="--config", metavar="K=V",
-          is_many=True, split=each_line, hint="NAME=VALUE, one a line; ctrl+n completes"),
-    Field("assignment", "Replicas by hand", "Brokers by colon, partitions by comma.", option="--replica-assignment",
+    Field("configs", "Other configs", "Set a topic config (repeatable).", option="--config", metavar="KEY=VALUE",
+          is_many=True, split=each_line, hint="NAME=VALUE, one per line; ctrl+n completes"),
+    Field("assignment", "Replica assignment",
+          "Broker IDs for each partition, e.g. 1:2,2:3.", option="--replica-assignment",
           metavar="ID:ID,ID:ID", read=assignment_of,
-          hint="1:2,2:3: brokers of each partition, in place of both numbers; empty: the cluster chooses"),
+          hint="e.g. 1:2,2:3, instead of partitions and RF; empty: automatic"),
 )  # fmt: skip
 
 

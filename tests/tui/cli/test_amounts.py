@@ -12,7 +12,8 @@ def test_durations_have_a_unit_or_are_seconds(text: str, seconds: float) -> None
 
 
 @pytest.mark.parametrize(
-    ("text", "why"), [("5M", "write minutes as 5m"), ("3h", "not in the range"), ("soon", "not a duration")]
+    ("text", "why"),
+    [("5M", "write minutes as 5m"), ("3h", "not in the range"), ("soon", "not a valid duration")],
 )
 def test_no_durations(text: str, why: str) -> None:
     with pytest.raises(click.BadParameter, match=why):
@@ -25,7 +26,7 @@ def test_sizes_have_a_unit_or_are_bytes(text: str, size: int) -> None:
 
 
 @pytest.mark.parametrize(
-    ("text", "why"), [("0", "not in the range"), ("much", "not a size"), ("1.5", "valid")]
+    ("text", "why"), [("0", "not in the range"), ("much", "not a valid size"), ("1.5", "valid")]
 )
 def test_no_sizes(text: str, why: str) -> None:
     with pytest.raises(click.BadParameter, match=why):

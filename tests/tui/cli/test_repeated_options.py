@@ -15,7 +15,7 @@ NOT_STRICT: Final = {
     "topic describe", "topic list", "topic producers", "config get", "dlq causes", "schema check", "schema diff",
     "schema list", "schema show", "group describe", "group history", "group list", "group why", "connector describe",
     "connector list", "connector offsets", "connector validate", "acl check", "acl list", "user list", "quota list",
-    "sandbox status", "broker may-stop",
+    "sandbox status", "broker safe-to-stop",
 }  # fmt: skip
 """Commands that change no cluster. Every other one is tested, so a new command has to be strict or be listed."""
 MAKES_IT_A_CHANGE: Final = {
@@ -76,7 +76,7 @@ def test_every_option_keeps_both_values_or_refuses_them(name: str) -> None:
         if option.multiple:
             assert parse(repeated).params[option.name or ""][-2:] == (first, second)
         else:
-            with pytest.raises(click.UsageError, match=f"{option.opts[-1]} was given more than once"):
+            with pytest.raises(click.UsageError, match=f"{option.opts[-1]} was specified more than once"):
                 parse(repeated)
 
 
@@ -92,7 +92,7 @@ def test_every_option_keeps_both_values_or_refuses_them(name: str) -> None:
     ],
 )
 def test_conflicting_values_on_one_side_of_the_command_are_refused(line: str) -> None:
-    with pytest.raises(click.UsageError, match="was given more than once"):
+    with pytest.raises(click.UsageError, match="was specified more than once"):
         parse(line.split())
 
 

@@ -46,7 +46,7 @@ def test_help_names_every_command_and_the_connection_options() -> None:
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
-        (["status"], "no cluster given"),
+        (["status"], "no cluster specified"),
         (["status", "-b", "broker"], "--bootstrap-server: 'broker' has no port"),
         (["status", "-b", "h:99999"], "the port must be a number from 1 to 65535"),
         (["status", "-z", "h:x"], "--zookeeper"),
@@ -54,10 +54,10 @@ def test_help_names_every_command_and_the_connection_options() -> None:
         (["status", "-b", "h:1", "--timeout", "0"], "--timeout"),
         (["status", "-b", "h:1", "--watch", "x"], "--watch"),
         (["status", "-b", "h:1", "--log-file", "/dev/null/x.log"], "--log-file /dev/null/x.log"),
-        (["status", "-b", "h:1", "-p", ""], "it is empty; name a profile, or leave the option out"),
+        (["status", "-b", "h:1", "-p", ""], "the name is empty. Specify a profile, or omit the option"),
         (["staus"], "No such command 'staus'"),
         (["--screen", "nowhere"], "--screen"),
-        (["topic", "describe", "-b", "h:1"], "T..."),
+        (["topic", "describe", "-b", "h:1"], "TOPIC..."),
         (["sandbox", "fault", "break", "broker-1"], "break"),
     ],
 )
@@ -190,9 +190,12 @@ def test_a_second_parser_has_each_option_once() -> None:
     [
         (
             ["--utc", "sandbox", "status"],
-            "ktui: --utc is for the console; ktui sandbox status goes on without it\n",
+            "ktui: ignoring --utc: ktui sandbox status does not use this option\n",
         ),
-        (["--schema-registry", "http://r", "completion", "bash"], "--schema-registry is for the console"),
+        (
+            ["--schema-registry", "http://r", "completion", "bash"],
+            "ignoring --schema-registry: ktui completion",
+        ),
         (["completion", "bash"], ""),
     ],
 )
@@ -210,7 +213,10 @@ def test_no_more_is_changed_than_the_topic_that_was_named(command: list[str]) ->
     done = ktui("--topic", "orders", *command, "-b", "127.0.0.1:1")
     assert done.returncode == 2
     name = " ".join(command[:2])
-    assert f"--topic before a command is for the console; write it after ktui {name}, if that" in done.stderr
+    assert (
+        f"--topic before the command name applies only to the console. If ktui {name} accepts it"
+        in done.stderr
+    )
 
 
 def test_an_option_before_a_command_counts_more_than_the_environment(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -37,7 +37,7 @@ def test_signs_alone_do_not_mean_all_topics(signs: str) -> None:
 
 
 def test_a_factor_needs_topics() -> None:
-    assert "needs a topic" in move_faults("other replication factor", "2", "")[""]
+    assert "needs a topic" in move_faults("change replication factor", "2", "")[""]
 
 
 def test_the_shell_and_the_form_ask_for_the_same_moves() -> None:
@@ -49,7 +49,12 @@ def test_the_shell_and_the_form_ask_for_the_same_moves() -> None:
         "moves": moves,
         "topics": ("orders", "clicks"),
     }
-    typed = {"how": "one by one", "how moves": " ".join(moves), "topics": "orders; clicks", "throttle": "20M"}
+    typed = {
+        "how": "assign manually",
+        "how assignments": " ".join(moves),
+        "topics": "orders; clicks",
+        "throttle": "20M",
+    }
     change = MOVE.asked(values_typed(MOVE, typed, NOW))
     assert change == MOVE.asked(values_given(MOVE, {**given, "throttle": "20M"}))
     assert change.wanted.told(pytest.fail) == {("orders", 0): (1, 2), ("clicks", 3): (2, 3)}

@@ -58,7 +58,8 @@ def test_each_choice_has_a_line_that_is_named_after_it_and_the_offered_one_stand
     assert {spec.label: spec.when for spec in lines} == {
         label: ("aim", {choice})
         for label, choice in (
-            ("Offset", "an offset"), ("Time", "a time"), ("Records", "go on by N records"), ("File", "as in a file")
+            ("Offset", "an offset"), ("Time", "a time"),
+            ("Records", "shift by N records"), ("File", "offsets from a file")
         )
     }  # fmt: skip
 
@@ -98,14 +99,14 @@ def test_the_shell_and_the_form_make_the_same_change() -> None:
 def test_one_way_is_needed_and_no_more() -> None:
     given = {"topic": "orders", "offset": None, "time": None, "partitions": ()}
     for more in ({}, {"offset": "1", "time": "2h"}):
-        with pytest.raises(click.UsageError, match="Give one of --before-offset and --before"):
+        with pytest.raises(click.UsageError, match="Specify exactly one of --before-offset or --before"):
             values_given(RECORDS, {**given, **more})
 
 
 @pytest.mark.parametrize("wrong", [{"offset": "", "time": None}, {"partitions": ("0", " ")}])
 def test_an_option_with_an_empty_variable_behind_it_is_refused(wrong: dict[str, Any]) -> None:
     given = {"topic": "orders", "offset": "5", "time": None, "partitions": (), **wrong}
-    with pytest.raises(click.UsageError, match="is empty"):
+    with pytest.raises(click.UsageError, match="must not be empty"):
         values_given(RECORDS, given)
 
 

@@ -178,7 +178,7 @@ async def test_a_page_in_a_browser_does_not_read_the_files_of_the_server(
     monkeypatch.setenv("TEXTUAL_DRIVER", "textual.drivers.web_driver:WebDriver")
     async with on_billing(stage) as ui:
         await opened(ui, "R")
-        assert "the first record" in ui.text
+        assert "earliest" in ui.text
         assert "a file" not in ui.text
 
 

@@ -96,7 +96,7 @@ async def test_the_limits_of_the_one_under_the_cursor_stand_in_the_form(
         await opened(ui, "e")
         assert "Set limits: user alice" in ui.text
         assert "5M" in ui.line_with("Producer rate")
-        assert "Client id" not in ui.text
+        assert "Client ID" not in ui.text
         await ui.press("end", "backspace", "backspace", "tab")
         await ui.type("1M")
         await ui.press("ctrl+s")

@@ -11,25 +11,29 @@ from ktui.adapters.acls.model import CLUSTER_NAME, ResourceKind
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 
 R = TypeVar("R")
 ONE_RESOURCE: Final = (
-    "Give one of --topic, --group, --transactional-id, --delegation-token, --user-principal and --cluster."
+    "Specify exactly one of --topic, --group, --transactional-id, --delegation-token, "
+    "--user-principal or --cluster."
 )
 _RESOURCES: Final = (
-    click.option("--topic", metavar="T", help="A topic."),
-    click.option("--group", metavar="G", help="A group."),
-    click.option("--transactional-id", metavar="ID", help="A transactional id."),
-    click.option("--delegation-token", metavar="ID", help="A delegation token."),
-    click.option("--user-principal", metavar="P", help="A user whose tokens it is about: User:alice."),
-    click.option("--cluster", is_flag=True, help="The cluster itself."),
+    click.option("--topic", metavar="TOPIC", help="Topic name."),
+    click.option("--group", metavar="GROUP", help="Consumer group name."),
+    click.option("--transactional-id", metavar="ID", help="Transactional ID."),
+    click.option("--delegation-token", metavar="ID", help="Delegation token ID."),
+    click.option(
+        "--user-principal", metavar="PRINCIPAL", help="User resource for token operations, e.g. User:alice."
+    ),
+    click.option("--cluster", is_flag=True, help="The cluster resource."),
 )
 
 
-@click.group()
+@click.group(cls=CommandGroup)
 def acl() -> None:
-    """Access rules (ACLs)."""
+    """List, create, delete and check ACLs."""
 
 
 # The options that name what an access rule is about.
@@ -61,13 +65,18 @@ def taken_resource(given: dict[str, Any]) -> tuple[ResourceKind, str] | None:
 
 @acl.command("list")
 @click.option(
-    "--principal", metavar="P", help="Rules for this principal (User:alice), those for all included."
+    "--principal",
+    metavar="PRINCIPAL",
+    help="Show only ACLs that apply to this principal (e.g. User:alice), including wildcard ACLs.",
 )
 @resource_options
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def list_acls(target: ConnectionConfig, *, principal: str | None, as_json: bool, **given: Any) -> None:
-    """All rules, or those that concern a principal or a resource, patterns included."""
+    """List ACLs.
+
+    Filter by principal or resource to see only the ACLs that apply to it, including prefixed and wildcard ACLs.
+    """
     from ktui.tui.cli.acls.reading import list_acls
 
     resource = taken_resource(given)
@@ -76,20 +85,23 @@ def list_acls(target: ConnectionConfig, *, principal: str | None, as_json: bool,
 
 
 @acl.command("check")
-@click.argument("principal", metavar="P")
+@click.argument("principal", metavar="PRINCIPAL")
 @resource_options
-@click.option("--host", metavar="H", help="From this host; without it: from anywhere.")
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.option("--host", metavar="HOST", help="Check access from this host.  [default: any host]")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def check(target: ConnectionConfig, principal: str, *, host: str | None, as_json: bool, **given: Any) -> None:
-    """What the principal (User:alice) may do with the resource by the rules, and which rule decides."""
+    """Check what a principal is allowed to do with a resource.
+
+    Shows which ACL decides each operation. Write PRINCIPAL with its type, e.g. User:alice.
+    """
     from ktui.tui.cli.acls.reading import check_access
 
     resource = taken_resource(given)
     if resource is None:
         raise click.UsageError(ONE_RESOURCE)
     if ":" not in principal:
-        raise click.UsageError(f"Write the principal with its type: User:{principal}.")
+        raise click.UsageError(f"The principal needs a type, e.g. User:{principal}.")
     require_address(target)
     run_command(lambda: check_access(target, principal, resource, host, as_json=as_json))
 
@@ -97,12 +109,19 @@ def check(target: ConnectionConfig, principal: str, *, host: str | None, as_json
 create = ChangeCommand(
     "create",
     "create-acls",
-    "Make rules, one for each operation or all that a consumer or producer needs, and wait until they are there.",
+    """Create ACLs.
+
+    Creates one ACL per operation, or all the ACLs that a consumer or producer needs, and waits until the cluster
+    reports them.
+    """,
 )
 acl.add_command(create)
 delete = ChangeCommand(
     "delete",
     "delete-acls",
-    "Delete exactly these rules, one for each operation, or all of a consumer or producer.",
+    """Delete ACLs.
+
+    Deletes only exact matches: one ACL per operation, or the set of ACLs for a consumer or producer.
+    """,
 )
 acl.add_command(delete)

@@ -8,41 +8,46 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.amounts import Seconds
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
 
 
-@click.group()
+@click.group(cls=CommandGroup)
 def broker() -> None:
-    """Ask whether brokers may be stopped, or unregister one that is gone for good."""
+    """Check if brokers are safe to stop, or unregister a broker."""
 
 
 unregister = ChangeCommand(
     "unregister",
     "unregister-broker",
-    "Let the controllers (KRaft) forget a broker that is down and will not come back.",
+    """Unregister a decommissioned broker (KRaft only).
+
+    The broker must already be down. Use this only if it will not come back.
+    """,
 )
 broker.add_command(unregister)
+broker.aliases["may-stop"] = "safe-to-stop"
 
 
-@broker.command("may-stop", cls=StrictCommand, strict_options={"--rack"})
+@broker.command("safe-to-stop", cls=StrictCommand, strict_options={"--rack"})
 @click.argument("ids", metavar="[ID]...", nargs=-1, type=click.IntRange(min=0))
-@click.option("--rack", metavar="R", help="All brokers of this rack, together.")
+@click.option("--rack", metavar="RACK", help="Check stopping all brokers in this rack at once.")
 @click.option(
     "--margin",
     type=click.IntRange(min=0),
     default=0,
     metavar="N",
-    help="Keep N copies in sync above the minimum, where a topic has enough copies.",
+    help="Require N in-sync replicas above min ISR, for topics that have enough replicas.",
 )
 @click.option(
     "--wait",
     "wait_s",
     type=Seconds(min=0),
-    metavar="TIME",
-    help="Wait up to TIME until they may be stopped: 90, 30m.",
+    metavar="DURATION",
+    help="Wait up to this long for the nodes to become safe to stop, e.g. 90s or 30m.",
 )
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def may_stop(
     target: ConnectionConfig,
@@ -53,11 +58,15 @@ def may_stop(
     wait_s: float | None,
     as_json: bool,
 ) -> None:
-    """May these brokers or controllers be stopped now, together? Without an ID: each of them by itself.
+    """Check if brokers or controllers are safe to stop.
 
-    Exits 0 for yes, 1 for no, and 2 if the answer is unknown. A yes needs evidence for every precondition, and any
-    that could not be verified is listed. A no says what would break and what to wait for. What every restart does,
-    however long you wait, is a warning: a topic with one replica is offline meanwhile.
+    The given nodes are checked as if they stopped at the same time. Without an ID, each node is checked separately.
+
+    Exits 0 for yes, 1 for no, and 2 if the answer is unknown. A yes requires evidence for every precondition, and
+    any that could not be verified are listed. A no explains what would break and what to wait for. Effects that
+    waiting cannot avoid are only warnings: for example, a topic with one replica goes offline during any restart.
+
+    Alias: ktui broker may-stop
     """
     from ktui.tui.cli.brokers.may_stop import may_stop
 

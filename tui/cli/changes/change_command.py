@@ -23,9 +23,11 @@ if TYPE_CHECKING:
 
 CONFIRMED: Final = "confirmed"
 _TRIED: Final = "validate_only"
+_PREFERRED_FLAGS: Final = {"--move": "--assignment", "--limit": "--quota"}
+"""Names in Kafka's terms for options whose released names are not. Both work, and help lists these first."""
 _SOURCES: Final = {
-    "file": ("FILE", "in this file, which nobody else may read"),
-    "command": ("CMD", "as this command writes it"),
+    "file": ("FILE", "from this file, which must be readable only by you"),
+    "command": ("CMD", "from the output of this command"),
 }
 
 
@@ -99,7 +101,7 @@ def _parameters(field: Field) -> Iterator[click.Parameter]:
         yield click.Argument([field.name], metavar=field.metavar, nargs=count, required=field.is_needed)
         return
     yield click.Option(
-        [field.option, field.name],
+        [*_flags(field), field.name],
         metavar=None if field.is_flag else field.metavar,
         help=field.help,
         # With False click takes an option without its value for one not given.
@@ -109,12 +111,17 @@ def _parameters(field: Field) -> Iterator[click.Parameter]:
     )
 
 
+def _flags(field: Field) -> tuple[str, ...]:
+    preferred = _PREFERRED_FLAGS.get(field.option)
+    return (field.option,) if preferred is None else (preferred, field.option)
+
+
 def _besides(operation: Operation[Any]) -> Iterator[click.Parameter]:
     metavar, text = operation.typed_again
     if text:
         yield click.Option(["--confirm", CONFIRMED], metavar=metavar, help=text)
     if operation.can_be_tried:
-        text = "Let the cluster check it; nothing is changed."
+        text = "Validate the change on the cluster without applying it."
         yield click.Option(["--validate-only", _TRIED], is_flag=True, help=text)
 
 
@@ -161,22 +168,23 @@ def _refuse_empty(operation: Operation[Any], given: Mapping[str, Any]) -> None:
                 for each in (value if isinstance(value, tuple) else (value,))
             )
         ):
-            raise FieldFault(field, "is empty")
+            raise FieldFault(field, "must not be empty")
 
 
 def _shown(field: AnyField) -> str:
-    return getattr(field, "option", "") or getattr(field, "metavar", "") or field.label
+    flag = getattr(field, "option", "")
+    return _PREFERRED_FLAGS.get(flag, flag) or getattr(field, "metavar", "") or field.label
 
 
 def _one_of(ways: tuple[Field, ...]) -> str:
-    *others, last = (way.option for way in ways)
-    return f"Give one of {', '.join(others)} and {last}."
+    *others, last = (_flags(way)[0] for way in ways)
+    return f"Specify exactly one of {', '.join(others)} or {last}."
 
 
 # A secret that a change asks for: from a file, from a command, or typed twice; never an argument, which others see.
 def secret_options(field: Field) -> Iterator[click.Option]:
     for source, (metavar, where) in _SOURCES.items():
-        text = f"{field.label} {where}; without either it is asked for."
+        text = f"Read the {field.label.lower()} {where}.  [default: prompt]"
         yield click.Option([f"{field.option}-{source}", f"{field.name}_{source}"], metavar=metavar, help=text)
 
 
@@ -186,16 +194,18 @@ def secret_given(field: Field, given: Mapping[str, Any]) -> Secret:
     sources = {source: value for source, value in named.items() if value is not None}
     options = [f"{field.option}-{source}" for source in _SOURCES]
     if len(sources) > 1:
-        raise click.UsageError(f"Give one of {' and '.join(options)}.")
+        raise click.UsageError(f"Specify either {' or '.join(options)}, not both.")
     for source, value in sources.items():
         if not value.strip():
-            raise click.UsageError(f"{field.option}-{source}: is empty.")
+            raise click.UsageError(f"{field.option}-{source}: must not be empty.")
         return _read(field, source, value)
     if not sys.stdin.isatty():
-        raise click.UsageError(f"Give {' or '.join(options)}: there is no terminal to type it on.")
+        raise click.UsageError(
+            f"Cannot prompt for the {field.label.lower()} without a terminal. Use {' or '.join(options)}."
+        )
     secret = _read(field, "prompt", f"{field.label}: ")
-    if _read(field, "prompt", f"{field.label} again: ") != secret:
-        raise ConfigError("Nothing was changed: the two were not the same.")
+    if _read(field, "prompt", f"Confirm {field.label.lower()}: ") != secret:
+        raise ConfigError("Passwords do not match. Nothing was changed.")
     return secret
 
 
@@ -209,7 +219,7 @@ def _read(field: Field, source: str, value: str) -> Secret:
         def bad(self, name: str, reason: str) -> ConfigError:
             del name
             if source not in _SOURCES:
-                return ConfigError(f"{field.label}: nothing was typed")
+                return ConfigError(f"No {field.label.lower()} was entered. Nothing was changed.")
             return ConfigError(f"{field.option}-{source}: {reason}")
 
     return secret_of(Given({field.name: {source: value}}, (), "", ""), field.name)

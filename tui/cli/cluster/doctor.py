@@ -17,6 +17,7 @@ from ktui.adapters.common.text_files import read_text
 from ktui.adapters.live.advice import zookeeper_advice
 from ktui.tui.cli.colour import takes_colour
 from ktui.tui.cli.exits import Exit, complain, run_command
+from ktui.tui.cli.help_pages import Command
 from ktui.tui.cli.log import default_log_path
 from ktui.tui.cli.options import connection_options
 from ktui.tui.cli.printing import print_lines
@@ -29,25 +30,28 @@ LOG_BYTES: Final = 200_000
 Tell = Callable[[str], None]
 
 
-@click.command()
+@click.command(cls=Command)
 @click.option(
     "--bundle",
     type=click.Path(dir_okay=False, path_type=Path),
     metavar="FILE",
-    help="Also write a zip for a bug report: this, the settings and the log, without secrets.",
+    help="Also write a zip file for a bug report, with this output, config.toml and the log. Secrets are removed.",
 )
 @click.option(
     "--retry-zookeeper",
     is_flag=True,
-    help="Allow requests that need ZooKeeper again after one went unanswered. Use it only when ZooKeeper is up: "
-    "otherwise each use can block one more thread on every broker.",
+    help="Resume requests that need ZooKeeper after such a request timed out. Use this only when "
+    "ZooKeeper is up. Otherwise, each retry can block another thread on every broker.",
 )
 @connection_options
 def doctor(target: ConnectionConfig, *, bundle: Path | None, retry_zookeeper: bool = False) -> None:
-    """What is installed, whether the cluster can be reached and which step fails, what the principal may do.
+    """Diagnose installation, connection and permission problems.
 
-    Without an address it looks at the installation only. Exits 0 when all is well, 2 when an address fails,
-    and 1 when consumer groups cannot work because __consumer_offsets cannot be created.
+    Tests each step of the connection, then lists the principal's permissions on the cluster. Without an address,
+    only the installation is checked.
+
+    Exits 0 if all checks pass, 2 if it cannot connect to an address, and 1 if consumer groups cannot work because
+    __consumer_offsets cannot be created.
     """
     run_command(lambda: _doctor(target, bundle, retry_zookeeper=retry_zookeeper))
 

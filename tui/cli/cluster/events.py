@@ -9,21 +9,22 @@ import click
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.connect_option import connect_option, with_connect
 from ktui.tui.cli.exits import complain, run_command
+from ktui.tui.cli.help_pages import Command
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.output import Output
 from ktui.tui.text.formats import counted
 
 
-@click.command()
-@click.option("--json", "as_json", is_flag=True, help="One JSON object a line for every single change.")
+@click.command(cls=Command)
+@click.option("--json", "as_json", is_flag=True, help="Print every change as one line of JSON.")
 @connect_option
 @connection_options
 def events(target: ConnectionConfig, *, connect: str | None, as_json: bool) -> None:
-    """The stream of changes, one a line, until interrupted.
+    """Stream broker, leader and ISR changes.
 
-    Without --json what has one cause is one line, told again when it grew or ended. With it every change is a line,
-    and the line of a cause comes before the lines of what it caused. With --kafka-connect, connectors that fail and
-    recover are told too.
+    Runs until interrupted. Changes with the same cause are grouped into one line, which is printed again when the
+    group grows or ends. With --json, every change gets its own line, and causes come before their effects. With
+    --kafka-connect, connector failures and recoveries are included.
     """
     require_address(target)
     target = with_connect(target, connect)

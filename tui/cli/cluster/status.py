@@ -19,6 +19,7 @@ from ktui.tui.cli.cluster.status_look import Look, look_at
 from ktui.tui.cli.cluster.status_look import verdict as verdict
 from ktui.tui.cli.connect_option import connect_option, with_connect
 from ktui.tui.cli.exits import Exit, complain, run_command
+from ktui.tui.cli.help_pages import Command
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.output import is_read
 
@@ -46,11 +47,20 @@ def _or_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
     return one_or_all
 
 
-@click.command()
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
-@click.option("--all", "is_all", is_flag=True, help="Every problem, not only the worst 1,000.")
+@click.command(cls=Command)
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @click.option(
-    "--watch", "watch_s", type=Seconds(min=0.2), metavar="SECONDS", help="Look again every SECONDS."
+    "--all",
+    "is_all",
+    is_flag=True,
+    help="List all problems.  [default: the worst 20, or the worst 1,000 partitions with --json]",
+)
+@click.option(
+    "--watch",
+    "watch_s",
+    type=Seconds(min=0.2),
+    metavar="DURATION",
+    help="Repeat the check at this interval, e.g. 10s.",
 )
 @click.option(
     "--groups",
@@ -58,12 +68,15 @@ def _or_all_profiles(command: Callable[..., None]) -> Callable[..., None]:
     type=Seconds(min=1),
     is_flag=False,
     flag_value=GROUPS_S,
-    metavar="[TIME]",
-    help="Consumer groups too. A late one is watched for TIME: 20 s or more, 30 s unless given.",
+    metavar="[DURATION]",
+    help="Also check consumer groups. Lagging groups are observed for this long, which should be at least "
+    "20s.  [default: 30s]",
 )
-@click.option("--strict", "is_strict", is_flag=True, help="Exit with 1 for any red problem.")
+@click.option("--strict", "is_strict", is_flag=True, help="Exit 1 for any critical (red) problem.")
 @click.option(
-    "--all-profiles", is_flag=True, help="All clusters of config.toml, a line each, the worst first."
+    "--all-profiles",
+    is_flag=True,
+    help="Check every cluster in config.toml and print one line each, worst first.",
 )
 @connect_option
 @_or_all_profiles
@@ -78,14 +91,17 @@ def status(
     groups_s: float | None,
     is_strict: bool,
 ) -> None:
-    """One picture of the cluster: what is wrong, worst first, then mode, controller, brokers, counts, partitions.
+    """Check cluster health (exits 1 if unhealthy).
 
-    Exits 0 when it is healthy, 1 with offline or under-min-ISR partitions, without a controller, with a broker
-    missing or a failed connector (--kafka-connect), 2 without a connection, when no broker is reachable at its
-    advertised address, or when time ran out before all was read. Problems that the profile ignores and missing
-    brokers that hold no replicas do not count.
-    With --strict it exits 1 for whatever is red. With --all-profiles: 2 if one cannot be reached,
-    else 1 if one is unhealthy.
+    Lists problems, worst first, followed by the mode, controller, brokers and partitions.
+
+    Exits 0 if the cluster is healthy. Exits 1 if partitions are offline or under min ISR, there is no active
+    controller, a broker is missing, or a connector has failed (with --kafka-connect). Problems that the profile
+    ignores and missing brokers without replicas do not count.
+
+    Exits 2 if ktui cannot connect, no broker is reachable at its advertised address, or the check times out.
+
+    With --all-profiles, exits 2 if any cluster is unreachable, and otherwise 1 if any cluster is unhealthy.
     """
     target = with_connect(require_address(target), connect)
     limit = None if is_all else PROBLEMS_SHOWN

@@ -10,23 +10,27 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.connect_option import connect_option, with_connect
 from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options
 
 if TYPE_CHECKING:
     from ktui.adapters.changes.operation import Operation
 
 
-@click.group()
+@click.group(cls=CommandGroup)
 def connector() -> None:
-    """Connectors of Kafka Connect."""
+    """Manage Kafka Connect connectors."""
 
 
 @connector.command("list")
 @connect_option
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def list_connectors(target: ConnectionConfig, *, connect: str | None, as_json: bool) -> None:
-    """All connectors, worst first. With brokers (-b, -p) the lag of sinks too."""
+    """List connectors, worst first.
+
+    If you also specify the Kafka cluster (-b or -p), the lag of sink connectors is shown.
+    """
     from ktui.tui.cli.connectors.reading import list_connectors
 
     target = with_connect(target, connect)
@@ -36,10 +40,13 @@ def list_connectors(target: ConnectionConfig, *, connect: str | None, as_json: b
 @connector.command("describe")
 @click.argument("name", metavar="NAME")
 @connect_option
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def describe_connector(target: ConnectionConfig, name: str, *, connect: str | None, as_json: bool) -> None:
-    """Why it failed, its tasks and configuration; secrets are ***."""
+    """Show a connector's tasks, config and errors.
+
+    Secrets are shown as ***.
+    """
     from ktui.tui.cli.connectors.reading import describe_connector
 
     target = with_connect(target, connect)
@@ -50,14 +57,15 @@ def describe_connector(target: ConnectionConfig, name: str, *, connect: str | No
 @click.argument("name", metavar="NAME")
 @click.argument("file", metavar="FILE")
 @connect_option
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def validate_connector(
     target: ConnectionConfig, name: str, file: str, *, connect: str | None, as_json: bool
 ) -> None:
-    """Have the worker check the configuration in FILE; exits 1 when it is refused, and says what of it.
+    """Validate a connector config without applying it.
 
-    FILE is JSON, as Kafka Connect takes it, or properties. Nothing is changed.
+    FILE is in Kafka Connect's JSON format or in properties format. If the Connect worker rejects the config, the
+    errors are listed and the exit code is 1.
     """
     from ktui.tui.cli.connectors.configuring import validate
 
@@ -68,10 +76,15 @@ def validate_connector(
 @connector.command("offsets")
 @click.argument("name", metavar="NAME")
 @connect_option
-@click.option("--json", "as_json", is_flag=True, help="One JSON document, which set-offsets takes.")
+@click.option(
+    "--json",
+    "as_json",
+    is_flag=True,
+    help="Print the offsets as JSON, in the format that set-offsets accepts.",
+)
 @connection_options
 def connector_offsets(target: ConnectionConfig, name: str, *, connect: str | None, as_json: bool) -> None:
-    """How far a connector has come."""
+    """Show a connector's offsets."""
     from ktui.tui.cli.connectors.configuring import show_offsets
 
     target = with_connect(target, connect)
@@ -89,7 +102,10 @@ class _ConnectorChange(ChangeCommand):
 
 def _change(name: str, operation: str, text: str) -> click.Command:
     afterwards = click.option(
-        "--json", "as_json", is_flag=True, help="How it is afterwards, as `list` tells it."
+        "--json",
+        "as_json",
+        is_flag=True,
+        help="Print the connector's resulting state as JSON, in the same format as `list`.",
     )
     command = afterwards(connect_option(_ConnectorChange(name, operation, text)))
     connector.add_command(command)
@@ -97,27 +113,36 @@ def _change(name: str, operation: str, text: str) -> click.Command:
 
 
 restart_connector = _change(
-    "restart", "restart-connector", "Start anew what has failed: the connector, its tasks, or both."
+    "restart", "restart-connector", "Restart a failed connector and its failed tasks."
 )
-pause_connector = _change("pause", "pause-connector", "Let its tasks do nothing until it is resumed.")
-resume_connector = _change("resume", "resume-connector", "Let a connector that was paused or stopped go on.")
-stop_connector = _change("stop", "stop-connector", "Take its tasks away until it is resumed.")
+pause_connector = _change("pause", "pause-connector", "Pause a connector and its tasks.")
+resume_connector = _change("resume", "resume-connector", "Resume a paused or stopped connector.")
+stop_connector = _change("stop", "stop-connector", "Stop a connector and shut down its tasks.")
 delete_connector = _change(
-    "delete", "delete-connector", "Forget a connector and its configuration; its offsets stay."
+    "delete", "delete-connector", "Delete a connector and its config, but keep its offsets."
 )
-create_connector = _change(
-    "create", "create-connector", "Make a connector of the configuration in FILE: JSON, or properties."
-)
+create_connector = _change("create", "create-connector", "Create a connector from a JSON or properties file.")
 edit_connector = _change(
     "edit",
     "edit-connector",
-    "Set values of its configuration; everything else stays, and so does what is given as ***.",
+    """Update a connector's config.
+
+    Configs that you omit or set to *** keep their current values.
+    """,
 )
 set_connector_offsets = _change(
     "set-offsets",
     "set-connector-offsets",
-    "Say where a stopped connector goes on. FILE is what `offsets --json` prints; other offsets stay.",
+    """Set the offsets of a stopped connector.
+
+    FILE is in the format that `ktui connector offsets --json` prints. Offsets that you omit are unchanged.
+    """,
 )
 reset_connector_offsets = _change(
-    "reset-offsets", "reset-connector-offsets", "Let a stopped connector begin anew when it is resumed."
+    "reset-offsets",
+    "reset-connector-offsets",
+    """Reset the offsets of a stopped connector.
+
+    The connector starts over when it is resumed.
+    """,
 )

@@ -7,23 +7,26 @@ import click
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 
 
-@click.group()
+@click.group(cls=CommandGroup)
 def dlq() -> None:
-    """Dead letters: why they failed, and sending them back."""
+    """Inspect dead-letter queues and send records back."""
 
 
 @dlq.command("causes")
-@click.argument("topic")
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.argument("topic", metavar="TOPIC")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def causes(target: ConnectionConfig, topic: str, *, as_json: bool) -> None:
-    """The dead letters of a topic by cause, with count, first and last; exits 1 when not all could be read.
+    """Group the records in a dead-letter topic by cause.
 
-    It knows the headers of Kafka Connect, Spring, Quarkus, Kafka Streams, share groups, Karafka, Watermill and
-    MassTransit.
+    Shows the count and the first and last occurrence of each cause. Exits 1 if some records could not be read.
+
+    Recognizes the headers written by Kafka Connect, Spring, Quarkus, Kafka Streams, share groups, Karafka,
+    Watermill and MassTransit.
     """
     from ktui.tui.cli.dlq.causes import list_causes
 
@@ -35,16 +38,21 @@ dlq.add_command(
     ChangeCommand(
         "send-back",
         "send-back",
-        """Send dead letters back to the topics that they came from; a dry run unless --execute.
+        """Send dead letters back to their source topics (redrive).
 
-        The headers of the failure are taken off, all others are kept. What was sent is remembered on this machine:
-        after a break the same command goes on. The plan says when a batch may come twice.""",
+        This is a dry run unless you add --execute. The error headers are removed, and all other headers are kept.
+
+        Progress is saved on this machine, so you can rerun the command to resume after an interruption. The plan
+        warns you if a batch could be sent twice.
+        """,
         runs="dlq.send_back.send_back",
         besides=(
             click.Option(
-                ["--execute", "executes"], is_flag=True, help="Do it; without, what would be done is shown."
+                ["--execute", "executes"],
+                is_flag=True,
+                help="Send the records instead of only showing the plan.",
             ),
-            click.Option(["--json", "as_json"], is_flag=True, help="One JSON document."),
+            click.Option(["--json", "as_json"], is_flag=True, help="Print the result as JSON."),
         ),
     )
 )

@@ -2,28 +2,35 @@
 
 from __future__ import annotations
 
-from copy import copy
-
 import click
 
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.amounts import Seconds
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 
 
-@click.group()
+@click.group(cls=CommandGroup)
 def group() -> None:
-    """Groups: members, committed offsets, lag."""
+    """Inspect consumer groups, diagnose lag and reset offsets."""
 
 
 @group.command("list")
-@click.option("--lag", "with_lag", is_flag=True, help="Members and lag too: asks for every group's offsets.")
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.option(
+    "--lag",
+    "with_lag",
+    is_flag=True,
+    help="Also show members and consumer lag. This fetches the offsets of every group.",
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool) -> None:
-    """All groups that this principal may Describe, with type, state and coordinator."""
+    """List consumer groups with their type, state and coordinator.
+
+    Only groups that you are authorized to describe are listed.
+    """
     from ktui.tui.cli.groups.reading import list_groups
 
     require_address(target)
@@ -31,20 +38,21 @@ def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool) -> N
 
 
 @group.command("describe")
-@click.argument("groups", metavar="G...", nargs=-1, required=True)
+@click.argument("groups", metavar="GROUP...", nargs=-1, required=True)
 @click.option(
     "--rates",
     "over_s",
     type=Seconds(min=1, max=3_600),
-    metavar="SECONDS",
-    help="Also the trend of the lag, the time to catch up, and the status, which takes at least 20 s.",
+    metavar="DURATION",
+    help="Observe the groups for this long, and also show the lag trend and the time to catch up. The "
+    "status is shown if you observe for at least 20s.",
 )
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def describe_groups(
     target: ConnectionConfig, groups: tuple[str, ...], *, over_s: float | None, as_json: bool
 ) -> None:
-    """Members with what is assigned to them; committed offset, end and lag of every partition."""
+    """Show a group's members, assignments, offsets and lag."""
     from ktui.tui.cli.groups.reading import describe_groups
 
     require_address(target)
@@ -52,18 +60,21 @@ def describe_groups(
 
 
 @group.command("why")
-@click.argument("name", metavar="G")
+@click.argument("name", metavar="GROUP")
 @click.option(
     "--for",
     "most_s",
     type=Seconds(min=0, max=3_600),
-    metavar="SECONDS",
-    help="Watch no longer than that; default: until it is decided, at most 55 s.",
+    metavar="DURATION",
+    help="Observe the group for at most this long.  [default: until the cause is clear, up to 55s]",
 )
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def why(target: ConnectionConfig, name: str, *, most_s: float | None, as_json: bool) -> None:
-    """Why a group is behind, since when, and what shows it."""
+    """Diagnose consumer lag.
+
+    Shows why the group is lagging, when the lag started, and the evidence for each cause.
+    """
     from ktui.tui.cli.groups.why import why_group
 
     require_address(target)
@@ -71,20 +82,21 @@ def why(target: ConnectionConfig, name: str, *, most_s: float | None, as_json: b
 
 
 @group.command("history")
-@click.argument("name", metavar="G")
+@click.argument("name", metavar="GROUP")
 @click.option(
     "--since",
     default="1d",
     show_default=True,
     metavar="TIME",
-    help="From when on: 12h (ago), yesterday 20:00, a time.",
+    help="Start time, e.g. 12h (ago), 'yesterday 20:00' or 2026-01-31T12:00.",
 )
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def history(target: ConnectionConfig, name: str, *, since: str, as_json: bool) -> None:
-    """Its lag, members and rebalances of the past, also when nobody was watching.
+    """Show a group's past lag, members and rebalances.
 
-    They are read from the group's partition of __consumer_offsets, which needs Read on that topic.
+    The history comes from the group's partition of __consumer_offsets, so it includes times when ktui was not
+    running. Requires Read on that topic.
     """
     from ktui.tui.cli.groups.history import moment_of, show_history
 
@@ -96,33 +108,40 @@ def history(target: ConnectionConfig, name: str, *, since: str, as_json: bool) -
 reset = ChangeCommand(
     "reset",
     "reset-offsets",
-    """Set the committed offsets of groups without members; a dry run unless --execute.
+    """Reset the committed offsets of consumer groups.
 
-    `ktui group reset-offsets` is the same.""",
+    This is a dry run unless you add --execute. The groups must have no active members.
+
+    Alias: ktui group reset-offsets
+    """,
     runs="groups.changing.reset",
-    in_place_of={"group": (click.Argument(["groups"], metavar="G...", nargs=-1, required=True),)},
+    in_place_of={"group": (click.Argument(["groups"], metavar="GROUP...", nargs=-1, required=True),)},
     besides=(
         click.Option(
             ["--export", "exports"],
             is_flag=True,
-            help="Print such a file: the offsets of now, or as they would be set.",
+            help="Print offsets as CSV for --from-file: the planned offsets if you specify a reset "
+            "target, or else the current offsets.",
         ),
         click.Option(
-            ["--execute", "executes"], is_flag=True, help="Do it; without, what would be done is shown."
+            ["--execute", "executes"],
+            is_flag=True,
+            help="Reset the offsets instead of only showing the plan.",
         ),
     ),
 )
 group.add_command(reset)
-_by_kafkas_word = copy(reset)
-_by_kafkas_word.hidden = True
-group.add_command(_by_kafkas_word, "reset-offsets")
+group.aliases["reset-offsets"] = "reset"
 
 
-delete = ChangeCommand("delete", "delete-group", "Delete a group without members, with all its offsets.")
+delete = ChangeCommand("delete", "delete-group", "Delete an empty consumer group and its offsets.")
 group.add_command(delete)
 delete_offsets = ChangeCommand(
     "delete-offsets",
     "delete-group-offsets",
-    "Delete the offsets of a group on topics that none of its members reads.",
+    """Delete a group's committed offsets for some topics.
+
+    No member of the group may be subscribed to those topics.
+    """,
 )
 group.add_command(delete_offsets)

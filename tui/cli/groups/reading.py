@@ -69,9 +69,12 @@ async def describe_groups(
             print_lines(describe_lines(group, detail, settings, is_coloured=takes_colour()))
         tell_faults(reader.faults)
     missing = [name for name in asked if name not in known]
-    for name in missing:
-        absent = f"There is no group {name}, or this principal may not Describe it."
-        complain(safe(offline_group(name) if name in offline else absent))
+    for name in offline:
+        complain(safe(offline_group(name)))
+    if absent := [name for name in missing if name not in offline]:
+        from ktui.tui.cli.missing_names import report_missing
+
+        report_missing("Group", absent, known)
     if why is not None:
         complain(why)
     if offline:

@@ -7,30 +7,42 @@ import click
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.cli.repeated_options import StrictCommand
 
 
-@click.group()
+@click.group(cls=CommandGroup)
 def partition() -> None:
-    """Preferred leaders, and moves from broker to broker."""
+    """Reassign partitions and elect preferred leaders."""
 
 
 elect = ChangeCommand(
     "elect",
     "elect-leaders",
-    "Give partitions back to their preferred leaders: orders, orders:0,3.",
+    """Elect preferred leaders.
+
+    Specify whole topics (orders) or individual partitions (orders:0,3).
+    """,
     runs="partitions.changing.elect_as_given",
 )
 partition.add_command(elect)
 reassign = ChangeCommand(
     "reassign",
     "reassign",
-    "Move partitions: another replication factor, off a broker, or as told one by one.",
+    """Reassign partitions to other brokers.
+
+    Change the replication factor, move all replicas off a broker, or assign replicas manually. This is a dry run
+    unless you add --execute.
+    """,
     runs="partitions.changing.reassign_as_given",
     besides=(
-        click.Option(["--execute", "is_real"], is_flag=True, help="Do it; without, the plan is shown."),
-        click.Option(["--no-wait"], is_flag=True, help="Do not wait until the partitions have arrived."),
+        click.Option(
+            ["--execute", "is_real"],
+            is_flag=True,
+            help="Start the reassignment instead of only showing the plan.",
+        ),
+        click.Option(["--no-wait"], is_flag=True, help="Do not wait for the reassignment to finish."),
     ),
 )
 partition.add_command(reassign)
@@ -42,11 +54,11 @@ class _Reassignments(StrictCommand):
 
 
 @partition.command("reassignments", cls=_Reassignments)
-@click.option("--clear-throttle", is_flag=True, help="Take off a throttle that a move has left behind.")
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.option("--clear-throttle", is_flag=True, help="Remove a throttle left over from a reassignment.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def reassignments(target: ConnectionConfig, *, clear_throttle: bool, as_json: bool) -> None:
-    """The moves that are running, and how far they are."""
+    """Show the progress of running reassignments."""
     from ktui.tui.cli.partitions.changing import clear_throttle as clear
     from ktui.tui.cli.partitions.reading import reassignments
 
@@ -57,7 +69,10 @@ def reassignments(target: ConnectionConfig, *, clear_throttle: bool, as_json: bo
 cancel = ChangeCommand(
     "cancel",
     "cancel-reassignment",
-    "Stop moves: the partitions stay on the brokers that they had.",
+    """Cancel running reassignments.
+
+    The partitions stay on their original brokers.
+    """,
     runs="partitions.changing.cancel_as_given",
 )
 partition.add_command(cancel)

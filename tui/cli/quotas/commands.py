@@ -7,19 +7,20 @@ import click
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 
 
-@click.group()
+@click.group(cls=CommandGroup)
 def quota() -> None:
-    """Limits of users, clients and addresses."""
+    """Manage client quotas."""
 
 
 @quota.command("list")
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def list_quotas(target: ConnectionConfig, *, as_json: bool) -> None:
-    """All limits, with whom they are for."""
+    """List the quotas of users, client IDs and IP addresses."""
     from ktui.tui.cli.quotas.reading import list_quotas
 
     require_address(target)
@@ -30,9 +31,19 @@ quota.add_command(
     ChangeCommand(
         "set",
         "set-quota",
-        "Set limits of a user, a client id, both, or an address; those that are not named stay.",
+        """Set quotas for a user, client ID or IP address.
+
+        You can combine a user with a client ID. Quotas that you omit are unchanged.
+        """,
     )
 )
 quota.add_command(
-    ChangeCommand("delete", "delete-quota", "Delete all limits of one of them, or those that are named.")
+    ChangeCommand(
+        "delete",
+        "delete-quota",
+        """Delete quotas for a user, client ID or IP address.
+
+    Deletes all of its quotas unless you select some with --quota.
+    """,
+    )
 )

@@ -8,6 +8,7 @@ from typing import Any, Final
 import click
 
 from ktui.tui.cli.amounts import Speed
+from ktui.tui.cli.help_pages import Command
 from ktui.tui.cli.log import start_log
 from ktui.tui.cli.log_options import log_options
 from ktui.tui.cli.options import ascii_option
@@ -21,22 +22,23 @@ SCREENS: Final = tuple(name for name in RECORDED if name not in ("groups", "conn
 """Its cluster has neither."""
 
 
-@click.command()
+@click.command(cls=Command)
 @click.option(
     "--speed",
     type=Speed(0.25, 1024),
     default=1.0,
-    metavar="X",
-    help="8: eight times as fast.",
+    metavar="FACTOR",
+    help="Playback speed, e.g. 8 for eight times as fast.",
 )
-@click.option("--screen", type=click.Choice(SCREENS), help="Begin with this screen.")
-@click.option("--utc", is_flag=True, help="Show times in UTC; the key U switches.")
+@click.option("--screen", type=click.Choice(SCREENS), help="Start on this screen.")
+@click.option("--utc", is_flag=True, help="Show times in UTC (toggle with U).")
 @ascii_option
 @log_options
 def demo(**given: Any) -> int:
-    """Play a recorded incident of a real cluster: nothing is connected, nothing else is needed.
+    """Replay a sample incident (no cluster needed).
 
-    It begins again and again, until it is left. Without a terminal: one picture of how it ends.
+    The incident was recorded on a real cluster, and repeats until you quit. Without a terminal, ktui prints the
+    final cluster status instead.
     """
     start_log(given["log_file"], given["log_level"])
     from ktui.adapters import recordings

@@ -17,6 +17,7 @@ from ktui.adapters.typed.sizes import size_bytes
 from ktui.tui.cli.amounts import Seconds
 from ktui.tui.cli.connect_option import connect_option, with_connect
 from ktui.tui.cli.exits import run_command, write_error
+from ktui.tui.cli.help_pages import Command
 from ktui.tui.cli.options import connection_options, require_address
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
@@ -43,28 +44,28 @@ def _size(_: click.Context, __: click.Parameter, text: str | None) -> int | None
     return size
 
 
-@click.command()
-@click.argument("typed", metavar="FILE|FOLDER/", type=click.Path())
+@click.command(cls=Command)
+@click.argument("typed", metavar="FILE|DIR/", type=click.Path())
 @click.option(
     "--max-size",
     "limit_bytes",
     callback=_size,
     metavar="SIZE",
-    help="Beyond it the oldest part is dropped; 1G for a file and 5G for a folder unless said.",
+    help="Drop the oldest data when the recording exceeds this size.  [default: 1G for a file, 5G for a directory]",
 )
 @click.option(
     "--keep",
     "keep_s",
     type=Seconds(min=3_600),
-    metavar="SECONDS",
-    help="How long the files in a folder are kept; default: 14d.",
+    metavar="DURATION",
+    help="How long to keep the files in a directory.  [default: 14d]",
 )
 @click.option(
     "--for",
     "for_s",
     type=Seconds(min=1),
-    metavar="SECONDS",
-    help="Stop after this time: 600, 90m, 2h.",
+    metavar="DURATION",
+    help="Stop after this long, e.g. 90m or 2h.",
 )
 @connect_option
 @connection_options
@@ -77,13 +78,15 @@ def record(
     for_s: float | None,
     connect: str | None,
 ) -> None:
-    """Record what the console would show to FILE, until interrupted; play it with `ktui replay FILE`.
+    """Record cluster state to a file.
 
-    A recording of the same cluster is gone on with; any other file is left as it is. However it ends, also by kill -9,
-    FILE can be played to its last second. It holds no message, no password and no sensitive setting.
+    Runs until interrupted. Play the recording with `ktui replay FILE`. It stays playable up to its last second,
+    even after kill -9. It contains no records, passwords or sensitive configs.
 
-    To a FOLDER/ it records for weeks: a new file each hour, in a folder within it that is named after the cluster. The
-    console opens that with :earlier.
+    If FILE is a recording of the same cluster, ktui appends to it. Any other existing file is left untouched.
+
+    To record for weeks, specify DIR/. ktui then starts a new file every hour, in a subdirectory named after the
+    cluster. Open these recordings in the console with :earlier.
     """
     from ktui.tui.cli.console import address_of
 

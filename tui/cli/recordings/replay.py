@@ -10,6 +10,7 @@ import click
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.amounts import Speed
 from ktui.tui.cli.exits import Exit, complain
+from ktui.tui.cli.help_pages import Command
 from ktui.tui.cli.log import start_log
 from ktui.tui.cli.log_options import log_options
 from ktui.tui.cli.options import ascii_option
@@ -31,44 +32,49 @@ OLD_S: Final = 5.0
 """A picture older than that is not the one of the moment."""
 
 
-@click.command()
-@click.argument("path", metavar="[FILE|FOLDER]", required=False, type=click.Path(path_type=Path))
+@click.command(cls=Command)
+@click.argument("path", metavar="[FILE|DIR]", required=False, type=click.Path(path_type=Path))
 @click.option(
     "--metadata-log",
     "folder",
     metavar="DIR",
     type=click.Path(path_type=Path),
-    help="A __cluster_metadata-0 folder of a controller or broker, in use or copied, in place of FILE.",
+    help="Replay a __cluster_metadata-0 directory of a controller or broker instead of a recording. It "
+    "can be live or a copy.",
 )
 @click.option(
     "--from",
     "begin",
-    metavar="MOMENT",
-    help="""Begin there: 14:02, 2026-11-24 14:02, +5m from its start, -5m from its end, 50%. Without a zone it is the
-    one that is shown: local time, UTC with --utc or without a terminal.""",
+    metavar="TIME",
+    help="Start at this time: 14:02, '2026-11-24 14:02', +5m (from the start), -5m (from the end) or 50%. "
+    "The default time zone is local, or UTC with --utc or without a terminal.",
 )
 @click.option(
     "--speed",
     type=Speed(0.25, 1024),
     default=1.0,
-    metavar="X",
-    help="8: eight times as fast.",
+    metavar="FACTOR",
+    help="Playback speed, e.g. 8 for eight times as fast.",
 )
-@click.option("--paused", is_flag=True, help="Do not begin to play.")
-@click.option("--screen", type=click.Choice(RECORDED), help="Begin with this screen.")
-@click.option("--topic", metavar="T", help="Begin with this topic.")
-@click.option("--utc", is_flag=True, help="Show times in UTC; the key U switches.")
+@click.option("--paused", is_flag=True, help="Start paused.")
+@click.option("--screen", type=click.Choice(RECORDED), help="Start on this screen.")
+@click.option("--topic", metavar="TOPIC", help="Start on this topic.")
+@click.option("--utc", is_flag=True, help="Show times in UTC (toggle with U).")
 @ascii_option
 @log_options
 def replay(path: Path | None, folder: Path | None, **given: Any) -> int:
-    """Play FILE, which `ktui record` has made: pause with p, < and > for the speed, ! for the next problem, :seek.
+    """Replay a recording or a KRaft metadata log.
 
-    A FOLDER of `ktui watch --record` or `ktui record` is played as one recording, from five minutes before its end.
+    Press p to pause, < and > to change speed, and ! to jump to the next problem. Use :seek to go to a specific
+    time.
 
-    With --metadata-log: what the cluster's own log holds, at any moment of it; its last records may not be committed.
+    A directory written by `ktui record` or `ktui watch --record` plays as one recording, starting five minutes
+    before its end. With --metadata-log, you can view any point in the cluster's own log, but its last records may
+    be uncommitted.
 
-    Without a terminal: one picture, of how it ends or of the moment given; exits like `ktui status`, and with 1 when
-    FILE is damaged or knows nothing of that moment. Exits 2 when nothing of it can be played.
+    Without a terminal, ktui prints the cluster status at the end of the recording, or at --from. Exit codes are the
+    same as for `ktui status`. It also exits 1 if the recording is damaged or has no data for that time, and 2 if it
+    cannot be played.
     """
     start_log(given["log_file"], given["log_level"])
     if (path is None) is (folder is None):

@@ -14,12 +14,14 @@ from ktui.tui.cli.records.written_by import Registry
 produce = ChangeCommand(
     "produce",
     "produce",
-    """Write standard input to a topic, a record a line. Acknowledged by all in-sync replicas, each once.
+    """Produce records from standard input.
 
-    The topic must be there. `ktui tail A --json | ktui produce B --json` copies records with keys, values and headers.
+    Each line becomes one record. Records are written without duplicates and acknowledged by all in-sync replicas.
+    The topic must already exist. With --json, you can pipe in the output of `ktui tail --json` to copy keys, values
+    and headers.
 
-    With --schema-registry lines are JSON, written by the newest schema of T-value, and keys by that of T-key, if there
-    is one.
+    With --schema-registry, each line must be JSON. Values are encoded with the latest schema of the subject
+    TOPIC-value, and keys with the latest schema of TOPIC-key if that subject exists.
     """,
     runs="records.produce.produce_as_given",
 )

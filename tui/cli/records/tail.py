@@ -19,73 +19,88 @@ from ktui.adapters.records.tail_spec import POLITE_BYTES_PER_S, Isolation, TailS
 from ktui.adapters.records.tail_start import EARLIEST, LATEST, parse_start
 from ktui.tui.cli.amounts import Bytes
 from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import Command
 from ktui.tui.cli.options import connection_options, require_address
 
 T = TypeVar("T")
 
 
-@click.command()
-@click.argument("topics", metavar="T...", nargs=-1, required=True)
-@click.option("--key", metavar="K", help="Records with exactly this key.")
-@click.option("--key-regex", metavar="R", help="Records whose key matches this regular expression somewhere.")
+@click.command(cls=Command)
+@click.argument("topics", metavar="TOPIC...", nargs=-1, required=True)
+@click.option("--key", metavar="KEY", help="Show only records with exactly this key.")
+@click.option(
+    "--key-regex",
+    metavar="REGEX",
+    help="Show only records whose key contains a match for this regular expression.",
+)
 @click.option(
     "--key-format",
     type=click.Choice([str(form) for form in KeyFormat]),
     default="text",
     show_default=True,
-    help="How K is written, and how keys are shown.",
+    help="Format for parsing --key and for displaying keys.",
 )
 @click.option(
     "--trace",
     metavar="ID",
-    help="Records with this trace or correlation id in a header: traceparent, b3, X-Correlation-ID and others.",
+    help="Show only records with this trace or correlation ID in a header such as traceparent, b3 or X-Correlation-ID.",
 )
 @click.option(
     "--where",
     metavar="FILTER",
     multiple=True,
-    help="""What must hold besides, as key^=c4, value*=error, value~REGEX, header.trace=abc, time<-5m, tombstone,
-    '.amount > 100 and .customer == "c42"', or a text to look for; !TERM is the opposite, joined by and, or, ( ). A
-    text with signs stands in quotes: '"a = b"'. Again for more.""",
+    help="Show only records that match this filter (repeatable). Examples: key^=c4, value*=error, "
+    "value~REGEX, header.trace=abc, time<-5m, tombstone, '.amount > 100', or plain text to search "
+    "for. Combine terms with and, or and parentheses, and negate a term with !. Quote text that "
+    "contains operators: '\"a = b\"'.",
 )
 @click.option(
     "--from",
     "start",
-    metavar="WHERE",
-    help="""earliest, latest, -N (N records back in each partition), +OFFSET, or a moment:
-    2026-01-31T12:00, yesterday 12:00, 12:00, 5m (ago). UTC without a zone. Default: latest with -f, else earliest.""",
+    metavar="POSITION",
+    help="Where to start: earliest, latest, -N (the last N records of each partition), +OFFSET, or a time "
+    "such as 2026-01-31T12:00, 'yesterday 12:00', 12:00 or 5m (ago). The default time zone is UTC.  "
+    "[default: latest with -f, otherwise earliest]",
 )
-@click.option("--partition", "partitions", metavar="P", multiple=True, help="Only these: 3, or 0,4-6.")
 @click.option(
-    "--all-partitions", is_flag=True, help="Read all also where the key's partition seems to be known."
+    "--partition",
+    "partitions",
+    metavar="P",
+    multiple=True,
+    help="Read only these partitions, e.g. 3 or 0,4-6.",
 )
-@click.option("--max", "most", type=click.IntRange(min=1), metavar="N", help="End after N records.")
+@click.option(
+    "--all-partitions", is_flag=True, help="Read all partitions, even if the key's partition can be inferred."
+)
+@click.option("--max", "most", type=click.IntRange(min=1), metavar="N", help="Stop after N records.")
 @click.option(
     "--max-bytes-per-second",
     "bytes_per_s",
     type=Bytes(min=1),
-    metavar="B",
-    help=f"From all brokers together. Default: {POLITE_BYTES_PER_S:,} with -f, else no limit.",
+    metavar="SIZE",
+    help=f"Limit the total read rate across all brokers.  [default: {POLITE_BYTES_PER_S:,} with -f, "
+    "otherwise unlimited]",
 )
-@click.option(
-    "-f", "--follow", "follows", is_flag=True, help="Go on at the end with what is written from then on."
-)
+@click.option("-f", "--follow", "follows", is_flag=True, help="Keep waiting for new records.")
 @click.option(
     "--isolation-level",
     "isolation",
     type=click.Choice([str(level) for level in Isolation]),
     default=str(Isolation.READ_COMMITTED),
     show_default=True,
-    help="Without or with records of transactions that are open or aborted.",
+    help="Whether to hide or show records from open and aborted transactions.",
 )
 @click.option(
     "--schema-registry",
     metavar="URL",
     envvar="KTUI_SCHEMA_REGISTRY",
-    help="Confluent-compatible: keys and values are shown by their schemas; default: the profile's.",
+    help="Decode keys and values with this Schema Registry (Confluent-compatible).  [default: from the profile]",
 )
 @click.option(
-    "--json", "as_json", is_flag=True, help="One JSON object a record, and one about all on standard error."
+    "--json",
+    "as_json",
+    is_flag=True,
+    help="Print each record as one line of JSON, and a JSON summary to standard error.",
 )
 @connection_options
 def tail(
@@ -96,13 +111,16 @@ def tail(
     as_json: bool,
     **given: Any,
 ) -> None:
-    """The records of a topic. It ends at the offsets that it found when it started, unless -f is given.
+    """Consume and search records.
 
-    Several topics, or patterns such as 'order*', give one list in the order of time; at its end it names the topics
-    in which nothing matched.
+    Reads up to the end offsets at the time it starts, unless you add -f. It does not join a consumer group or
+    commit offsets.
 
-    It joins no group and commits nothing. With --key it reads the one partition that the key belongs to, if
-    samples show how the producers choose partitions: evidence, not proof. --all-partitions is proof.
+    With several topics or a pattern such as 'order*', records are merged in timestamp order. Topics with no matches
+    are listed at the end.
+
+    With --key, ktui samples records to infer the producers' partitioner. If it succeeds, it reads only that key's
+    partition. Sampling can be wrong, so use --all-partitions to be certain.
     """
     from ktui.adapters.common.decoded_text import TextForm
     from ktui.tui.cli.records.tailing import tail_topic

@@ -15,6 +15,7 @@ from click.core import ParameterSource
 from ktui.adapters.sandbox.cluster import Sandbox, sandboxes_running
 from ktui.adapters.sandbox.releases import NEWEST, VERSIONS
 from ktui.adapters.sandbox.spec import Fault, Mode, Security
+from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import with_options
 from ktui.tui.cli.printing import print_lines, tell_change
 from ktui.tui.cli.repeated_options import StrictCommand
@@ -26,48 +27,54 @@ R = TypeVar("R")
 
 _MODES: Final = ("kraft", "zookeeper")
 _OPTIONS: Final = (
-    click.option("--mode", type=click.Choice(_MODES), help="KRaft (the default) or ZooKeeper."),
+    click.option("--mode", type=click.Choice(_MODES), help="Cluster mode.  [default: kraft]"),
     click.option(
         "--kafka-version",
-        metavar="V",
-        help=f"Default {NEWEST[Mode.KRAFT]}, or {NEWEST[Mode.ZOOKEEPER]} with ZooKeeper. "
-        f"There are {', '.join(VERSIONS)}; 3.6 means 3.6.2.",
+        metavar="VERSION",
+        help=f"Kafka version: {', '.join(VERSIONS)}. You can omit the patch number.  [default: "
+        f"{NEWEST[Mode.KRAFT]}, or {NEWEST[Mode.ZOOKEEPER]} with ZooKeeper]",
     ),
-    click.option("--brokers", type=click.IntRange(1, 30), metavar="N", help="Default 3."),
+    click.option(
+        "--brokers", type=click.IntRange(1, 30), metavar="N", help="Number of brokers.  [default: 3]"
+    ),
     click.option(
         "--controllers",
         type=click.IntRange(1, 30),
         metavar="N",
-        help="KRaft controllers (default 3), or ZooKeeper servers (default 1).",
+        help="Number of KRaft controllers or ZooKeeper servers.  [default: 3 for KRaft, 1 for ZooKeeper]",
     ),
     click.option(
         "--combined",
         is_flag=True,
-        help="Run the KRaft controllers in the first brokers (process.roles=broker,controller).",
+        help="Run the KRaft controllers inside the first brokers (process.roles=broker,controller).",
     ),
     click.option(
         "--security",
         type=click.Choice([each.value.lower() for each in Security]),
-        help="all: a listener for each of TLS, mTLS and SASL besides, with certificates, users and an authorizer.",
+        help="Security setup. 'all' adds TLS, mTLS and SASL listeners, with certificates, users and an authorizer.",
     ),
     click.option(
         "--data-dir",
         type=click.Path(file_okay=False, path_type=Path),
-        metavar="D",
-        help="Where data and logs go; default: a folder of its own for each mode in the state folder.",
+        metavar="DIR",
+        help="Directory for the sandbox's data and logs.  [default: one per mode in the state directory]",
     ),
     click.option(
-        "--property", "properties", multiple=True, metavar="K=V", help="A server property; may be repeated."
+        "--property",
+        "properties",
+        multiple=True,
+        metavar="KEY=VALUE",
+        help="Set a server property (repeatable).",
     ),
     click.option(
         "--traffic/--no-traffic",
         default=None,
-        help="Write into a few topics: while the console is open; with `up`, once.",
+        help="Produce sample records to a few topics: continuously while the console is open, or once with `up`.",
     ),
     click.option(
         "--with-connect",
         is_flag=True,
-        help="A worker of Kafka Connect too: with a source, a sink that runs, and one that fails.",
+        help="Also start a Connect worker with a source connector, a working sink and a failing sink.",
     ),
 )
 
@@ -88,14 +95,15 @@ def _with_options(command: Callable[..., R]) -> Callable[..., R]:
     return with_options(*_OPTIONS)(with_asked)
 
 
-@click.group(invoke_without_command=True)
+@click.group(cls=CommandGroup, invoke_without_command=True)
 @_with_options
 @click.pass_context
 def sandbox(context: click.Context, /, asked: Asked) -> int | None:
-    """A real cluster on this machine, to try things on.
+    """Run a local Kafka cluster.
 
-    Without a command: brings one up, writes a little into it, opens the console on it, and stops what it started
-    when the console is left. Without a terminal it prints the picture of `ktui status` instead.
+    Without a subcommand, this starts a cluster, produces sample records and opens the console. When you quit, it
+    stops the cluster unless it was already running. Without a terminal, it prints the output of `ktui status`
+    instead.
     """
     if context.invoked_subcommand is not None:
         return None
@@ -107,7 +115,10 @@ def sandbox(context: click.Context, /, asked: Asked) -> int | None:
 @sandbox.command(cls=StrictCommand)
 @_with_options
 def up(asked: Asked) -> None:
-    """Bring a cluster up and leave it running; does nothing to one that runs."""
+    """Start the sandbox and leave it running.
+
+    Does nothing if the sandbox is already running.
+    """
     box = Sandbox(asked_spec(asked), say)
     offer_to_end(box)
     status = box.up()
@@ -119,10 +130,14 @@ def up(asked: Asked) -> None:
 
 
 @sandbox.command(cls=StrictCommand)
-@click.option("--delete", "deletes_data", is_flag=True, help="Remove its data and logs, too.")
+@click.option("--delete", "deletes_data", is_flag=True, help="Also delete the sandbox's data and logs.")
 @_with_options
 def down(asked: Asked, deletes_data: bool) -> None:
-    """Stop the cluster, whoever started it. Its data stays for the next `up`."""
+    """Stop the sandbox.
+
+    This also stops a sandbox that another ktui process started. The data is kept for the next `ktui sandbox up`
+    unless you add --delete.
+    """
     boxes = existing(asked, say)
     for box in boxes:
         box.down(deletes_data=deletes_data)
@@ -130,10 +145,13 @@ def down(asked: Asked, deletes_data: bool) -> None:
 
 
 @sandbox.command()
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @_with_options
 def status(asked: Asked, as_json: bool) -> None:
-    """Say what runs and where; offers to end what a ktui that is gone left running."""
+    """Show the sandbox's nodes and addresses.
+
+    Offers to stop a sandbox that was left running by a ktui process that has exited.
+    """
     boxes = to_look_at(asked, say)
     shown = [box.status() for box in boxes]
     others = [folder for folder in sandboxes_running() if folder not in {seen.data_dir for seen in shown}]
@@ -153,12 +171,26 @@ def status(asked: Asked, as_json: bool) -> None:
 @click.argument("node")
 @_with_options
 def fault(asked: Asked, action: str, node: str) -> None:
-    """Do something to a node: kill (SIGKILL), hang (SIGSTOP), resume (SIGCONT), stop (SIGTERM), restart.
+    """Inject a fault into a sandbox node.
 
-    Nodes are named as `status` shows them: broker-1, controller-101, zookeeper-1. A combined node has its
-    broker's name.
+    The actions are kill (SIGKILL), hang (SIGSTOP), resume (SIGCONT), stop (SIGTERM) and restart.
+
+    Use the node names from `ktui sandbox status`, e.g. broker-1, controller-101 or zookeeper-1. A combined node
+    uses its broker name.
     """
     box = the_one_with(asked, node, say)
     after = box.fault(Fault(action), node)
     state = next(seen.state for seen in after.nodes if seen.name == node)
     tell_change(f"{node} is {state}")
+
+
+def _hide_creation_options(*commands: click.Command) -> None:
+    """Hide the options that only affect a new sandbox. They are still accepted, so that scripts can share them."""
+    for_creation = {field.name for field in fields(Asked)} - {"mode", "data_dir"}
+    for command in commands:
+        for option in command.params:
+            if isinstance(option, click.Option) and option.name in for_creation:
+                option.hidden = True
+
+
+_hide_creation_options(down, status, fault)

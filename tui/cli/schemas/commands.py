@@ -12,6 +12,7 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand, values_given
 from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options
 
 if TYPE_CHECKING:
@@ -24,13 +25,13 @@ _registry_option: Final = click.option(
     "--schema-registry",
     metavar="URL",
     envvar="KTUI_SCHEMA_REGISTRY",
-    help="Confluent-compatible; default: the profile's.",
+    help="Schema Registry URL (Confluent-compatible).  [default: from the profile]",
 )
 
 
-@click.group()
+@click.group(cls=CommandGroup)
 def schema() -> None:
-    """Schemas of a registry."""
+    """Manage Schema Registry subjects and compatibility."""
 
 
 def _registry_options(command: Callable[..., R]) -> Callable[..., R]:
@@ -49,23 +50,25 @@ def _registry(typed: str | None, target: ConnectionConfig) -> SubjectRegistry:
     url = typed or target.schema_registry
     if not url:
         raise ConfigError(
-            "no schema registry given: name it with --schema-registry URL (or set KTUI_SCHEMA_REGISTRY), "
-            "or name a profile that has one with -p NAME"
+            "no Schema Registry specified. Use --schema-registry URL, set KTUI_SCHEMA_REGISTRY, or "
+            "use -p NAME with a profile that sets schema_registry."
         )
     return SubjectRegistry(url, target.timeout_s, target.via, target.trust(url))
 
 
-_as_json = click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+_as_json = click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 _subject = click.argument("subject", metavar="SUBJECT")
 _VERSION = click.IntRange(min=1)
 
 
 @schema.command("list")
-@click.option("--names", "is_short", is_flag=True, help="Names only: one question, however many there are.")
+@click.option(
+    "--names", "is_short", is_flag=True, help="List only the subject names, which takes a single request."
+)
 @_as_json
 @_registry_options
 def list_subjects(registry: SubjectRegistry, *, is_short: bool, as_json: bool) -> None:
-    """All subjects: type, versions, the rule that is in force, and the topic that the name stands for."""
+    """List subjects with their type, versions, compatibility level and topic."""
     from ktui.tui.cli.schemas.reading import list_subjects
 
     run_command(lambda: list_subjects(registry, is_short=is_short, as_json=as_json))
@@ -77,7 +80,10 @@ def list_subjects(registry: SubjectRegistry, *, is_short: bool, as_json: bool) -
 @_as_json
 @_registry_options
 def show(registry: SubjectRegistry, subject: str, version: int | None, *, as_json: bool) -> None:
-    """A schema, ready for a file; the newest one without a version."""
+    """Print a schema.
+
+    Prints the latest version unless you specify VERSION. The output can be saved as a schema file.
+    """
     from ktui.tui.cli.schemas.reading import show
 
     run_command(lambda: show(registry, subject, version, as_json=as_json))
@@ -90,7 +96,10 @@ def show(registry: SubjectRegistry, subject: str, version: int | None, *, as_jso
 @_as_json
 @_registry_options
 def diff(registry: SubjectRegistry, subject: str, old: int | None, new: int | None, *, as_json: bool) -> None:
-    """What differs between two versions, a field a line: the newest two, or OLD and the newest."""
+    """Compare two versions of a schema, field by field.
+
+    By default, the two latest versions are compared. With only OLD, that version is compared with the latest.
+    """
     from ktui.tui.cli.schemas.reading import diff
 
     run_command(lambda: diff(registry, subject, old, new, as_json=as_json))
@@ -153,28 +162,28 @@ class _Compatibility(_SchemaChange):
 check = _Check(
     "check",
     "register-schema",
-    """Whether the schema in FILE may be the next version; exits 1 when it breaks the rule, and says where.
+    """Check if a schema is compatible with a subject.
 
-    The registry decides, and nothing is registered. A subject that is not there yet has no rule to break.
+    The registry runs the check, and nothing is registered. If the schema in FILE is incompatible, the reason is
+    shown and the exit code is 1. Any schema is compatible with a subject that does not exist yet.
     """,
 )
-register = _SchemaChange(
-    "register", "register-schema", "Make the schema in FILE the next version, unless it breaks the rule."
-)
+register = _SchemaChange("register", "register-schema", "Register a new schema version, if it is compatible.")
 compatibility = _Compatibility(
     "compatibility",
     "set-compatibility",
-    """The rule that new versions must keep: of SUBJECT, or of all that have none of their own.
+    """Get or set the compatibility level.
 
-    --set changes it.
+    Without SUBJECT, this applies to the global level, which is used by subjects that have no level of their own.
     """,
 )
 delete = _SchemaChange(
     "delete",
     "delete-schema",
-    """Delete a subject or one version of it, unless other schemas refer to it.
+    """Delete a subject or one of its versions.
 
-    Records stay readable, and the same schema can be registered again, unless it is --permanent.
+    Schemas that other schemas reference cannot be deleted. This is a soft delete unless you add --permanent:
+    existing records can still be decoded, and the same schema can be registered again.
     """,
 )
 for _command in (_as_json(check), register, compatibility, delete):

@@ -10,22 +10,25 @@ from ktui.adapters.changes.topics.configs import owners_of
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand, is_given
 from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 
 
-@click.group()
+@click.group(cls=CommandGroup)
 def config() -> None:
-    """Settings of topics and brokers."""
+    """Get, set and delete topic and broker configs."""
 
 
 @config.command("get")
-@click.argument("keys", metavar="[K]...", nargs=-1)
-@click.option("--all", "is_all", is_flag=True, help="Also show the settings that nobody has set.")
-@click.option("--documentation", "is_documented", is_flag=True, help="Show the broker's description of each.")
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
-@click.option("--topic", metavar="T", help="A topic.")
-@click.option("--broker", type=click.IntRange(min=0), metavar="ID", help="A broker.")
-@click.option("--broker-defaults", is_flag=True, help="The defaults for all brokers.")
+@click.argument("keys", metavar="[KEY]...", nargs=-1)
+@click.option("--all", "is_all", is_flag=True, help="Also show configs that have their default value.")
+@click.option(
+    "--documentation", "is_documented", is_flag=True, help="Show the broker's documentation for each config."
+)
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
+@click.option("--topic", metavar="TOPIC", help="Show the configs of this topic.")
+@click.option("--broker", type=click.IntRange(min=0), metavar="ID", help="Show the configs of this broker.")
+@click.option("--broker-defaults", is_flag=True, help="Show the cluster-wide broker defaults.")
 @connection_options
 def get(
     target: ConnectionConfig,
@@ -36,26 +39,36 @@ def get(
     as_json: bool,
     **whose: Any,
 ) -> None:
-    """What is set, and where each value comes from; secret values are never shown."""
+    """Show configs and the source of each value.
+
+    Sensitive values are never shown.
+    """
     from ktui.tui.cli.settings.reading import get
 
     ways = [(way, (value,) if way == "topic" else value) for way, value in whose.items() if is_given(value)]
     if len(ways) != 1:
-        raise click.UsageError("Give one of --topic, --broker and --broker-defaults.")
+        raise click.UsageError("Specify exactly one of --topic, --broker or --broker-defaults.")
     (owner,) = owners_of(*ways[0])
     require_address(target)
     run_command(lambda: get(target, owner, keys, is_all=is_all, is_documented=is_documented, as_json=as_json))
 
 
-set_ = ChangeCommand("set", "alter-configs", "Set values, one by one; everything else stays.")
+set_ = ChangeCommand(
+    "set",
+    "alter-configs",
+    """Set topic or broker configs.
+
+    Configs that you omit are unchanged.
+    """,
+)
 config.add_command(set_)
 delete = ChangeCommand(
     "delete",
     "alter-configs",
-    "Take values away: what they inherit is in force again.",
+    "Remove overrides and revert to the inherited values.",
     in_place_of={
         "sets": (),
-        "deletes": (click.Argument(["deletes"], metavar="K...", nargs=-1, required=True),),
+        "deletes": (click.Argument(["deletes"], metavar="KEY...", nargs=-1, required=True),),
     },
 )
 config.add_command(delete)

@@ -10,52 +10,66 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.amounts import Seconds
 from ktui.tui.cli.changes.change_command import CONFIRMED, ChangeCommand
 from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 
 
-@click.group()
+@click.group(cls=CommandGroup)
 def topic() -> None:
-    """List, describe, create, change and delete topics."""
+    """List, describe, create, alter and delete topics."""
 
 
 @topic.command("list")
 @click.option(
-    "--under-replicated-partitions", "under_replicated", is_flag=True, help="Partitions with ISR < replicas."
+    "--under-replicated-partitions",
+    "under_replicated",
+    is_flag=True,
+    help="List under-replicated partitions (ISR < replicas).",
 )
-@click.option("--unavailable-partitions", "unavailable", is_flag=True, help="Partitions without a leader.")
 @click.option(
-    "--under-min-isr-partitions", "under_min_isr", is_flag=True, help="Partitions with ISR < min ISR."
+    "--unavailable-partitions", "unavailable", is_flag=True, help="List offline partitions (no leader)."
 )
 @click.option(
-    "--at-min-isr-partitions", "at_min_isr", is_flag=True, help="Partitions with ISR = min ISR < replicas."
+    "--under-min-isr-partitions",
+    "under_min_isr",
+    is_flag=True,
+    help="List partitions under min ISR (ISR < min ISR).",
 )
-@click.option("--exclude-internal", is_flag=True, help="Leave out Kafka's own topics.")
+@click.option(
+    "--at-min-isr-partitions",
+    "at_min_isr",
+    is_flag=True,
+    help="List partitions at min ISR (ISR = min ISR < replicas).",
+)
+@click.option("--exclude-internal", is_flag=True, help="Exclude Kafka's internal topics.")
 @click.option(
     "--rates",
     "rates_s",
     type=Seconds(min=0.1, max=86_400),
-    metavar="SECONDS",
-    help="Messages and bytes a second, measured for SECONDS.",
+    metavar="DURATION",
+    help="Measure messages and bytes per second for this long, e.g. 10s.",
 )
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def list_topics(target: ConnectionConfig, **given: Any) -> None:
-    """All topics, or the partitions that one of the flags asks for."""
+    """List topics, or partitions with replication problems."""
     from ktui.tui.cli.topics.reading import ListQuestion, list_topics
 
     require_address(target)
     question = ListQuestion(**given)
     if question.rates_s is not None and question.is_about_partitions:
-        raise click.UsageError("--rates is about topics; leave out the flags that ask for partitions.")
+        raise click.UsageError(
+            "--rates applies to topics and cannot be combined with options that list partitions."
+        )
     run_command(lambda: list_topics(target, question))
 
 
 @topic.command("describe")
-@click.argument("topics", metavar="T...", nargs=-1, required=True)
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.argument("topics", metavar="TOPIC...", nargs=-1, required=True)
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def describe_topics(target: ConnectionConfig, topics: tuple[str, ...], *, as_json: bool) -> None:
-    """Partitions with leader, replicas, ISR and offsets, and the configuration."""
+    """Show a topic's partitions, replicas, ISR, offsets and configs."""
     from ktui.tui.cli.topics.reading import describe_topics
 
     require_address(target)
@@ -63,11 +77,14 @@ def describe_topics(target: ConnectionConfig, topics: tuple[str, ...], *, as_jso
 
 
 @topic.command("producers")
-@click.argument("name", metavar="T")
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.argument("name", metavar="TOPIC")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def list_producers(target: ConnectionConfig, name: str, *, as_json: bool) -> None:
-    """Who writes to a topic: producers with their open transactions. Those without idempotence are not seen."""
+    """List a topic's producers and their open transactions.
+
+    Brokers track only idempotent producers, so other producers are not listed.
+    """
     from ktui.tui.cli.topics.producers import list_producers
 
     require_address(target)
@@ -75,20 +92,29 @@ def list_producers(target: ConnectionConfig, name: str, *, as_json: bool) -> Non
 
 
 create_topic = ChangeCommand(
-    "create", "create-topic", "Create a topic and wait until every partition has a leader."
+    "create",
+    "create-topic",
+    """Create a topic.
+
+    Waits until every partition has a leader.
+    """,
 )
 topic.add_command(create_topic)
 delete_topics = ChangeCommand(
     "delete",
     "delete-topics",
-    "Delete topics, each by its id, after its name was typed or given with --confirm.",
+    """Delete topics.
+
+    Confirm each topic by typing its name or passing it to --confirm. Topics are deleted by ID if the cluster
+    supports topic IDs.
+    """,
     runs="topics.changing.delete_as_given",
     besides=(
         click.Option(
             ["--confirm", CONFIRMED],
             multiple=True,
             metavar="NAME",
-            help="The name once more, for each topic.",
+            help="Confirm without a prompt by repeating the topic name (once per topic).",
         ),
     ),
 )
@@ -96,12 +122,18 @@ topic.add_command(delete_topics)
 alter_topic = ChangeCommand(
     "alter",
     "add-partitions",
-    "Add partitions; there is no way back, and keys go to other partitions from then on.",
+    """Increase a topic's partition count.
+
+    This cannot be undone, and it changes which partition each key is written to.
+    """,
 )
 topic.add_command(alter_topic)
 delete_records = ChangeCommand(
     "delete-records",
     "delete-records",
-    "Delete the oldest records of a topic, up to an offset or a time; they cannot be brought back.",
+    """Delete the records before an offset or a time.
+
+    This cannot be undone.
+    """,
 )
 topic.add_command(delete_records)

@@ -26,7 +26,9 @@ async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool) 
         snapshot = with_topics(await cluster.snapshot())
         topic = snapshot.topics.get(name)
         if topic is None:
-            complain(f"There is no topic {safe(name)}, or this principal may not see it.")
+            from ktui.tui.cli.missing_names import report_missing
+
+            report_missing("Topic", [name], [each.name for each in snapshot.topics])
             return Exit.REFUSED
         brokers = [broker.id for broker in snapshot.brokers if broker.state is not BrokerState.MISSING]
         told = await fetch_topic_producers(cluster.pool, topic, brokers, timeout_s=target.timeout_s)

@@ -7,26 +7,30 @@ import click
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.tui.cli.changes.change_command import ChangeCommand
 from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import CommandGroup
 from ktui.tui.cli.options import connection_options, require_address
 
 
-@click.group()
+@click.group(cls=CommandGroup)
 def user() -> None:
-    """Users with SCRAM credentials."""
+    """Manage SCRAM users."""
 
 
 @user.command("list")
-@click.option("--json", "as_json", is_flag=True, help="One JSON document.")
+@click.option("--json", "as_json", is_flag=True, help="Print the result as JSON.")
 @connection_options
 def list_users(target: ConnectionConfig, *, as_json: bool) -> None:
-    """Names, mechanisms and iterations; the cluster never tells secrets."""
+    """List SCRAM users with their mechanisms and iterations.
+
+    Kafka never returns passwords.
+    """
     from ktui.tui.cli.users.reading import list_users
 
     require_address(target)
     run_command(lambda: list_users(target, as_json=as_json))
 
 
-set_user = ChangeCommand("set", "set-user", "Make a user, or give it a new password.")
+set_user = ChangeCommand("set", "set-user", "Create a SCRAM user or change a user's password.")
 user.add_command(set_user)
-delete = ChangeCommand("delete", "delete-user", "Delete a user, or one of its mechanisms.")
+delete = ChangeCommand("delete", "delete-user", "Delete a SCRAM user, or its credentials for one mechanism.")
 user.add_command(delete)

@@ -12,6 +12,7 @@ from click.core import ParameterSource
 from ktui.tui.cli.amounts import Bytes, Seconds
 from ktui.tui.cli.connect_option import connect_option
 from ktui.tui.cli.exits import run_command
+from ktui.tui.cli.help_pages import Command
 from ktui.tui.cli.options import add_connection_options
 
 _NOT_HERE: Final = {"profile": None, "read_only": False, "allow_writes": False}
@@ -30,23 +31,26 @@ def _connection_options(command: Callable[..., None]) -> Callable[..., None]:
         multiple=True,
         metavar="NAME",
         shell_complete=lambda context, _, begun: one.shell_complete(context, begun),
-        help="A profile of config.toml; give it again for more. Without it and without an address: all.",
+        help="Watch this profile from config.toml (repeatable).  [default: all profiles, unless you "
+        "specify an address]",
     )
     return several(command)
 
 
-@click.command()
+@click.command(cls=Command)
 @click.option(
     "--listen",
     default="127.0.0.1:9308",
     show_default=True,
     metavar="HOST:PORT",
-    help="Where Prometheus finds /metrics, and /metrics/PROFILE. There is no login.",
+    help="Address on which to serve /metrics and /metrics/PROFILE. There is no authentication.",
 )
 @click.option(
+    "--per-partition",
     "--each-partition",
+    "each_partition",
     is_flag=True,
-    help="Keep a sample for each partition above 10,000 partitions, instead of one for each topic.",
+    help="Export per-partition metrics even above 10,000 partitions, instead of per-topic metrics.",
 )
 @click.option(
     "--alert",
@@ -54,35 +58,35 @@ def _connection_options(command: Callable[..., None]) -> Callable[..., None]:
     multiple=True,
     envvar="KTUI_ALERT",
     metavar="URL",
-    help="An Alertmanager (the path ends in /api/v2/alerts) or any webhook; give it again for more. "
-    "With a token in it: KTUI_ALERT, or alerts in the profile.",
+    help="Send alerts to this webhook, or to Alertmanager if the path ends in /api/v2/alerts "
+    "(repeatable). If the URL contains a token, set KTUI_ALERT or the profile's alerts instead.",
 )
 @click.option(
     "--alert-command",
     "commands",
     multiple=True,
     metavar="CMD",
-    help="Started without a shell for each alert, which it reads as JSON from its standard input.",
+    help="Run this command for each alert, without a shell. It receives the alert as JSON on standard input.",
 )
 @click.option(
     "--record",
     type=click.Path(file_okay=False),
-    metavar="FOLDER",
-    help="Record each cluster to a folder within it; the console opens that with :earlier.",
+    metavar="DIR",
+    help="Record each cluster to a subdirectory of DIR. Open the recordings in the console with :earlier.",
 )
 @click.option(
     "--record-keep",
     type=Seconds(min=3_600),
-    metavar="SECONDS",
-    help="How long recordings are kept; the default is 14d.",
+    metavar="DURATION",
+    help="How long to keep recordings.  [default: 14d]",
 )
 @click.option(
     "--record-max-size",
     type=Bytes(min=1_000_000),
     metavar="SIZE",
-    help="The most that is kept of each cluster; the default is 5G.",
+    help="Maximum size of each cluster's recordings.  [default: 5G]",
 )
-@click.option("--test-alert", is_flag=True, help="Send one alert to each receiver, and end.")
+@click.option("--test-alert", is_flag=True, help="Send a test alert to each receiver and exit.")
 @click.option("--json", "as_json", is_flag=True, help="Print each alert as a line of JSON.")
 @connect_option
 @_connection_options
@@ -101,10 +105,12 @@ def watch(
     connect: str | None,
     **given: Any,
 ) -> None:
-    """Watch clusters while nobody looks: metrics for Prometheus, alerts by cause, recordings.
+    """Export Prometheus metrics and send alerts.
 
-    An alert is told once when its problem has lasted for its hold, and once when it has been well for a minute, also
-    over a restart. It runs until it is interrupted, and changes nothing. The signal USR1 tries a refused login again.
+    An alert fires once after its pending period, and resolves when the problem has been gone for a minute. Alert
+    state survives a restart.
+
+    Runs until interrupted and never changes the cluster. Send SIGUSR1 to retry after an authentication failure.
     """
     from ktui.adapters.recordings.folders.writer import Keeping
     from ktui.tui.cli.log import start_log
@@ -112,7 +118,7 @@ def watch(
     from ktui.tui.cli.watch.choice import choose
 
     if not record and (record is not None or record_keep or record_max_size):
-        raise click.UsageError("name the folder of the recordings with --record FOLDER")
+        raise click.UsageError("recording requires a directory. Specify it with --record DIR")
     names = (*_take_from_before(given), *names)
     start_log(given["log_file"], given["log_level"])
     address, common = running.listening_at(listen), running.receivers_of(urls, commands)

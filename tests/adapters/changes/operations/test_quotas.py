@@ -210,7 +210,7 @@ async def test_an_old_broker(operator: Operator, admin: FakeAdmin) -> None:
         ("--producer-rate", "fast", "write bytes a second as 20M"),
         ("--request-percentage", "0", "must be a number above 0"),
         ("--connection-rate", "nan", "must be a number above 0"),
-        ("--user", "", "is empty"),
+        ("--user", "", "must not be empty"),
     ],
 )
 def test_what_cannot_be_typed(option: str, typed: str, sentence: str) -> None:

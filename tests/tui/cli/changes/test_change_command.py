@@ -43,7 +43,7 @@ def test_offsets_go_back_by_a_number_below_zero() -> None:
     ],
 )
 def test_an_empty_argument_does_not_stand_for_all(operation: str, given: dict[str, str]) -> None:
-    with pytest.raises(click.UsageError, match=r"^\[(SUBJECT|VERSION)\]: is empty"):
+    with pytest.raises(click.UsageError, match=r"^\[(SUBJECT|VERSION)\]: must not be empty"):
         values_given(BY_NAME[operation], given)
 
 

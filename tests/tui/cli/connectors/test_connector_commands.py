@@ -138,7 +138,7 @@ def test_what_goes_wrong_is_one_sentence(stub: StubWorker) -> None:
     done = ktui("connector", "list", "--kafka-connect", "host:8083")
     assert (done.returncode, done.stderr) == (
         2,
-        "ktui: --kafka-connect: give an address such as http://connect:8083\n",
+        "ktui: --kafka-connect: expected a URL such as http://connect:8083\n",
     )
 
 

@@ -65,7 +65,7 @@ def test_one_aim_only(tmp_path: Path) -> None:
     file = tmp_path / "offsets.csv"
     file.write_text("orders,0,1\n")
     for given in ({}, {"to_offset": 0, "to_latest": True}, {"from_file": str(file), "to_offset": 0}):
-        with pytest.raises(click.UsageError, match="Give one of"):
+        with pytest.raises(click.UsageError, match="Specify exactly one of"):
             resets_of(["billing"], **{**NOWHERE, **given})
 
 

@@ -97,7 +97,7 @@ async def test_the_list_as_json(capsys: pytest.CaptureFixture[str], monkeypatch:
 async def test_one_described_and_one_that_is_not_there(capsys: pytest.CaptureFixture[str]) -> None:
     assert await describe_groups(ConnectionConfig(), ["billing", "nope"], over_s=None, as_json=False) == 1
     told = capsys.readouterr()
-    assert told.err == "ktui: There is no group nope, or this principal may not Describe it.\n"
+    assert told.err == "ktui: Group nope does not exist, or you are not authorized to describe it.\n"
     lines = told.out.splitlines()
     assert lines[0] == "billing  classic  Stable   2 members   assignor range   coordinator: broker 1"
     assert lines[1] == "  behind 40s   lag 100   trend -2.0/s   catches up 50s   status catches up"

@@ -142,7 +142,7 @@ def test_nothing_to_play_is_one_sentence(path: Path, content: bytes | None, sent
         (["replay", "PATH", "--metadata-log", "PATH"], "name one of both"),
         (["replay", "PATH", "--from", "noon"], "--from: 'noon' is not a moment such as"),
         (["replay", "PATH", "--speed", "0"], "--speed"),
-        (["record", "PATH"], "no cluster given"),
+        (["record", "PATH"], "no cluster specified"),
         (["record", "PATH", "-b", "h:1", "--max-size", "1K"], "less than 1M"),
         (["record", "PATH", "-b", "h:1", "--max-size", "much"], "not a size such as 500M"),
         (["record", "-b", "h:1"], "FILE"),

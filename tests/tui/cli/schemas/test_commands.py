@@ -234,7 +234,7 @@ def test_no_registry_is_named() -> None:
         ktui("schema", "list"), capture_output=True, text=True, check=False, timeout=PROCESS_PATIENCE_S
     )
     assert done.returncode == 2
-    assert done.stderr.startswith("ktui: no schema registry given: name it with --schema-registry URL")
+    assert done.stderr.startswith("ktui: no Schema Registry specified. Use --schema-registry URL")
 
 
 @pytest.mark.thorough

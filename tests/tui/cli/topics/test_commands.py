@@ -221,7 +221,7 @@ async def test_describe_for_people_lets_nothing_through_to_the_terminal(
     assert r"retention.ms=1\x1b[31m" in told.out
     assert "a.secret=(hidden)" in told.out
     assert "\x1b" not in told.out + told.err
-    assert r"There is no topic no\x1b[2Jpe" in told.err
+    assert r"Topic no\x1b[2Jpe does not exist" in told.err
 
 
 async def create(stage: Stage, words: str) -> int:
@@ -372,7 +372,7 @@ def test_details_of_a_topic_seen_hold_its_leaders() -> None:
             2,
             "--partitions: must be at least 1",
         ),
-        (["topic", "list"], 2, "no cluster given"),
+        (["topic", "list"], 2, "no cluster specified"),
         (["topic", "describe", "-b", "127.0.0.1:1"], 2, "T..."),
         (["topic", "list", "-b", "127.0.0.1:1", "--timeout", "3"], 2, "127.0.0.1:1"),
     ],

@@ -85,13 +85,13 @@ def test_a_password_from_a_file_or_a_command(users: LittleUsers, tmp_path: Path)
 def test_a_password_is_typed_twice(users: LittleUsers, typing: Callable[..., list[str]]) -> None:
     asked = typing(NEW, NEW)
     run("set", "bob")
-    assert asked == ["Password: ", "Password again: "]
+    assert asked == ["Password: ", "Confirm password: "]
     assert users.users["bob"] == {"SCRAM-SHA-512": (4096, NEW)}
     typing(NEW, "another")
-    with pytest.raises(ConfigError, match="Nothing was changed: the two were not the same"):
+    with pytest.raises(ConfigError, match=r"Passwords do not match\. Nothing was changed"):
         run("set", "ann")
     typing("")
-    with pytest.raises(ConfigError, match="Password: nothing was typed"):
+    with pytest.raises(ConfigError, match="No password was entered"):
         run("set", "ann")
     assert len(users.admin.link.changes) == 1
 
@@ -103,9 +103,9 @@ def test_a_password_is_typed_twice(users: LittleUsers, typing: Callable[..., lis
         (("--mechanism", "PLAIN"), "--mechanism: must be SCRAM-SHA-256 or SCRAM-SHA-512"),
         (
             ("--password-file", "a", "--password-command", "b"),
-            "Give one of --password-file and --password-command",
+            "Specify either --password-file or --password-command, not both",
         ),
-        (("--password-command", " "), "--password-command: is empty"),
+        (("--password-command", " "), "--password-command: must not be empty"),
         (("--password", "secret"), "No such option"),
     ],
 )
@@ -120,7 +120,7 @@ def test_what_is_wrong_is_said_before_a_password_is_asked_for(
 
 def test_without_a_terminal_nothing_is_asked(users: LittleUsers, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sys.stdin, "isatty", lambda: False)
-    with pytest.raises(click.UsageError, match="Give --password-file or --password-command"):
+    with pytest.raises(click.UsageError, match="Use --password-file or --password-command"):
         run("set", "bob")
 
 

@@ -1,0 +1,171 @@
+"""Every help page has a summary, ordered options and examples that the real parsers accept."""
+
+from __future__ import annotations
+
+import re
+import shlex
+from collections.abc import Iterator
+from typing import Any
+
+import click
+import pytest
+
+from ktui.adapters.changes.registry import BY_NAME
+from ktui.tui.cli.changes.change_command import ChangeCommand, values_given
+from ktui.tui.cli.examples import EXAMPLES, example_lines
+from ktui.tui.cli.help_pages import CONNECTION_FLAGS, path_of, summary_of
+from ktui.tui.cli.records.tail import spec_of
+from ktui.tui.cli.root import command_line
+from tests.tools import manual
+from tests.tui.cli.test_root import ktui
+
+VERBS = frozenset({
+    "Cancel", "Check", "Compare", "Consume", "Create", "Delete", "Diagnose", "Elect", "Export", "Get", "Group",
+    "Increase", "Inject", "Inspect", "List", "Manage", "Monitor", "Pause", "Print", "Produce", "Reassign", "Record",
+    "Register", "Remove", "Replay", "Reset", "Restart", "Resume", "Run", "Send", "Serve", "Set", "Show", "Start",
+    "Stop", "Stream", "Unregister", "Update", "Validate",
+})  # fmt: skip
+REPLACED_FIELDS: dict[str, dict[str, Any]] = {
+    "group reset": {"group": "billing"},
+    "config delete": {"sets": ()},
+}
+"""Values for the fields that these commands do not take from a parameter of the same name."""
+
+
+def walk(context: click.Context) -> Iterator[click.Context]:
+    yield context
+    group = context.command
+    if isinstance(group, click.Group):
+        for name in group.list_commands(context):
+            command = group.get_command(context, name)
+            assert command is not None
+            yield from walk(click.Context(command, info_name=name, parent=context))
+
+
+PAGES = {
+    path_of(page): page for page in walk(click.Context(command_line(), info_name="ktui", terminal_width=78))
+}
+
+
+def parse(words: list[str]) -> click.Context:
+    """Parse a command line without running it, and return the context of the innermost command."""
+    context = command_line().make_context("ktui", [])
+    while isinstance(context.command, click.Group) and words and not words[0].startswith("-"):
+        name, command, words = context.command.resolve_command(context, words)
+        assert command is not None
+        context = click.Context(command, info_name=name, parent=context)
+    return context.command.make_context(context.info_name, words, parent=context.parent)
+
+
+def invocations(line: str) -> list[list[str]]:
+    """Return the arguments of each ktui command in a shell line."""
+    found = re.findall(r"(?:^|\| |\$\()ktui\b((?:'[^']*'|[^'|<>)])*)", line)
+    return list(map(shlex.split, found))
+
+
+def check_values(context: click.Context) -> None:
+    """Run the parsers that a command applies to its values before it connects."""
+    command, given = context.command, context.params
+    if given.get("exports"):  # Exporting the current offsets takes no reset target.
+        return
+    if isinstance(command, ChangeCommand):
+        operation = BY_NAME[command._operation]
+        if not any(getattr(field, "is_secret", False) for field in operation.fields):
+            values_given(operation, {**REPLACED_FIELDS.get(path_of(context), {}), **given})
+    elif command.name == "tail":
+        names = spec_of.__annotations__.keys() & given.keys()
+        spec_of(topic=",".join(given["topics"]), **{name: given[name] for name in names})
+
+
+def test_exactly_the_commands_that_run_have_their_own_examples() -> None:
+    assert set(EXAMPLES) == {
+        path for path, page in PAGES.items() if getattr(page.command, "invoke_without_command", True)
+    }
+
+
+@pytest.mark.parametrize("path", EXAMPLES)
+def test_examples_parse_and_show_their_command(path: str) -> None:
+    lines = [line for line in EXAMPLES[path] if not line.startswith("#")]
+    assert lines
+    for line in lines:
+        contexts = list(map(parse, invocations(line)))
+        assert contexts
+        assert not path or path in map(path_of, contexts)
+        for context in contexts:
+            check_values(context)
+
+
+@pytest.mark.parametrize(
+    "line", ["ktui topic lst", "ktui tail", "ktui status --nope", "ktui topic alter orders --partitions many"]
+)
+def test_a_broken_example_is_detected(line: str) -> None:
+    with pytest.raises(click.UsageError):
+        check_values(parse(*invocations(line)))
+
+
+@pytest.mark.parametrize("path", PAGES)
+def test_help_has_an_imperative_summary_then_own_options_then_examples(path: str) -> None:
+    page = PAGES[path]
+    summary, text = summary_of(page.command), page.get_help()
+    assert summary.split()[0].rstrip(",") in VERBS
+    assert len(summary) <= 76
+    options, _, examples = text.partition("\nExamples:\n")
+    assert "ktui" in examples
+    assert all(line in examples for line in example_lines(path))
+    own, _, shared = options.partition("\nConnection options:\n")
+    for option in page.command.get_params(page):
+        if isinstance(option, click.Option) and not option.hidden:
+            assert option.help
+            where = options if not path or option.opts[-1].startswith("--log-") else own
+            where = shared if path and option.opts[-1] in CONNECTION_FLAGS else where
+            assert re.search(rf"^  (-\S+, )*{option.opts[-1]}\b", where, re.MULTILINE), option.opts
+
+
+def test_the_top_level_help_groups_the_commands_with_their_own_summaries() -> None:
+    text = PAGES[""].get_help()
+    assert re.findall(r"^([\w ]+):$", text, re.MULTILINE) == [
+        *("Monitor", "Manage", "Records", "Access", "Set up"),
+        *("Common options", "Connection options", "Console options", "Logging options", "Examples"),
+    ]
+    for path, page in PAGES.items():
+        if path and " " not in path:
+            assert f"\n  {path:<10}  {summary_of(page.command)}\n" in text
+
+
+def test_a_group_without_a_subcommand_prints_its_help() -> None:
+    done = ktui("topic")
+    assert (done.returncode, done.stdout) == (2, "")
+    assert "\nCommands:\n  list " in done.stderr
+
+
+def test_the_man_page_shows_every_example() -> None:
+    page = manual.page().replace("\\(aq", "'")
+    assert all(manual.escaped(line) in page for lines in EXAMPLES.values() for line in lines)
+
+
+@pytest.mark.parametrize(
+    ("line", "preferred", "released"),
+    [
+        ("broker {} 2", "safe-to-stop", "may-stop"),
+        ("group {} billing --to-latest", "reset", "reset-offsets"),
+        ("partition reassign {} orders:0=1:2", "--assignment", "--move"),
+        ("quota delete --user alice {} producer-rate", "--quota", "--limit"),
+        ("watch {}", "--per-partition", "--each-partition"),
+    ],
+)
+def test_released_names_work_like_the_names_in_the_help(line: str, preferred: str, released: str) -> None:
+    def parsed(name: str) -> tuple[click.Command, dict[str, Any]]:
+        context = parse(line.format(name).split())
+        return context.command, context.params
+
+    assert parsed(released) == parsed(preferred)
+    assert f"\n  {preferred}" in PAGES[line.partition(" {}")[0].partition(" --")[0]].get_help()
+
+
+@pytest.mark.parametrize("name", ["down", "status"])
+def test_sandbox_creation_options_are_hidden_but_accepted(name: str) -> None:
+    text = PAGES[f"sandbox {name}"].get_help()
+    assert "--data-dir" in text
+    assert "--brokers" not in text
+    assert "--brokers" in PAGES["sandbox up"].get_help()
+    assert parse(["sandbox", name, "--brokers", "1"]).params["brokers"] == 1

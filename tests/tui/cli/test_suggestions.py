@@ -1,0 +1,131 @@
+"""Mistyped commands, options and names get a suggestion."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Collection
+from difflib import get_close_matches
+from typing import Any
+
+import click
+import pytest
+
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.common.errors import RequestError
+from ktui.tui.cli import missing_names, suggestions
+from ktui.tui.cli.options import TARGET
+from ktui.tui.cli.root import _one_line, command_line
+from tests.tui.cli.test_help_pages import parse
+
+
+def usage_error(line: str) -> str:
+    with pytest.raises(click.UsageError) as raised:
+        command_line().main(line.split(), prog_name="ktui", standalone_mode=False)
+    return _one_line(raised.value)
+
+
+@pytest.mark.parametrize(
+    ("typed", "meant"),
+    [
+        ("stauts", "status"),
+        ("topics", "topic"),
+        ("groups", "group"),
+        ("acls", "acl"),
+        ("consume", "tail"),
+        ("help", "--help"),
+        ("version", "--version"),
+        ("topic lst", "topic list"),
+        ("topic rm", "topic delete"),
+        ("topic help", "topic --help"),
+        ("broker maystop", "broker safe-to-stop"),
+        ("dlq redrive", "dlq send-back"),
+    ],
+)
+def test_a_mistyped_command_gets_a_suggestion(typed: str, meant: str) -> None:
+    assert usage_error(typed).startswith(
+        f"No such command '{typed.split()[-1]}'. Did you mean 'ktui {meant}'?"
+    )
+
+
+def test_nothing_is_suggested_without_a_resemblance() -> None:
+    assert usage_error("xyzzy") == "No such command 'xyzzy'. (see ktui --help)"
+    assert suggestions.similar_names("invoices", ["orders", "payments"]) == []
+
+
+@pytest.mark.parametrize(
+    ("line", "guard"),
+    [
+        ("topic create t --no-writes", "--allow-writes"),
+        ("group reset g --exclude", "--execute"),
+        ("serve --no-remote", "--allow-remote"),
+        ("topic delete t --config", "--confirm"),
+    ],
+)
+def test_an_option_that_lifts_a_guard_is_never_suggested(line: str, guard: str) -> None:
+    assert guard not in usage_error(line)
+
+
+def test_other_options_are_suggested() -> None:
+    assert "--json" in usage_error("status --jsno")
+
+
+def test_few_names_of_a_large_cluster_are_compared_closely(monkeypatch: pytest.MonkeyPatch) -> None:
+    compared: list[int] = []
+
+    def counting(word: str, names: Collection[str], **options: Any) -> list[str]:
+        compared.append(len(names))
+        return get_close_matches(word, names, **options)
+
+    monkeypatch.setattr(suggestions, "get_close_matches", counting)
+    names = [*(f"shop.events.{number}" for number in range(20_000)), "shop.events.Orders"]
+    assert suggestions.similar_names("shop.events.ordres", names)[0] == "shop.events.Orders"
+    assert compared == [suggestions.MAX_COMPARED]
+
+
+NO_TOPIC = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+
+
+@pytest.mark.parametrize(
+    ("line", "code", "named", "fetched", "meant"),
+    [
+        ("tail ordres", NO_TOPIC, "ordres", ["TOPIC"], "orders"),
+        ("tail billing,ordres", NO_TOPIC, "ordres", ["TOPIC"], "orders"),
+        ("produce ordres", NO_TOPIC, "ordres", ["TOPIC"], "orders"),
+        ("partition elect ordres:0,3", NO_TOPIC, "ordres", ["TOPIC"], "orders"),
+        ("config set a=b --topic ordres", NO_TOPIC, "ordres", ["TOPIC"], "orders"),
+        ("group delete biling", ErrorCode.GROUP_ID_NOT_FOUND, "biling", ["GROUP"], "billing"),
+        ("tail orders --partition 9", NO_TOPIC, "orders", ["TOPIC"], None),
+        ("tail ordres", NO_TOPIC, "other", [], None),
+        ("tail ordres", ErrorCode.TOPIC_AUTHORIZATION_FAILED, "ordres", [], None),
+    ],
+)
+async def test_names_are_fetched_only_for_a_missing_name(
+    line: str,
+    code: ErrorCode,
+    named: str,
+    fetched: list[str],
+    meant: str | None,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    asked: list[str] = []
+
+    async def existing(_: object, placeholder: str) -> list[str]:
+        asked.append(placeholder)
+        return ["orders", "billing"]
+
+    monkeypatch.setattr(missing_names, "_existing", existing)
+    with parse(line.split()) as context:
+        context.meta[TARGET] = object()
+        await missing_names.suggest_after(RequestError(code, code.name, f"Cannot find {named}."))
+    assert asked == fetched
+    assert capsys.readouterr().err == (f"ktui: Did you mean '{meant}'?\n" if meant else "")
+
+
+async def test_a_slow_lookup_is_abandoned(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(missing_names, "_existing", lambda *_: asyncio.Event().wait())
+    monkeypatch.setattr(missing_names, "LOOKUP_S", 0.01)
+    with parse(["tail", "ordres"]) as context:
+        context.meta[TARGET] = object()
+        with pytest.raises(TimeoutError):
+            await missing_names.suggest_after(RequestError(NO_TOPIC, NO_TOPIC.name, "Cannot find ordres."))

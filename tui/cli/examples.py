@@ -1,0 +1,255 @@
+"""The examples in the help pages and the man page. A test parses each of them with the real parser."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+from typing import Final
+
+EXAMPLES: Final[Mapping[str, tuple[str, ...]]] = {
+    "": (
+        "ktui -b broker1:9092",
+        "ktui group list --lag -p prod",
+        "ktui topic list --under-replicated-partitions -p prod",
+        "ktui tail orders --key c42 --from -1h -p prod",
+    ),
+    "status": (
+        "ktui status -b broker1:9092",
+        "# Include consumer groups, and fail on any critical problem",
+        "ktui status --groups --strict -p prod",
+        "# Check every cluster in config.toml",
+        "ktui status --all-profiles",
+    ),
+    "events": (
+        "ktui events -b broker1:9092",
+        "ktui events --json -p prod > events.jsonl",
+    ),
+    "watch": (
+        "# Serve metrics for all profiles at http://127.0.0.1:9308/metrics",
+        "ktui watch",
+        "ktui watch -p prod --alert http://alertmanager:9093/api/v2/alerts",
+        "ktui watch -p prod --record /var/lib/ktui --record-keep 30d",
+    ),
+    "record": (
+        "ktui record incident.ktui --for 2h -p prod",
+        "# Record continuously, and keep the last 7 days",
+        "ktui record recordings/ --keep 7d -p prod",
+    ),
+    "replay": (
+        "ktui replay incident.ktui --from 14:02 --speed 8",
+        "ktui replay --metadata-log /var/lib/kafka/__cluster_metadata-0",
+    ),
+    "serve": ("ktui serve -p prod --port 8080",),
+    "topic list": (
+        "ktui topic list -b broker1:9092",
+        "ktui topic list --under-replicated-partitions -p prod",
+        "# Measure throughput for 10 seconds",
+        "ktui topic list --rates 10 -p prod",
+    ),
+    "topic describe": (
+        "ktui topic describe orders -p prod",
+        "ktui topic describe orders payments --json -p prod",
+    ),
+    "topic producers": ("ktui topic producers orders -p prod",),
+    "topic create": (
+        "ktui topic create orders --partitions 12 --replication-factor 3 -p dev",
+        "ktui topic create customers --config cleanup.policy=compact -p dev",
+    ),
+    "topic delete": (
+        "ktui topic delete old-orders -p dev",
+        "# In a script, confirm with an option instead of at the prompt",
+        "ktui topic delete old-orders --confirm old-orders -p dev",
+    ),
+    "topic alter": ("ktui topic alter orders --partitions 24 -p dev",),
+    "topic delete-records": (
+        "# Delete records older than 7 days",
+        "ktui topic delete-records orders --before 7d -p dev",
+        "ktui topic delete-records orders --partition 3 --before-offset 5000 -p dev",
+    ),
+    "group list": ("ktui group list --lag -p prod",),
+    "group describe": (
+        "ktui group describe billing -p prod",
+        "# Measure for 30 seconds whether the group is catching up",
+        "ktui group describe billing --rates 30 -p prod",
+    ),
+    "group why": ("ktui group why billing -p prod",),
+    "group history": ("ktui group history billing --since 12h -p prod",),
+    "group reset": (
+        "# Preview a reset to two hours ago, then apply it",
+        "ktui group reset billing --to-time 2h -p dev",
+        "ktui group reset billing --to-time 2h --execute -p dev",
+        "# Preview skipping the next record of partition 3",
+        "ktui group reset billing --skip-record --topic orders:3 -p dev",
+        "# Back up the committed offsets",
+        "ktui group reset billing --export -p dev > offsets.csv",
+    ),
+    "group delete": ("ktui group delete old-billing -p dev",),
+    "group delete-offsets": ("ktui group delete-offsets billing --topic old-orders -p dev",),
+    "partition elect": (
+        "ktui partition elect --all-topic-partitions -p dev",
+        "ktui partition elect orders:0,3 -p dev",
+    ),
+    "partition reassign": (
+        "# Preview raising the replication factor to 3",
+        "ktui partition reassign --topic orders --replication-factor 3 -p dev",
+        "# Move all replicas off broker 4 before decommissioning it",
+        "ktui partition reassign --from-broker 4 --throttle 20M --execute -p dev",
+        "# Preview assigning partition 0 to brokers 1, 2 and 3",
+        "ktui partition reassign --assignment orders:0=1:2:3 -p dev",
+    ),
+    "partition reassignments": (
+        "ktui partition reassignments -p prod",
+        "ktui partition reassignments --clear-throttle -p dev",
+    ),
+    "partition cancel": (
+        "ktui partition cancel orders:0,3 -p dev",
+        "ktui partition cancel --all -p dev",
+    ),
+    "broker safe-to-stop": (
+        "ktui broker safe-to-stop 2 -p prod",
+        "# In a rolling restart, wait until the next broker is safe to stop",
+        "ktui broker safe-to-stop 3 --wait 30m -p prod",
+        "ktui broker safe-to-stop --rack eu-west-1a -p prod",
+    ),
+    "broker unregister": ("ktui broker unregister 4 -p dev",),
+    "config get": (
+        "ktui config get --topic orders -p prod",
+        "ktui config get log.retention.hours --broker 1 -p prod",
+    ),
+    "config set": (
+        "ktui config set retention.ms=7d --topic orders -p dev",
+        "ktui config set log.cleaner.threads=2 --broker-defaults -p dev",
+    ),
+    "config delete": ("ktui config delete retention.ms --topic orders -p dev",),
+    "connector list": ("ktui connector list --kafka-connect http://connect:8083",),
+    "connector describe": ("ktui connector describe orders-sink -p prod",),
+    "connector validate": ("ktui connector validate orders-sink orders-sink.json -p prod",),
+    "connector offsets": ("ktui connector offsets orders-sink --json -p prod > offsets.json",),
+    "connector restart": ("ktui connector restart orders-sink -p dev",),
+    "connector pause": ("ktui connector pause orders-sink -p dev",),
+    "connector resume": ("ktui connector resume orders-sink -p dev",),
+    "connector stop": ("ktui connector stop orders-sink -p dev",),
+    "connector delete": ("ktui connector delete orders-sink -p dev",),
+    "connector create": ("ktui connector create orders-sink orders-sink.json -p dev",),
+    "connector edit": (
+        "ktui connector edit orders-sink tasks.max=4 -p dev",
+        "ktui connector edit orders-sink --delete-config errors.tolerance -p dev",
+    ),
+    "connector set-offsets": (
+        "ktui connector set-offsets orders-sink offsets.json -p dev",
+        "ktui connector set-offsets orders-sink --offset orders:3=5001 -p dev",
+    ),
+    "connector reset-offsets": ("ktui connector reset-offsets orders-sink -p dev",),
+    "schema list": ("ktui schema list --schema-registry http://registry:8081",),
+    "schema show": (
+        "ktui schema show orders-value -p prod",
+        "ktui schema show orders-value 3 -p prod > order-v3.avsc",
+    ),
+    "schema diff": (
+        "ktui schema diff orders-value -p prod",
+        "ktui schema diff orders-value 1 3 -p prod",
+    ),
+    "schema check": ("ktui schema check orders-value order.avsc -p prod",),
+    "schema register": ("ktui schema register orders-value order.avsc -p dev",),
+    "schema compatibility": (
+        "ktui schema compatibility orders-value -p prod",
+        "ktui schema compatibility orders-value --set FULL -p dev",
+    ),
+    "schema delete": (
+        "# Soft-delete version 3",
+        "ktui schema delete orders-value 3 -p dev",
+    ),
+    "tail": (
+        "# Follow new records",
+        "ktui tail orders -f -p prod",
+        "# Find the records with a key in the last hour",
+        "ktui tail orders --key c42 --from -1h -p prod",
+        "# Filter on a field of the value",
+        "ktui tail orders --where '.amount > 100' --max 20 -p prod",
+        "# Follow a trace ID across topics",
+        "ktui tail 'order*' payments --trace 4bf92f3577b34da6 -p prod",
+    ),
+    "produce": (
+        "echo '{\"amount\": 12}' | ktui produce orders --key c42 -p dev",
+        "ktui produce orders --key-separator '\\t' -p dev < orders.tsv",
+        "# Copy records to another cluster",
+        "ktui tail orders --json -p prod | ktui produce orders --json -p dev",
+    ),
+    "dlq causes": ("ktui dlq causes orders.DLT -p prod",),
+    "dlq send-back": (
+        "# Preview, then send the 10 oldest dead letters back",
+        "ktui dlq send-back orders.DLT --first 10 -p dev",
+        "ktui dlq send-back orders.DLT --first 10 --execute -p dev",
+    ),
+    "acl list": (
+        "ktui acl list --principal User:alice -p prod",
+        "ktui acl list --topic orders -p prod",
+    ),
+    "acl check": ("ktui acl check User:alice --topic orders -p prod",),
+    "acl create": (
+        "ktui acl create --allow-principal User:alice --producer --topic orders -p dev",
+        "ktui acl create --allow-principal User:bob --consumer --topic orders --group billing -p dev",
+    ),
+    "acl delete": ("ktui acl delete --allow-principal User:alice --operation Write --topic orders -p dev",),
+    "user list": ("ktui user list -p prod",),
+    "user set": (
+        "# Prompt for the password",
+        "ktui user set alice -p dev",
+        "ktui user set alice --password-command 'pass show kafka/alice' -p dev",
+    ),
+    "user delete": ("ktui user delete alice -p dev",),
+    "quota list": ("ktui quota list -p prod",),
+    "quota set": (
+        "ktui quota set --user alice --producer-rate 20M -p dev",
+        "ktui quota set --client-defaults --consumer-rate 50M -p dev",
+    ),
+    "quota delete": ("ktui quota delete --user alice --quota producer-rate -p dev",),
+    "demo": (
+        "ktui demo",
+        "ktui demo --speed 4",
+    ),
+    "sandbox": (
+        "# Start a temporary cluster and open the console",
+        "ktui sandbox",
+        "ktui sandbox --mode zookeeper --kafka-version 3.6",
+    ),
+    "sandbox up": (
+        "ktui sandbox up --brokers 1 --controllers 1",
+        "ktui sandbox up --security all --with-connect",
+    ),
+    "sandbox down": (
+        "ktui sandbox down",
+        "# Also delete its data",
+        "ktui sandbox down --delete",
+    ),
+    "sandbox status": ("ktui sandbox status --json",),
+    "sandbox fault": (
+        "ktui sandbox fault kill broker-2",
+        "ktui sandbox fault restart broker-2",
+    ),
+    "doctor": (
+        "ktui doctor -b broker1:9093 -c client.properties",
+        "ktui doctor --bundle report.zip -p prod",
+    ),
+    "completion": (
+        "# In ~/.bashrc",
+        'eval "$(ktui completion bash)"',
+        "# In ~/.zshrc",
+        'eval "$(ktui completion zsh)"',
+        "# In ~/.config/fish/config.fish",
+        "ktui completion fish | source",
+    ),
+}
+"""Shell lines by command. Examples that change a cluster use the profile `dev`, in case they are pasted as is."""
+
+
+def example_lines(path: str) -> Iterator[str]:
+    """Yield the examples of a command. A group without its own shows the first example of each subcommand."""
+    if path in EXAMPLES:
+        for number, line in enumerate(EXAMPLES[path]):
+            if number and line.startswith("#"):
+                yield ""
+            yield line
+        return
+    for name, lines in EXAMPLES.items():
+        if name.startswith(f"{path} "):
+            yield next(line for line in lines if not line.startswith("#"))

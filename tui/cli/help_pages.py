@@ -1,0 +1,106 @@
+"""The classes of all commands: they lay out the help pages, resolve aliases and report unknown commands."""
+
+from __future__ import annotations
+
+import inspect
+from collections.abc import Iterable, Mapping
+from typing import Any, ClassVar, Final
+
+import click
+
+from ktui.tui.cli.exits import write_error
+
+CONNECTION_FLAGS: Final = (
+    "--bootstrap-server", "--command-config", "--profile", "--via", "--bootstrap-controller",
+    "--controller-command-config", "--zookeeper", "--zk-config", "--live-log", "--timeout", "--expect-cluster-id",
+    "--read-only", "--allow-writes",
+)  # fmt: skip
+LOG_FLAGS: Final = ("--log-file", "--log-level")
+
+
+def summary_of(command: click.Command) -> str:
+    """Return the first paragraph of the command's help on one line, without its final period."""
+    first, _, _ = inspect.cleandoc(command.help or "").partition("\n\n")
+    return " ".join(first.split()).removesuffix(".")
+
+
+def path_of(context: click.Context) -> str:
+    """Return the documented name of the context's command, such as `topic list`; empty for `ktui` itself."""
+    if context.parent is None:
+        return ""
+    return f"{path_of(context.parent)} {context.command.name}".lstrip()
+
+
+def write_section(formatter: click.HelpFormatter, title: str, rows: Iterable[tuple[str, str] | None]) -> None:
+    """Write a two-column section, unless it would be empty."""
+    if shown := [row for row in rows if row is not None]:
+        with formatter.section(title):
+            formatter.write_dl(shown)
+
+
+class Command(click.Command):
+    """A command whose help lists its own options, then the shared options, then examples."""
+
+    sections: ClassVar[Mapping[str, tuple[str, ...]]] = {
+        "Connection options": CONNECTION_FLAGS,
+        "Logging options": LOG_FLAGS,
+    }
+    """The shared options, by the heading under which they follow the command's own options."""
+
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        options = [one for one in self.get_params(ctx) if isinstance(one, click.Option)]
+        by_flag = {flag: option for option in options for flag in option.opts}
+        shared = {flag for flags in self.sections.values() for flag in flags}
+        own = (option for option in options if shared.isdisjoint(option.opts))
+        write_section(formatter, "Options", (option.get_help_record(ctx) for option in own))
+        for title, flags in self.sections.items():
+            write_section(
+                formatter, title, (by_flag[flag].get_help_record(ctx) for flag in flags if flag in by_flag)
+            )
+
+    def format_epilog(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        from ktui.tui.cli.examples import example_lines
+
+        with formatter.section("Examples"):
+            # Not wrapped, so that each example can be copied.
+            for line in example_lines(path_of(ctx)):
+                formatter.write(f"  {line}".rstrip() + "\n")
+        super().format_epilog(ctx, formatter)
+
+
+class CommandGroup(Command, click.Group):
+    """A command with subcommands."""
+
+    command_class = Command
+
+    def __init__(self, *args: Any, **kwargs: Any) -> None:
+        super().__init__(*args, **kwargs)
+        self.aliases: dict[str, str] = {}
+        """The documented name of a subcommand, by another name that also runs it."""
+
+    def get_command(self, ctx: click.Context, cmd_name: str) -> click.Command | None:
+        return super().get_command(ctx, self.aliases.get(cmd_name, cmd_name))
+
+    def parse_args(self, ctx: click.Context, args: list[str]) -> list[str]:
+        if not args and self.no_args_is_help and not ctx.resilient_parsing:
+            write_error(f"{ctx.get_help()}\n")  # As a usage error it would be squeezed onto one line.
+            ctx.exit(2)
+        return super().parse_args(ctx, args)
+
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        name = args[0]
+        if not ctx.resilient_parsing and not name.startswith("-") and self.get_command(ctx, name) is None:
+            from ktui.tui.cli.suggestions import unknown_command
+
+            names = {**{each: each for each in self.list_commands(ctx)}, **self.aliases}
+            raise click.UsageError(unknown_command(name, names, ctx.command_path), ctx)
+        return super().resolve_command(ctx, args)
+
+    def format_options(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        self.format_commands(ctx, formatter)
+        super().format_options(ctx, formatter)
+
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        write_section(formatter, "Commands", ((name, summary_of(one)) for name, one in self.commands.items()))

@@ -1,0 +1,84 @@
+"""Suggests existing topics and consumer groups after a command has reported that a name does not exist."""
+
+from __future__ import annotations
+
+import asyncio
+import re
+from collections.abc import Collection, Iterator
+from typing import Final
+
+import click
+
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.common.errors import RequestError
+from ktui.tui.cli.exits import complain
+from ktui.tui.cli.options import TARGET
+from ktui.tui.cli.suggestions import did_you_mean, similar_names
+from ktui.tui.text.sanitise import safe
+
+LOOKUP_S: Final = 3.0
+"""How long a suggestion may delay the exit."""
+MAX_TYPED: Final = 3
+"""The number of missing names that get a suggestion."""
+_TOPIC: Final = "TOPIC"
+_GROUP: Final = "GROUP"
+_PLACEHOLDERS: Final[dict[int, str]] = {
+    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION: _TOPIC,
+    ErrorCode.GROUP_ID_NOT_FOUND: _GROUP,
+}
+
+
+def report_missing(noun: str, missing: Collection[str], existing: Collection[str]) -> None:
+    """Report each missing topic or group, with suggestions from the names that the command has already read."""
+    for number, name in enumerate(missing):
+        question = did_you_mean(similar_names(name, existing)) if number < MAX_TYPED else ""
+        complain(
+            f"{noun} {safe(name)} does not exist, or you are not authorized to describe it. {question}".rstrip()
+        )
+
+
+async def suggest_after(error: RequestError) -> None:
+    """Print a suggestion if the error is about a topic or group named on the command line.
+
+    Raises AdapterError or TimeoutError if the names cannot be fetched in time.
+    """
+    context = click.get_current_context(silent=True)
+    placeholder = _PLACEHOLDERS.get(error.code)
+    if context is None or placeholder is None or TARGET not in context.meta:
+        return
+    typed = [name for name in dict.fromkeys(typed_names(context, placeholder)) if _mentions(str(error), name)]
+    if not typed:
+        return
+    async with asyncio.timeout(LOOKUP_S):
+        existing = await _existing(context.meta[TARGET], placeholder)
+    for name in typed[:MAX_TYPED]:
+        if name not in existing and (question := did_you_mean(similar_names(name, existing))):
+            complain(question)
+
+
+def typed_names(context: click.Context, placeholder: str) -> Iterator[str]:
+    """Yield the names given for the parameters whose placeholder in the help starts with TOPIC or GROUP."""
+    for parameter in context.command.params:
+        if not (parameter.metavar or "").lstrip("[").startswith(placeholder):
+            continue
+        value = context.params.get(parameter.name or "") or ()
+        for text in (value,) if isinstance(value, str) else value:
+            # `orders:0,3` selects partitions, and `orders,payments` is two topics.
+            yield from map(str.strip, text.partition(":")[0].split(",")) if placeholder == _TOPIC else (text,)
+
+
+def _mentions(message: str, name: str) -> bool:
+    return bool(name) and re.search(rf"(?<![\w.-]){re.escape(name)}(?![\w-])", message) is not None
+
+
+async def _existing(target: ConnectionConfig, placeholder: str) -> Collection[str]:
+    """Fetch the names of all topics or groups that the principal may describe."""
+    from ktui.adapters.groups.one_look import GroupReader
+    from ktui.adapters.live.one_round import open_cluster
+
+    async with open_cluster(target) as cluster:
+        snapshot = await cluster.connected(with_names=placeholder == _TOPIC)
+        if placeholder == _TOPIC:
+            return {topic.name for topic in snapshot.topics}
+        return await GroupReader(cluster.pool, snapshot, timeout_s=LOOKUP_S).list_all()

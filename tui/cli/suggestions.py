@@ -1,0 +1,76 @@
+"""Suggestions for mistyped commands, options and names. Imported only after an error."""
+
+from __future__ import annotations
+
+import heapq
+from collections.abc import Iterable, Mapping, Sequence
+from difflib import get_close_matches
+from itertools import islice
+from typing import Final
+
+MAX_NAMES: Final = 200_000
+"""The number of names that are considered at all."""
+MAX_COMPARED: Final = 50
+"""The number of names that get difflib's comparison, which is quadratic in their length."""
+_MAX_LENGTH: Final = 255
+_MAX_LENGTH_DIFFERENCE: Final = 4
+_NAME_SIMILARITY: Final = 0.75
+
+GUARD_OPTIONS: Final = frozenset({
+    "--allow-writes", "--allow-remote", "--execute", "--confirm", "--permanent", "--delete", "--retry-zookeeper",
+    "--no-transactions", "--resend",
+})  # fmt: skip
+"""Options that lift a safeguard. They are never suggested: `--no-writes` looks a lot like `--allow-writes`."""
+
+_TOP_LEVEL: Final = {
+    "consume": "tail", "consumer": "tail", "search": "tail", "cat": "tail", "health": "status",
+    "cluster": "status", "lag": "group list --lag", "consumer-group": "group", "consumer-groups": "group",
+    "reassign": "partition reassign", "metrics": "watch", "version": "--version",
+}  # fmt: skip
+_SYNONYMS: Final = (
+    ("list", "ls"),
+    ("describe", "show", "get", "info"),
+    ("create", "register", "set", "add", "new"),
+    ("delete", "remove", "rm"),
+    ("alter", "edit", "set", "update"),
+    ("send-back", "redrive", "retry"),
+    ("up", "start"),
+    ("down", "stop"),
+)
+"""Words that other tools use for the same subcommand."""
+
+
+def did_you_mean(suggestions: Iterable[str]) -> str:
+    """Return the question, or an empty string if there is nothing to suggest."""
+    quoted = " or ".join(f"'{each}'" for each in suggestions)
+    return f"Did you mean {quoted}?" if quoted else ""
+
+
+def unknown_command(typed: str, names: Mapping[str, str], group: str) -> str:
+    """Return the error for an unknown command of `group`. `names` maps each accepted name to the documented one."""
+    meant = (f"{group} {words}" for words in _commands_like(typed.lower(), names, is_top=" " not in group))
+    return f"No such command {typed!r}. {did_you_mean(meant)}"
+
+
+def _commands_like(typed: str, names: Mapping[str, str], *, is_top: bool) -> Sequence[str]:
+    if typed == "help":
+        return ["--help"]
+    if is_top and typed in _TOP_LEVEL:
+        return [_TOP_LEVEL[typed]]
+    synonyms = [word for words in _SYNONYMS if typed in words for word in words if word in names]
+    return [names[name] for name in synonyms[:1] or get_close_matches(typed, names, n=1)]
+
+
+def similar_names(typed: str, names: Iterable[str]) -> list[str]:
+    """Return up to two topic or group names that resemble `typed`, ignoring case, with bounded work."""
+    wanted = typed.lower()
+    if len(wanted) > _MAX_LENGTH:
+        return []
+    pairs = {wanted[at : at + 2] for at in range(len(wanted) - 1)}
+
+    def resemblance(name: str) -> tuple[int, int]:
+        return sum(map(name.lower().__contains__, pairs)), -abs(len(name) - len(wanted))
+
+    near = (one for one in islice(names, MAX_NAMES) if abs(len(one) - len(wanted)) <= _MAX_LENGTH_DIFFERENCE)
+    likely = {name.lower(): name for name in heapq.nlargest(MAX_COMPARED, near, key=resemblance)}
+    return [likely[name] for name in get_close_matches(wanted, likely, n=2, cutoff=_NAME_SIMILARITY)]
