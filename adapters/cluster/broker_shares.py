@@ -41,6 +41,14 @@ def shares_of(groups: Iterable[tuple[Sequence[bytes], bool]]) -> Shares:
     return counts.put_on({})
 
 
+def in_sync_counts(groups: Iterable[Sequence[bytes]]) -> Mapping[int, int]:
+    """Count the in-sync replicas of each broker, over tables in groups of some hundreds."""
+    isrs: Counter[int] = Counter()
+    for tables in groups:
+        isrs.update(joined_columns(tables, Column.ISR).tolist())
+    return _members(isrs)
+
+
 def shares_after(before: Shares, steps: Iterable[tuple[bytes, bytes, bytes | None]]) -> Shares:
     """From the shares before some tables changed. A step: a table before and after, and where they differ."""
     counts = _Counts()

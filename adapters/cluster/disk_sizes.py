@@ -59,7 +59,7 @@ class SizeStore:
             }
             stuck_moves = self._moves.stuck(topics, self._replicas, self._told_at)
             self._is_dirty = False
-        elif self._replicas and len(topics) != len(self._topics):
+        elif any(self._replicas.values()) and len(topics) != len(self._topics):
             directories, by_topic = self._current.directories, self._with_changed(topics)
         else:
             return self._current

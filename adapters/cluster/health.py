@@ -224,6 +224,8 @@ def kinds_to_judge(tables: Sequence[bytes], *, is_strict: bool) -> tuple[bytes, 
     if is_strict:
         return b"\1" * len(leaders), zip(leaders, replicas, isr, strict=True)
     marks = marked_where_differing(len(leaders), (replicas, isr), (leaders, all_preferred(replicas)))
+    if 2 * marks.count(0) < len(marks):
+        return marks, compress(zip(leaders, replicas, isr, strict=True), marks)
     places = list(compress(range(len(marks)), marks))
     kinds = zip(*(map(column.__getitem__, places) for column in (leaders, replicas, isr)), strict=True)
     return marks, kinds

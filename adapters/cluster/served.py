@@ -6,11 +6,11 @@ That takes seconds, and for ever where no controller is left, or no broker that 
 from __future__ import annotations
 
 from array import array
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
 from itertools import compress, count
 from typing import Final
 
-from ktui.adapters.cluster.broker_shares import BrokerShare, Shares
+from ktui.adapters.cluster.broker_shares import NOTHING, BrokerShare, Shares, in_sync_counts
 from ktui.adapters.cluster.partitions import (
     NO_LEADER,
     NOT_LOADED,
@@ -49,17 +49,21 @@ class ServedTopics:
                 self._served = TopicMap.of_chunks(self._chunks.values(), self._shares(told.shares))
         return self._served
 
-    def _shares(self, told: Shares) -> Shares | None:
-        """Who is gone leads nothing and has no copy in sync. None: some have the last one, and are to be counted."""
+    def _shares(self, told: Shares) -> Shares:
+        """Adjust the shares: a broker that is gone leads nothing, and is in sync only where no other replica is."""
         gone = self._gone
+        last_in_sync: Mapping[int, int] = {}
         if any(
             left == number and not gone.isdisjoint(replicas_of(number)) for number, left in self._left.items()
         ):
-            return None
-        return {
-            broker: BrokerShare(replicas=share.replicas) if broker in gone else share
+            last_in_sync = in_sync_counts(
+                [topic.table for topic in chunk.topics] for chunk in self._chunks.values()
+            )
+        shares = {
+            broker: BrokerShare(0, share.replicas, last_in_sync.get(broker, 0)) if broker in gone else share
             for broker, share in told.items()
         }
+        return {broker: share for broker, share in shares.items() if share != NOTHING}
 
 
 class _Left(dict[int, int]):
@@ -88,17 +92,16 @@ def _served(chunk: Chunk, left: _Left) -> Chunk:
         return chunk
     for row in led:
         leaders[row] = NO_LEADER
-    for row in held:
-        might_lead = in_sync[row]
-        if leaders[row] == NOT_LOADED and left.gone.issuperset(replicas_of(might_lead)):
+    for row in held if NOT_LOADED in leaders else ():
+        if leaders[row] == NOT_LOADED and left.gone.issuperset(replicas_of(in_sync[row])):
             leaders[row] = NO_LEADER  # Kafka 2.4 says of a leader that is gone only that it cannot be reached
-        in_sync[row] = left[might_lead]
+    for row in held:
+        in_sync[row] = left[in_sync[row]]
     leaders_now, in_sync_now = leaders.tobytes(), in_sync.tobytes()
     places: list[tuple[int, Topic]] = []
-    start = 0
+    start, width = 0, len(Column)
     for place, (topic, table) in enumerate(zip(chunk.topics, tables, strict=True)):
-        size = len(table) // len(Column)
-        end = start + size
+        end = start + len(table) // width
         fresh = with_leaders_and_isr(table, leaders_now[start:end], in_sync_now[start:end])
         if fresh != table:
             places.append((place, topic.with_table(fresh, None)))

@@ -6,12 +6,12 @@ A cluster has few distinct cases, so two hundred thousand partitions are some do
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from functools import lru_cache
 from typing import Final, NamedTuple, TypeAlias
 from weakref import WeakKeyDictionary
 
-from ktui.adapters.cluster.health import PartitionClass, class_by_numbers, kinds_to_judge
+from ktui.adapters.cluster.health import Kind, PartitionClass, class_by_numbers, kinds_to_judge
 from ktui.adapters.cluster.partitions import Column, joined_columns
 from ktui.adapters.cluster.replica_sets import replicas_of
 from ktui.adapters.cluster.topics import Chunk, Topic, TopicMap
@@ -33,6 +33,8 @@ Lacks: TypeAlias = Mapping[Lack, int]
 
 STOPPED: Final = frozenset({PartitionClass.OFFLINE, PartitionClass.UNDER_MIN_ISR})
 """Somebody cannot write to such a partition, also while it is being moved."""
+
+_REMEMBERED_KINDS: Final = 65_536
 
 _by_chunk: Final[WeakKeyDictionary[Chunk, Lacks]] = WeakKeyDictionary()
 _together: Final[WeakKeyDictionary[TopicMap, Counter[Lack]]] = WeakKeyDictionary()
@@ -60,8 +62,9 @@ def lacks_among(chunk: Chunk) -> Lacks:
 def lacks_in(topic: Topic) -> Iterator[tuple[int, Lack]]:
     """The partitions of one topic that lack something, by index; a planned move is not a lack of copies."""
     rule, moving = topic.settings, frozenset(topic.moving)
+    by_kind = _lacks_by_kind(rule.min_isr, rule.is_strict)
     for index, kind in enumerate(_kinds([topic.table])):
-        lack = _lack(*kind, rule.min_isr, rule.is_strict)
+        lack = by_kind[kind]
         if lack is not None and (index not in moving or lack.which in STOPPED):
             yield index, lack
 
@@ -89,10 +92,7 @@ def _counted(topics: Iterable[Topic]) -> Lacks:
             alike.setdefault((topic.settings.min_isr, topic.settings.is_strict), []).append(topic.table)
     for rule, tables in alike.items():
         _, kinds = kinds_to_judge(tables, is_strict=rule[1])
-        for kind, times in Counter(kinds).items():
-            lack = _lack(*kind, *rule)
-            if lack is not None:
-                found[lack] += times
+        found.update(filter(None, map(_lacks_by_kind(*rule).__getitem__, kinds)))
     return found
 
 
@@ -102,7 +102,23 @@ def _kinds(tables: Sequence[bytes]) -> Iterator[tuple[int, int, int]]:
     return zip(*columns, strict=True)
 
 
-@lru_cache(maxsize=65_536)
+class _LacksByKind(dict[Kind, Lack | None]):
+    """A cache that `map` can read without running Python code: an outage affects every partition."""
+
+    def __init__(self, min_isr: int | None, is_strict: bool) -> None:
+        super().__init__()
+        self._rule = min_isr, is_strict
+
+    def __missing__(self, kind: Kind) -> Lack | None:
+        if len(self) >= _REMEMBERED_KINDS:
+            self.clear()
+        lack = self[kind] = _lack(*kind, *self._rule)
+        return lack
+
+
+_lacks_by_kind: Callable[[int | None, bool], _LacksByKind] = lru_cache(maxsize=16)(_LacksByKind)
+
+
 def _lack(
     leader: int, replicas_number: int, isr_number: int, min_isr: int | None, is_strict: bool
 ) -> Lack | None:
