@@ -7,12 +7,12 @@ from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
+from ktui import old_names_of
 from ktui.adapters.authentication.client_login import login_of
 from ktui.adapters.authentication.client_stores import tls_of
 from ktui.adapters.authentication.other_names import with_java_names
 from ktui.adapters.authentication.property_values import PropertyValues
 from ktui.adapters.authentication.security import (
-    PLAINTEXT,
     PasswordLogin,
     Security,
     SecurityProtocol,
@@ -42,11 +42,6 @@ def read_security(path: str | Path) -> Security:
     return replace(security, login=replace(security.login, other=other))
 
 
-def security_for(given: Security | None, path: str | None) -> Security:
-    """Of a file that was named; else what was given; else without encryption and login. ConfigError."""
-    return read_security(path) if path else given or PLAINTEXT
-
-
 def security_of(text: str, what: str) -> Security:
     """The same from text; `what` names it in messages."""
     return security_from(_values(parse_properties(text, what), what))
@@ -69,3 +64,6 @@ def security_from(properties: PropertyValues) -> Security:
 def read_rack(path: str | Path) -> str | None:
     """`client.rack`: where this client stands, so that brokers can offer a near replica to read from. ConfigError."""
     return PropertyValues(read_properties(path), str(path)).text("client.rack")
+
+
+__getattr__ = old_names_of(__name__)

@@ -6,9 +6,9 @@ from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.sentences import UNKNOWN_TOPIC, UNKNOWN_TOPIC_ID
-from ktui.adapters.changes.topics.definition import topic_id_text
 from ktui.adapters.changes.watch import Patience
 from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import AuthorizationError, RequestError
 
 _AGREE: Final = Patience(wait_s=10.0)

@@ -19,7 +19,16 @@ from typing import Final, NamedTuple
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.steps import StepPace, Steps, portions
 from ktui.adapters.groups.judgement import settled, usual_pause_s
-from ktui.adapters.groups.model import CLOCK_SKEW_S, STILL, GroupPart, LagStatus, Member, Pace, Standing
+from ktui.adapters.groups.model import (
+    CLOCK_SKEW_S,
+    LATE_S,
+    STILL,
+    GroupPart,
+    LagStatus,
+    Member,
+    Pace,
+    Standing,
+)
 from ktui.adapters.groups.off_by_one import was_at_end
 from ktui.adapters.groups.ranges import Ranges, Written
 from ktui.adapters.groups.unread import FirstRecord
@@ -29,8 +38,6 @@ WINDOW_S: Final = 60.0
 LEAST_S: Final = 20.0
 """A shorter time says nothing."""
 LEAST_TREND_S: Final = 0.5
-LATE_S: Final = 30.0
-"""So far behind are consumers that commit every half a minute."""
 READ_AGAIN_S: Final = 30.0
 """While a group moves on. Each time costs a batch, which may lie in tiered storage."""
 DENIED_AGAIN_S: Final = 600.0

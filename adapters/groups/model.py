@@ -170,6 +170,8 @@ class Standing(NamedTuple):
     """Whether its beginning was seen, or the log tells it."""
 
 
+LATE_S: Final = 30.0
+"""So far behind are consumers that commit every half a minute."""
 CLOCK_SKEW_S: Final = 5.0
 """The clocks of producers, brokers and this machine may differ by this much without being wrong."""
 NEAR_START: Final = 0.1

@@ -5,6 +5,8 @@ from __future__ import annotations
 from enum import Enum, StrEnum
 from typing import Final, NamedTuple
 
+from ktui.frozen import frozen
+
 
 class Whole(Enum):
     """The cluster as a key."""
@@ -34,3 +36,12 @@ class BytesRate(NamedTuple):
 
     per_s: float
     method: Method
+
+
+@frozen
+class MeasuredRate:
+    """Of one topic. None: not known, because a partition could not be sampled twice or was cut in between."""
+
+    messages_per_s: float | None
+    bytes_per_s: float | None
+    bytes_method: Method | None

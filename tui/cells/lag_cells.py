@@ -5,8 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.groups.judgement import has_members
-from ktui.adapters.groups.lag import LATE_S
-from ktui.adapters.groups.model import PAST_STEPS, GroupDetail, GroupPart, LagStatus, Past
+from ktui.adapters.groups.model import LATE_S, PAST_STEPS, GroupDetail, GroupPart, LagStatus, Past
 from ktui.tui.text.formats import UNKNOWN, age, number, rate
 from ktui.widgets.charts.sparklines import Values, coloured, spark
 from ktui.widgets.text.cells import Cell, Run, Tone

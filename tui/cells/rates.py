@@ -1,4 +1,4 @@
-"""Throughput as cells: the number with its sparkline, and bytes a second with a mark when they are an estimate."""
+"""Throughput as cells: the number with its sparkline."""
 
 from __future__ import annotations
 
@@ -6,17 +6,17 @@ from collections.abc import Iterable
 from itertools import dropwhile
 from typing import Final
 
-from ktui.adapters.rates.keys import BytesRate, Key, Method, Whole
+from ktui import old_names_of
+from ktui.adapters.rates.keys import Key, Whole
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 from ktui.frozen import frozen
-from ktui.tui.text.formats import UNKNOWN, rate, size
+from ktui.tui.text.formats import rate
 from ktui.widgets.charts.sparklines import Values, peak, rate_cell, rate_column
 from ktui.widgets.text.cells import Align, Cell, ColumnSpec, Run, Tone
 
 NUMBER_WIDTH: Final = 6
 RATE: Final = "rate"
 """The key of the column."""
-ESTIMATED: Final = " est."
 BUSIEST_LOOKED_AT: Final = 10
 """How many of the busiest topics decide the common scale."""
 
@@ -92,26 +92,10 @@ def bytes_column(rank: int) -> ColumnSpec:
     return ColumnSpec("bytes", "BYTES/S", 11, Align.RIGHT, rank=rank)
 
 
-def bytes_cell(told: BytesRate | None) -> Cell:
-    """`1.2M est.`; the brokers' own counters carry no mark, and neither does a known zero."""
-    if told is None:
-        return Run(UNKNOWN, Tone.MUTED)
-    if not told.per_s:
-        return Run("0", Tone.MUTED)
-    number = Run(size(round(told.per_s)))
-    return (number, Run(ESTIMATED, Tone.MUTED)) if told.method is Method.LOG_GROWTH else number
-
-
-def bytes_words(told: BytesRate | None) -> str:
-    """`1.9 MiB/s est.`; empty when it is not known or nothing."""
-    if told is None or not told.per_s:
-        return ""
-    text = size(round(told.per_s))
-    unit = f"{text[:-1]} {text[-1]}iB/s" if text[-1].isalpha() else f"{text} bytes/s"
-    return unit + (ESTIMATED if told.method is Method.LOG_GROWTH else "")
-
-
 def rates_order(rates: RatesView, key: str | int | Whole) -> int:
     """What an order by rate goes by, the busiest first: nothing after the idle ones."""
     value = rates.per_s(key)
     return 1 if value is None else -round(1_000 * value)
+
+
+__getattr__ = old_names_of(__name__)

@@ -24,7 +24,7 @@ from ktui.adapters.changes.sentences import (
 from ktui.adapters.changes.shell import create_line
 from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.changes.topic_checks import id_text, made_anew, topic_there
-from ktui.adapters.changes.topics.definition import Definition, topic_id_text
+from ktui.adapters.changes.topics.definition import Definition
 from ktui.adapters.changes.topics.extent import extents_of, offsets_in
 from ktui.adapters.changes.topics.last_write import last_write
 from ktui.adapters.changes.topics.warnings import delete_warnings, replica_brokers
@@ -32,6 +32,7 @@ from ktui.adapters.changes.watch import Deleted, watch_deleted
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.typed.fields import Field
 

@@ -13,9 +13,9 @@ from ktui.adapters.changes.operations.delete_topic import DeleteTopicOperation, 
 from ktui.adapters.changes.plan import Draft, Impact, OutcomeState, Plan
 from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.changes.topic_checks import counted, topic_there
-from ktui.adapters.changes.topics.definition import topic_id_text
 from ktui.adapters.changes.topics.several import MOST, merged_warnings
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
 from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import base64
 import contextlib
 import json
 import os
@@ -14,9 +13,11 @@ from pathlib import Path
 from typing import Any, Final
 from uuid import UUID
 
+from ktui import old_names_of
 from ktui.adapters.changes.audit import sync_folder
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.spec import CreateTopic
+from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import ConfigError, GuardRefused
 from ktui.adapters.common.json_file import read_json
 from ktui.frozen import frozen
@@ -129,13 +130,6 @@ def _document(path: Path) -> dict[str, Any]:
     return document
 
 
-def topic_id_text(topic_id: bytes | None) -> str | None:
-    """A topic id as Kafka's tools write it: URL-safe base64 without padding."""
-    if topic_id is None:
-        return None
-    return base64.urlsafe_b64encode(topic_id).decode("ascii").rstrip("=")
-
-
 def topic_id_of(uuid: UUID | None) -> bytes | None:
     """16 bytes, or None for the absent and the all-zero id (servers write zero for "no id")."""
     return None if uuid is None or uuid.int == 0 else uuid.bytes
@@ -159,3 +153,6 @@ def _write_whole(path: Path, text: str) -> None:
             path.unlink()
         raise
     sync_folder(path.parent)
+
+
+__getattr__ = old_names_of(__name__)

@@ -5,17 +5,18 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import field, replace
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.authentication.client_properties import security_for
-from ktui.adapters.authentication.security import Security, TlsSettings
+from ktui.adapters.authentication.security import PLAINTEXT, Security, TlsSettings
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.masking import MaskRule
-from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.web_address import WebAddress
 from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
 from ktui.adapters.routes.route import Route
 from ktui.frozen import frozen
+
+if TYPE_CHECKING:
+    from ktui.adapters.common.masking import MaskRule
+    from ktui.adapters.common.schema_file import SchemaFile
 
 _PRODUCTION_BEGINS: Final = ("prod", "prd", "live")
 _PRODUCTION_ENDS: Final = re.compile(r"(.+?)(?:prod|prd|production)")
@@ -35,6 +36,15 @@ def is_production(environment: str | None) -> bool:
 def _means_production(word: str) -> bool:
     ends = _PRODUCTION_ENDS.fullmatch(word)
     return word.startswith(_PRODUCTION_BEGINS) or (ends is not None and ends[1] not in _BEFORE_IN_ONE_WORD)
+
+
+def security_for(given: Security | None, path: str | None) -> Security:
+    """Return the settings of the named file, or else the given ones, or else plaintext. Raises ConfigError."""
+    if not path:
+        return given or PLAINTEXT
+    from ktui.adapters.authentication.client_properties import read_security
+
+    return read_security(path)
 
 
 @frozen

@@ -16,8 +16,7 @@ from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.ends import by_leader
-from ktui.adapters.groups.lag import LATE_S
-from ktui.adapters.groups.model import CLOCK_SKEW_S, PartitionOffset
+from ktui.adapters.groups.model import CLOCK_SKEW_S, LATE_S, PartitionOffset
 from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.log_reading import read_past
 from ktui.adapters.groups.past.model import GroupPast

@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import dataclass, field
 from typing import Final
 
+from ktui import old_names_of
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.connections.response_times import timed
 from ktui.adapters.client.protocol.error_codes import refusal
@@ -18,7 +19,7 @@ from ktui.adapters.cluster.partitions import Column, column
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.steps import in_steps
-from ktui.adapters.rates.keys import Method
+from ktui.adapters.rates.keys import MeasuredRate, Method
 from ktui.adapters.rates.sampling.offsets_line import OffsetsAnswer, OffsetsLine, OffsetsLinks, Request
 from ktui.adapters.rates.sampling.offsets_requests import requests_for
 from ktui.frozen import frozen
@@ -36,15 +37,6 @@ TimedOffset = tuple[float, int]
 """When (by the clock) and how much: an end offset or a size."""
 Places = dict[str, dict[int, TimedOffset]]
 """By topic and partition index."""
-
-
-@frozen
-class MeasuredRate:
-    """Of one topic. None: not known, because a partition could not be sampled twice or was cut in between."""
-
-    messages_per_s: float | None
-    bytes_per_s: float | None
-    bytes_method: Method | None
 
 
 @frozen
@@ -200,3 +192,6 @@ def _growth(before: TimedOffset | None, after: TimedOffset | None) -> tuple[floa
     if before is None or after is None or after[1] < before[1] or after[0] <= before[0]:
         return None
     return (after[1] - before[1]) / (after[0] - before[0]), after[1] - before[1]
+
+
+__getattr__ = old_names_of(__name__)

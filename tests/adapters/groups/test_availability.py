@@ -107,7 +107,7 @@ async def test_describe_exits_2_only_for_a_group_that_may_be_offline(
         pool = pool_of({1: broker.address})
         snapshot = AsyncMock(return_value=with_offsets(snapshot_of({1: broker.address}), -1))
         cluster = SimpleNamespace(pool=pool, snapshot=snapshot)
-        monkeypatch.setattr(reading, "open_cluster", lambda target: nullcontext(cluster))
+        monkeypatch.setattr(reading, "open_cluster", lambda target, **_: nullcontext(cluster))
         monkeypatch.setattr(reading, "with_topics", lambda snapshot: snapshot)
         try:
             found = await reading.describe_groups(Mock(timeout_s=30), names, over_s=None, as_json=True)
@@ -123,6 +123,6 @@ async def test_history_exits_2_if_the_log_is_offline(
     monkeypatch: pytest.MonkeyPatch, name: str, code: int
 ) -> None:
     cluster = SimpleNamespace(pool=None, snapshot=AsyncMock(return_value=with_offsets(small(), -1)))
-    monkeypatch.setattr(history, "open_cluster", lambda target: nullcontext(cluster))
+    monkeypatch.setattr(history, "open_cluster", lambda target, **_: nullcontext(cluster))
     monkeypatch.setattr(history, "read_history", AsyncMock(return_value=GroupHistory(GroupPast(name), 0)))
     assert await history.show_history(Mock(), name, 0, as_json=False) == code

@@ -8,7 +8,8 @@ from ktui.adapters.rates.exact import BrokerRates
 from ktui.adapters.rates.keys import BytesRate, Method
 from ktui.adapters.rates.meter import OwnTraffic
 from ktui.adapters.rates.view import EMPTY_VIEW
-from ktui.tui.cells.rates import RateLook, bytes_cell, bytes_words, common_top
+from ktui.tui.cells.byte_rates import bytes_cell, bytes_words
+from ktui.tui.cells.rates import RateLook, common_top
 from ktui.tui.lists.slices import at_once
 from ktui.tui.lists.topic_order import ordered
 from ktui.tui.text.formats import rate

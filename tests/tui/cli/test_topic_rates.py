@@ -9,9 +9,8 @@ import pytest
 from click.testing import CliRunner
 
 from ktui.adapters.cluster.model import ClusterSnapshot, Fault
-from ktui.adapters.rates.keys import Method
-from ktui.adapters.rates.sampling.measure import Measured, MeasuredRate
-from ktui.tui.cli.topics import reading as topic_reading
+from ktui.adapters.rates.keys import MeasuredRate, Method
+from ktui.adapters.rates.sampling.measure import Measured
 from ktui.tui.cli.topics.commands import topic
 from ktui.tui.cli.topics.reading import ListQuestion, list_topics
 from tests.tui.cli.topics.test_commands import Stage, stage
@@ -35,7 +34,7 @@ def seconds(monkeypatch: pytest.MonkeyPatch) -> list[float]:
         asked.append(seconds)
         return TOLD
 
-    monkeypatch.setattr(topic_reading, "measure_rates", measure)
+    monkeypatch.setattr("ktui.adapters.rates.sampling.measure.measure_rates", measure)
     return asked
 
 

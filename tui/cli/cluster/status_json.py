@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from datetime import UTC, datetime
 from itertools import chain, islice
 from typing import Any
@@ -36,6 +36,11 @@ def status_document(snapshot: ClusterSnapshot, *, limit: int | None) -> Json:
         "problems_total": problems_total(snapshot) if snapshot.knows_topics else None,
         "faults": [*_no_controller(snapshot), *map(_fault, snapshot.faults)],
     }
+
+
+def fault_documents(faults: Iterable[Fault]) -> list[Json]:
+    """Describe faults in the form that every command uses."""
+    return list(map(_fault, faults))
 
 
 def _fault(fault: Fault) -> Json:

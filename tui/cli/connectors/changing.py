@@ -16,11 +16,11 @@ from ktui.adapters.connectors.clusters import worker_for_new, worker_with, worke
 from ktui.adapters.connectors.worker import NOT_FOUND, Worker
 from ktui.tui.cli.changes.change_command import CONFIRMED, values_given
 from ktui.tui.cli.changes.change_service import change_service
+from ktui.tui.cli.cluster.status_json import fault_documents
 from ktui.tui.cli.connect_option import with_connect
 from ktui.tui.cli.connectors.reading import summary
 from ktui.tui.cli.exits import Exit, complain, note, run_command
 from ktui.tui.cli.printing import print_json
-from ktui.tui.cli.topics.json import fault_documents
 
 
 def change_as_given(operation: Operation[Any], target: ConnectionConfig, given: dict[str, Any]) -> None:

@@ -19,13 +19,12 @@ from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.groups.one_look import GroupReader
 from ktui.adapters.live.one_round import open_cluster, with_topics
 from ktui.tui.cells.lag_cells import NONE, behind_cell, lag_cell
-from ktui.tui.cli.cluster.status_json import iso
+from ktui.tui.cli.cluster.status_json import fault_documents, iso
 from ktui.tui.cli.colour import takes_colour
 from ktui.tui.cli.exits import Exit, complain, note
 from ktui.tui.cli.options import has_address
 from ktui.tui.cli.printing import print_json, print_lines
 from ktui.tui.cli.text_table import table_lines
-from ktui.tui.cli.topics.json import fault_documents
 from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.connectors import lines as connector_lines

@@ -7,7 +7,7 @@ from typing import Any
 
 from ktui.adapters.cluster.model import Fault
 from ktui.adapters.groups.model import GroupDetail, GroupListed, GroupPart, Member
-from ktui.tui.cli.topics.json import fault_documents
+from ktui.tui.cli.cluster.status_json import fault_documents
 
 Json = dict[str, Any]
 

@@ -14,7 +14,8 @@ from ktui.adapters.live.one_round import open_cluster, with_topics
 from ktui.tui.cli.colour import takes_colour
 from ktui.tui.cli.exits import Exit, complain
 from ktui.tui.cli.groups.json import describe_document, list_document
-from ktui.tui.cli.groups.text import describe_lines, list_lines
+from ktui.tui.cli.groups.list_text import list_lines
+from ktui.tui.cli.groups.text import describe_lines
 from ktui.tui.cli.printing import print_json, print_lines, tell_faults
 from ktui.tui.text.internal_topics import why_no_groups
 from ktui.tui.text.sanitise import safe

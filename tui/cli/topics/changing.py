@@ -9,8 +9,8 @@ from ktui import old_names_of
 from ktui.adapters.changes.guard import GuardName
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.spec import DeleteTopic
-from ktui.adapters.changes.topics.definition import topic_id_text
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import GuardRefused
 from ktui.adapters.live.one_round import open_cluster
 from ktui.tui.cli.changes.change_command import CONFIRMED

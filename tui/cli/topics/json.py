@@ -5,15 +5,15 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping
 from typing import Any
 
-from ktui.adapters.changes.topics.definition import topic_id_text
+from ktui import old_names_of
 from ktui.adapters.client.requests.config_values import ConfigValue
-from ktui.adapters.cluster.model import ClusterSnapshot, Fault
+from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partitions
+from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.polling.topic_details import TopicDetails
-from ktui.adapters.rates.keys import Method
-from ktui.adapters.rates.sampling.measure import MeasuredRate
-from ktui.tui.cli.cluster.status_json import iso
+from ktui.adapters.rates.keys import MeasuredRate, Method
+from ktui.tui.cli.cluster.status_json import fault_documents
 
 Json = dict[str, Any]
 
@@ -96,6 +96,4 @@ def config_document(value: ConfigValue) -> Json:
     }
 
 
-def fault_documents(faults: Iterable[Fault]) -> list[Json]:
-    """As in the document of `ktui status`."""
-    return [{"what": f.what, "where": f.where, "reason": f.reason, "since": iso(f.since)} for f in faults]
+__getattr__ = old_names_of(__name__)

@@ -9,11 +9,10 @@ from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.cluster.model import BrokerState
 from ktui.adapters.live.one_round import open_cluster, with_topics
 from ktui.adapters.polling.topic_producers import TopicProducer, TopicProducers, fetch_topic_producers
-from ktui.tui.cli.cluster.status_json import iso
+from ktui.tui.cli.cluster.status_json import fault_documents, iso
 from ktui.tui.cli.exits import Exit, complain
 from ktui.tui.cli.printing import print_json, print_lines, tell_faults
 from ktui.tui.cli.text_table import table_lines
-from ktui.tui.cli.topics.json import fault_documents
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 

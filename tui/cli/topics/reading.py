@@ -12,7 +12,6 @@ from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.dead_letters.names import is_worth_a_look
 from ktui.adapters.live.one_round import OpenCluster, open_cluster, with_topics
 from ktui.adapters.polling.topic_details import TopicDetails, fetch_topic_details
-from ktui.adapters.rates.sampling.measure import measure_rates
 from ktui.frozen import frozen
 from ktui.tui.cli.cluster.status_json import Problem, status_document, worst_first
 from ktui.tui.cli.colour import takes_colour
@@ -62,6 +61,8 @@ async def list_topics(target: ConnectionConfig, question: ListQuestion) -> int:
         snapshot = with_topics(await cluster.snapshot())
         rates = None
         if question.rates_s is not None:
+            from ktui.adapters.rates.sampling.measure import measure_rates
+
             measured = await measure_rates(cluster.pool, snapshot, question.rates_s)
             rates = measured.topics
             snapshot = replace(snapshot, faults=_without_repeats(snapshot.faults, measured.faults))

@@ -9,9 +9,8 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, partitions
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.polling.topic_details import TopicDetails
-from ktui.adapters.rates.keys import BytesRate
-from ktui.adapters.rates.sampling.measure import MeasuredRate
-from ktui.tui.cells.rates import bytes_cell
+from ktui.adapters.rates.keys import BytesRate, MeasuredRate
+from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cli.cluster.status_json import Problem
 from ktui.tui.cli.text_table import table_lines
 from ktui.tui.text.formats import UNKNOWN, counted, number, rate, size, size_in_words, topic_id

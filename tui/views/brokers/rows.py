@@ -9,6 +9,7 @@ from ktui.adapters.cluster.broker_shares import BrokerShare
 from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot, DirectoryUse
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
+from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cells.rates import RateLook, SparkWidths
 from ktui.tui.text.faults import mark_for
 from ktui.tui.text.formats import DENIED, NO_RIGHT, UNKNOWN, age, number, percent, signed_percent, size
@@ -257,7 +258,7 @@ def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar: int) -> tuple[Ce
 
 
 def _rate_cells(broker: int, look: RateLook) -> tuple[Cell, ...]:
-    cells = (look.cell(broker), rates.bytes_cell(look.rates.bytes_per_s(broker)))
+    cells = (look.cell(broker), bytes_cell(look.rates.bytes_per_s(broker)))
     if not look.rates.exact:
         return cells
     out, idle = look.rates.bytes_out_per_s(broker), look.rates.handler_idle(broker)

@@ -8,6 +8,7 @@ from typing import Final
 
 from ktui.adapters.acls.model import exact
 from ktui.adapters.groups.model import GroupDetail, GroupListed, GroupPart, LagStatus, Member
+from ktui.tui.cells.group_cells import state_cell, state_of, type_word
 from ktui.tui.cells.lag_cells import (
     NONE,
     behind_cell,
@@ -22,7 +23,6 @@ from ktui.tui.cells.lag_cells import (
 from ktui.tui.text.formats import UNKNOWN, counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.groups.notes import KeptFor, notes
-from ktui.tui.views.groups.rows import state_cell, state_of, type_word
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone
 

@@ -6,10 +6,12 @@ from collections.abc import Callable, Hashable, Sequence
 from math import inf
 from typing import Final
 
+from ktui import old_names_of
 from ktui.adapters.acls.model import exact
 from ktui.adapters.common.steps import sorted_in_steps
-from ktui.adapters.groups.model import EMPTY_STATES, GroupDetail, GroupListed, LagStatus
+from ktui.adapters.groups.model import GroupDetail, GroupListed, LagStatus
 from ktui.adapters.groups.view import GroupsView
+from ktui.tui.cells.group_cells import members_cell, state_cell, state_of, type_word
 from ktui.tui.cells.lag_cells import (
     NO_MEMBERS,
     READING,
@@ -24,7 +26,7 @@ from ktui.tui.cells.lag_cells import (
 )
 from ktui.tui.cells.rates import SparkWidths
 from ktui.tui.lists.slices import Steps
-from ktui.tui.text.formats import UNKNOWN, number
+from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
@@ -108,11 +110,6 @@ def group_row(group: GroupListed, detail: GroupDetail | None, view: GroupsView, 
     return Row(group.name, cells, sign=STALE_SIGN if is_stale else "")
 
 
-def state_of(group: GroupListed, detail: GroupDetail | None) -> str | None:
-    """The newer of what the list and the coordinator say."""
-    return group.state if detail is None or detail.seen is None else detail.seen.state
-
-
 def reading_cell(group: GroupListed, detail: GroupDetail | None) -> Run:
     """Whether it keeps up; Kafka's own word while members come and go, and where there is nothing to say."""
     state = state_cell(state_of(group, detail))
@@ -122,30 +119,6 @@ def reading_cell(group: GroupListed, detail: GroupDetail | None) -> Run:
         return state if detail.is_partial else Run("no commits", Tone.MUTED)
     status = status_cell(detail)
     return state if status.text in ("", READING, NO_MEMBERS) else status
-
-
-def state_cell(state: str | None) -> Run:
-    if state is None:
-        return Run(UNKNOWN, Tone.MUTED)
-    is_calm = state == "Stable" or state in EMPTY_STATES
-    return Run(safe(state), Tone.MUTED if is_calm else Tone.WARN)
-
-
-def type_word(group: GroupListed) -> str:
-    """The type; for a classic group that is not a consumer group, what it is for."""
-    if group.type is None:
-        return UNKNOWN
-    if group.protocol not in ("", "consumer", group.type.value) and group.type.value == "classic":
-        return safe(group.protocol)
-    return group.type.value
-
-
-def members_cell(detail: GroupDetail | None) -> Run:
-    if detail is None or (detail.seen is None and detail.reason is None):
-        return Run(READING, Tone.MUTED)
-    if detail.seen is None:
-        return Run(UNKNOWN, Tone.MUTED)
-    return Run(number(len(detail.seen.members)), Tone.NORMAL if detail.seen.members else Tone.MUTED)
 
 
 def measure(detail: GroupDetail, column: str) -> tuple[float, float] | None:
@@ -198,3 +171,6 @@ def kept(
             yield
         found = [group for word in sorted(by_word) for group in by_word[word]]
     return found[::-1] if is_reversed else found
+
+
+__getattr__ = old_names_of(__name__)

@@ -10,7 +10,8 @@ from ktui.adapters.rates.busiest import BusyTopic
 from ktui.adapters.rates.keys import CLUSTER
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 from ktui.tui.actions.page_stack import Place, ScreenName
-from ktui.tui.cells.rates import SparkWidths, bytes_words, common_top, samples
+from ktui.tui.cells.byte_rates import bytes_words
+from ktui.tui.cells.rates import SparkWidths, common_top, samples
 from ktui.tui.lists.cut_off import cut_off
 from ktui.tui.text.application_rate import application_history, written
 from ktui.tui.text.chart_marks import happenings

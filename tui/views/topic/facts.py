@@ -9,7 +9,8 @@ from ktui.adapters.cluster.health import PartitionClass
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.rates.view import EMPTY_VIEW
-from ktui.tui.cells.rates import RateLook, bytes_words, samples
+from ktui.tui.cells.byte_rates import bytes_words
+from ktui.tui.cells.rates import RateLook, samples
 from ktui.tui.text.faults import mark_for
 from ktui.tui.text.formats import UNKNOWN, counted, duration_ms, number, rate, size_in_words, topic_id
 from ktui.tui.text.sanitise import safe

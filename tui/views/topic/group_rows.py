@@ -8,10 +8,11 @@ from typing import Final
 from ktui.adapters.acls.model import exact
 from ktui.adapters.groups.model import GroupDetail
 from ktui.adapters.groups.view import GroupsView
+from ktui.tui.cells.group_cells import state_cell, state_of
 from ktui.tui.cells.lag_cells import READING, behind_cell, catch_up_cell, lag_cell, status_cell, trend_cell
 from ktui.tui.text.formats import UNKNOWN, number
 from ktui.tui.text.sanitise import safe
-from ktui.tui.views.groups.rows import STALE_SIGN, state_cell, state_of
+from ktui.tui.views.groups.rows import STALE_SIGN
 from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
 

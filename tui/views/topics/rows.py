@@ -16,6 +16,7 @@ from ktui.adapters.rates.keys import BytesRate
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 from ktui.frozen import frozen
 from ktui.tui.cells import rates
+from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cells.rates import RateLook
 from ktui.tui.lists.name_order import NameOrder, names_before
 from ktui.tui.lists.ordering import LIMIT
@@ -203,7 +204,7 @@ def topic_row(topic: Topic, look: TopicLook) -> Row:
         least,
         health,
         look.rates.cell(topic.name),
-        rates.bytes_cell(coming),
+        bytes_cell(coming),
         Run(look.size_unknown if bytes_on_disk is None else size(bytes_on_disk)),
         _a_day(coming),
         kept,

@@ -16,9 +16,9 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.response_times import note
 from ktui.adapters.client.requests.log_dirs import LogDirs
 from ktui.adapters.client.requests.offsets.wire import API_KEY
-from ktui.adapters.rates.keys import Method
+from ktui.adapters.rates.keys import MeasuredRate, Method
 from ktui.adapters.rates.sampling import measure as module
-from ktui.adapters.rates.sampling.measure import Measured, MeasuredRate, measure_rates
+from ktui.adapters.rates.sampling.measure import Measured, measure_rates
 from tests.adapters.client.connections.stub import Stub
 from tests.adapters.client.requests.offsets.answers import Row, answer
 from tests.adapters.rates.sampling.leaders import VERSION, Leaders, topic, watched

@@ -54,7 +54,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> None:
             return ClusterSnapshot(is_loaded=True)
 
     @asynccontextmanager
-    async def open_cluster(target: ConnectionConfig) -> AsyncIterator[Cluster]:
+    async def open_cluster(target: ConnectionConfig, **_: bool) -> AsyncIterator[Cluster]:
         yield Cluster()
 
     monkeypatch.setattr(group_reading, "open_cluster", open_cluster)

@@ -1,0 +1,38 @@
+"""The state, type and member count of a group, as cells."""
+
+from __future__ import annotations
+
+from ktui.adapters.groups.model import EMPTY_STATES, GroupDetail, GroupListed
+from ktui.tui.cells.lag_cells import READING
+from ktui.tui.text.formats import UNKNOWN, number
+from ktui.tui.text.sanitise import safe
+from ktui.widgets.text.cells import Run, Tone
+
+
+def state_of(group: GroupListed, detail: GroupDetail | None) -> str | None:
+    """The newer of what the list and the coordinator say."""
+    return group.state if detail is None or detail.seen is None else detail.seen.state
+
+
+def state_cell(state: str | None) -> Run:
+    if state is None:
+        return Run(UNKNOWN, Tone.MUTED)
+    is_calm = state == "Stable" or state in EMPTY_STATES
+    return Run(safe(state), Tone.MUTED if is_calm else Tone.WARN)
+
+
+def type_word(group: GroupListed) -> str:
+    """The type; for a classic group that is not a consumer group, what it is for."""
+    if group.type is None:
+        return UNKNOWN
+    if group.protocol not in ("", "consumer", group.type.value) and group.type.value == "classic":
+        return safe(group.protocol)
+    return group.type.value
+
+
+def members_cell(detail: GroupDetail | None) -> Run:
+    if detail is None or (detail.seen is None and detail.reason is None):
+        return Run(READING, Tone.MUTED)
+    if detail.seen is None:
+        return Run(UNKNOWN, Tone.MUTED)
+    return Run(number(len(detail.seen.members)), Tone.NORMAL if detail.seen.members else Tone.MUTED)

@@ -1,0 +1,56 @@
+"""`ktui group list` for people."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from typing import Final
+
+from ktui.adapters.acls.model import exact
+from ktui.adapters.groups.model import GroupDetail, GroupListed, LagStatus
+from ktui.tui.cells.group_cells import members_cell, state_cell, state_of, type_word
+from ktui.tui.cells.lag_cells import READING, behind_cell, lag_cell
+from ktui.tui.cli.text_table import table_lines
+from ktui.tui.text.formats import UNKNOWN
+from ktui.tui.text.sanitise import safe
+
+_TITLES: Final = ("GROUP", "TYPE", "COORDINATOR", "STATE")
+_LAG_TITLES: Final = ("MEMBERS", "LAG", "BEHIND")
+
+
+def list_lines(
+    groups: Sequence[GroupListed], details: Mapping[str, GroupDetail] | None, *, is_coloured: bool
+) -> Iterator[str]:
+    """A line a group; members and lag where they were asked for."""
+    titles = (*_TITLES[:-1], *(() if details is None else _LAG_TITLES), _TITLES[-1])
+    found = [(group, None if details is None else details.get(group.name)) for group in groups]
+    states = [state_cell(state_of(group, detail)) for group, detail in found]
+    table = [
+        (
+            safe(exact(group.name)),
+            type_word(group),
+            str(group.coordinator),
+            *(
+                ()
+                if details is None
+                else (settled_text(members_cell(detail).text), _lag(detail), behind_cell(detail).text)
+            ),
+            state.text,
+        )
+        for (group, detail), state in zip(found, states, strict=True)
+    ]
+    right = ("COORDINATOR", *_LAG_TITLES)
+    yield from table_lines(
+        titles, table, right=right, tones=[state.tone for state in states], is_coloured=is_coloured
+    )
+
+
+def _lag(detail: GroupDetail | None) -> str:
+    """There is no column for the status here."""
+    if detail is not None and detail.status is LagStatus.BEYOND_END:
+        return LagStatus.BEYOND_END.value
+    return settled_text(lag_cell(detail).text)
+
+
+def settled_text(words: str) -> str:
+    """Nothing is awaited any more when a command prints."""
+    return UNKNOWN if words == READING else words
