@@ -195,10 +195,10 @@ class CauseCounter:
     def _limits(self) -> list[str]:
         told = []
         if self._records >= MOST_LETTERS:
-            told.append(f"Only the oldest {MOST_LETTERS:,} records are counted.")
+            told.append(f"Only the oldest {MOST_LETTERS:,} records were counted.")
         if self._of_other_causes:
             told.append(
-                f"Only {MOST_CAUSES:,} causes are listed; {self._of_other_causes:,} records have others."
+                f"The list is limited to {MOST_CAUSES:,} causes. Records with other causes: {self._of_other_causes:,}."
             )
         return told
 

@@ -58,8 +58,8 @@ class Ending(Enum):
 
     COMMITTED = "committed"
     ABORTED = "aborted"
-    OPEN = "its transaction, or an older one there, is still open"
-    UNTOLD = "it was not a transaction, or its records cannot be read in the target"
+    OPEN = "its transaction, or an older one in the same partition, is still open"
+    UNTOLD = "it was sent without a transaction, or its records cannot be read from the target topic"
 
 
 @dataclass
@@ -94,14 +94,14 @@ def read_journal(path: Path) -> Sent:
     except FileNotFoundError:
         return sent
     except OSError as error:
-        raise ConfigError(f"{path} says what was sent back, and cannot be read: {error.strerror}.") from None
+        raise ConfigError(f"Cannot read the send-back journal {path}: {error.strerror}.") from None
     for number, line in enumerate(lines, 1):
         try:
             _take(sent, json.loads(line))
         except (ValueError, TypeError, KeyError):
             raise ConfigError(
-                f"{path} says what was sent back, and its line {number} is damaged. "
-                "Repair it, or remove the file: then every dead letter is sent again."
+                f"Cannot read the send-back journal {path}: line {number} is damaged. "
+                "Repair that line or delete the file. Without the file, ktui sends every dead letter again."
             ) from None
     return sent
 

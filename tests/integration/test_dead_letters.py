@@ -13,6 +13,7 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Final
 from uuid import uuid4
+from zlib import crc32
 
 import pytest
 from confluent_kafka import Consumer, TopicPartition
@@ -197,6 +198,59 @@ def test_in_a_topic_that_has_grown_the_key_decides(real: Real, new_topic: NewTop
     assert again == {one.key: one.partition for one in read_all(servers, like)}
 
 
+def test_an_inherited_header_does_not_steer_a_record_into_another_topic(
+    real: Real, new_topic: NewTopic
+) -> None:
+    servers, dlq, orders, payments = real.cluster.bootstrap_servers, new_topic(1), new_topic(1), new_topic(1)
+    order = Written(orders, 0, b"k", b"the order")
+    headers = (*spring_headers(orders, 0, 0, "X", "no", "kafka_"), *spring_headers(payments, 0, 0, "X", "no"))
+    write(servers, [order, Written(dlq, 0, b"k", b"the payment", headers)])
+    words = ("dlq", "send-back", dlq, "--wait", "0", "--execute")
+    assert f"several source topics ({orders}, {payments})" in real.refused(1, *words)
+    real.done(*words, "--to", payments)
+    assert read_all(servers, orders, "read_uncommitted") == [order]
+    assert read_all(servers, payments, "read_uncommitted") == [
+        Written(payments, 0, b"k", b"the payment", (ONCE,))
+    ]
+
+
+@pytest.mark.matrix
+def test_in_a_topic_that_never_grew_letters_keep_their_partitions(real: Real, new_topic: NewTopic) -> None:
+    servers, dlq, target = real.cluster.bootstrap_servers, new_topic(1), new_topic(12)
+    write(
+        servers, (Written(target, -1, b"import-%d" % n, b"old") for n in range(100)), partitioner="consistent"
+    )
+    failed = read_all(servers, target)
+    write(servers, (Written(target, -1, b"c%d" % n, b"new") for n in range(1_200)))
+    letters = (
+        Written(dlq, 0, one.key, b"again", spring_headers(target, one.partition, 0, "X", "no"))
+        for one in failed
+    )
+    write(servers, letters)
+    result = json.loads(real.done("dlq", "send-back", dlq, "--wait", "0", "--execute", "--json"))
+    assert (result["sent"], result["differ"], result["not_compared"]) == (100, 100, 0)
+    again = [one for one in read_all(servers, target, "read_uncommitted") if one.value == b"again"]
+    assert {one.key: one.partition for one in again} == {one.key: one.partition for one in failed}
+
+
+@pytest.mark.matrix
+def test_after_a_trial_topic_letters_are_resent_by_the_targets_partitioner(
+    real: Real, new_topic: NewTopic
+) -> None:
+    servers, dlq, scratch, target = real.cluster.bootstrap_servers, new_topic(1), new_topic(1), new_topic(3)
+    keys = [b"tenant-%d" % n for n in range(8)]
+    write(servers, (Written(target, -1, key, b"old") for key in keys[:6]), partitioner="consistent")
+    write(servers, (Written(dlq, 0, key, b"again") for key in keys))
+    words = ("dlq", "send-back", dlq, "--wait", "0", "--execute", "--to")
+    real.done(*words, scratch)
+    assert f"8 dead letters were already sent to {scratch}" in real.refused(0, *words, target)
+    real.done(*words, target, "--resend")
+    again = [one for one in read_all(servers, target, "read_uncommitted") if one.value == b"again"]
+    assert sorted((one.key, one.partition) for one in again) == [(key, crc32(key) % 3) for key in keys]
+    (cause,) = json.loads(real.done("dlq", "causes", dlq, "--json"))["causes"]
+    assert (cause["sent_back"], cause["sent_to"]) == (8, {scratch: 8, target: 8})
+
+
 @pytest.mark.matrix
 def test_by_keyboard_from_the_topic_to_sent_back_and_stopped(real: Real, new_topic: NewTopic) -> None:
     servers, target, dlq = real.cluster.bootstrap_servers, new_topic(1), f"billing-{uuid4().hex[:8]}_error"
@@ -213,7 +267,7 @@ def test_by_keyboard_from_the_topic_to_sent_back_and_stopped(real: Real, new_top
     with Terminal(ktui("-b", servers, "--topic", dlq), columns=110, rows=34, env=real.env) as terminal:
         terminal.wait_for("dead letters, written by Spring Kafka", SERVER_PATIENCE_S)
         terminal.press("Q")
-        for words in ("3,000 dead letters of 1 cause", "no customer #", f"Original  {target}-0 at 2,999"):
+        for words in ("3,000 dead letters, 1 cause", "no customer #", f"Original  {target}-0 at 2,999"):
             terminal.wait_for(words, SERVER_PATIENCE_S)
         terminal.wait_for(
             lambda lines: any(line.count('"order": 2999') == 2 for line in lines), SERVER_PATIENCE_S

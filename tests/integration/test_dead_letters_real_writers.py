@@ -79,7 +79,7 @@ def test_a_connect_sink_its_causes_and_a_record_that_comes_back_twice(connect: W
     ran = real.ktui("dlq", "send-back", "orders-dlq", "--wait", "60", "--execute")
     assert ran.returncode == 4, ran.stderr
     assert "Sent 1 of 7 dead letters" in ran.stderr
-    assert f"The first of cause {cause['id']} failed again, so the others stay" in ran.stderr
+    assert f"The trial record for cause {cause['id']} failed again, so the rest were skipped" in ran.stderr
     assert "Consumer group connect-orders-sink failed to process records from orders" in ran.stderr
     again = ("dlq", "send-back", "orders-dlq", "--wait", "60", "--execute", "--record")
     assert real.ktui(*again, "0:7").returncode == 4

@@ -39,7 +39,7 @@ from ktui.frozen import frozen
 RATE: Final = 100
 WAIT_S: Final = 5
 CAME_BACK_TWICE: Final = "already sent back twice, and failed again both times"
-NO_ORIGIN: Final = "no header names the source topic. Choose a target topic with --to"
+NO_ORIGIN: Final = "no header identifies the source topic. Choose a target topic with --to"
 _LONGEST_NAME: Final = 249
 _MOST_NAMED: Final = 3
 
@@ -274,6 +274,8 @@ async def outgoing(change: SendBack, choice: Choice, letter: Letter, originals: 
     source = await _source(change, letter, originals)
     if isinstance(source, str):
         return source
+    if masked := _loses_mask(choice.masks, letter, name):
+        return f"{_shortened(masked)} has a mask that {name} lacks. Add the same mask to {name} first"
     returns = max(times_sent_back(source.headers), times_sent_back(letter.record.headers))
     if returns >= MOST_RETURNS:
         return CAME_BACK_TWICE
@@ -312,11 +314,9 @@ def _target_for(change: SendBack, choice: Choice, letter: Letter) -> TargetTopic
         return f"topic {_shortened(name)} does not exist"
     # For Kafka's own topics, a guard refuses the whole plan.
     if change.to is None and name.startswith("_") and not is_internal_name(name):
-        return f"{name} looks like an internal topic. To send records there, name it with --to"
+        return f"{name} looks like an internal topic. To send records there anyway, specify it with --to"
     if change.to is None and target.is_unwritable and choice.skips_unwritable:
         return f"not authorized: requires Write on topic {name}"
-    if masked := _loses_mask(choice.masks, letter, name):
-        return f"{_shortened(masked)} has a mask that {name} lacks. Add the same mask to {name} first"
     return target
 
 

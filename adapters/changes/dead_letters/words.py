@@ -53,7 +53,7 @@ def already_sent(change: SendBack, choice: Choice) -> str:
     if change.only is not None:
         sentences.append("Use --resend to send it again.")
     elif choice.sent_elsewhere:
-        sentences.append(f"Use --resend to also send to {change.to or 'the source topic'}.")
+        sentences.append(f"Use --resend to send to {change.to or 'the source topic'} as well.")
     return " ".join(sentences)
 
 

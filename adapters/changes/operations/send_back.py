@@ -56,7 +56,7 @@ def _place(text: str, now: Now) -> tuple[int, int]:
     del now
     found = _PLACE.fullmatch(text)
     if found is None:
-        raise ValueError("write partition and offset as 2:1500")
+        raise ValueError("must be PARTITION:OFFSET, for example 2:1500")
     return int(found[1]), int(found[2])
 
 
@@ -111,21 +111,21 @@ class SendBackOperation(Operation[SendBack]):
         for cause in change.causes:
             if not _CAUSE.fullmatch(cause):
                 raise ConfigError(
-                    f"{cause!r} is not the id of a cause; `ktui dlq causes {change.topic}` lists them."
+                    f"{cause!r} is not a cause ID. Run `ktui dlq causes {change.topic}` to list the IDs."
                 )
         if change.first is not None and change.first < 1:
-            raise ConfigError("The number of dead letters must be 1 or more.")
+            raise ConfigError("The number of dead letters must be at least 1.")
         if not 1 <= change.rate <= _MOST_RATE:
-            raise ConfigError(f"The rate must be from 1 to {_MOST_RATE:,} records a second.")
+            raise ConfigError(f"The rate must be between 1 and {_MOST_RATE:,} records per second.")
         if not 0 <= change.wait_s <= _LONGEST_WAIT_S:
-            raise ConfigError(f"The wait must be from 0 to {_LONGEST_WAIT_S:,} seconds.")
+            raise ConfigError(f"The wait must be between 0 and {_LONGEST_WAIT_S:,} seconds.")
         if change.partitioner not in (None, *PARTITIONERS):
             raise ConfigError(
                 f"Unknown partitioner {change.partitioner!r}. Choose one of: {', '.join(PARTITIONERS)}."
             )
         if change.to == change.topic:
             raise ConfigError(
-                f"The dead letters are in {change.topic} already; name another topic to send them to."
+                f"Cannot send dead letters from {change.topic} to the same topic. Choose a different target topic."
             )
 
     def subject(self, change: SendBack) -> Subject:
@@ -142,7 +142,7 @@ class SendBackOperation(Operation[SendBack]):
         return YES
 
     def undone(self, change: SendBack) -> str:
-        return f"No dead letter of {change.topic} was sent back"
+        return f"No dead letters from {change.topic} were sent back"
 
     def words(self, change: SendBack) -> tuple[str, ...]:
         options = (
@@ -191,9 +191,9 @@ class SendBackOperation(Operation[SendBack]):
         }
         return Draft(
             replace(change, choice=choice, tally=Tally(stop=change.tally.stop)),
-            request=f"Produce {words.letters(len(choice.letters))} of {change.topic}",
-            undo=f"Records cannot be taken back. The dead letters stay in {change.topic}.",
-            receiver="the leaders of the partitions",
+            request=f"Produce {words.letters(len(choice.letters))} from {change.topic}",
+            undo=f"Not possible: produced records cannot be recalled. The dead letters remain in {change.topic}.",
+            receiver="the partition leaders",
             facts=(*words.facts(change, choice), *words.retry_topics(choice, context.snapshot.topics)),
             warnings=(*words.warnings(change, choice, readers), *faults, *_absent_causes(change, choice)),
         )
@@ -227,11 +227,12 @@ class SendBackOperation(Operation[SendBack]):
                 held.enter_context(Journal.lock(choice.journal))
             except BlockingIOError:
                 raise _refused(
-                    f"Another ktui on this machine is sending back the dead letters of {change.topic}."
+                    f"Another ktui process on this machine is sending back dead letters from {change.topic}. "
+                    "Wait for it to finish."
                 ) from None
             except OSError as error:
                 raise ConfigError(
-                    f"{choice.journal} cannot be written: {error.strerror}. Nothing was sent."
+                    f"Cannot write the send-back journal {choice.journal}: {error.strerror}. Nothing was sent."
                 ) from None
             sending = Sending(context, change, choice, await asyncio.to_thread(Journal, choice.journal))
             context.sent(plan)
@@ -267,7 +268,9 @@ def _absent_causes(change: SendBack, choice: Choice) -> list[str]:
     """With a number of letters the reading may have ended before a cause was met."""
     is_read = len(choice.letters) != change.first
     absent = [cause for cause in change.causes if cause not in choice.met]
-    return [f"{change.topic} has no dead letter of cause {', '.join(absent)}."] if absent and is_read else []
+    return (
+        [f"{change.topic} has no dead letters with cause {', '.join(absent)}."] if absent and is_read else []
+    )
 
 
 def _nothing_to_send(change: SendBack, choice: Choice, faults: tuple[str, ...]) -> AdapterError:
@@ -275,12 +278,12 @@ def _nothing_to_send(change: SendBack, choice: Choice, faults: tuple[str, ...]) 
         return NoResponseError(" ".join(faults))
     reasons = [*words.staying(choice), *_absent_causes(change, choice)]
     if change.only is not None and not choice.met:
-        reasons = ["{} has no such dead letter at {}:{}.".format(change.topic, *change.only)]
+        reasons = ["{} has no matching dead letter at {}:{}.".format(change.topic, *change.only)]
     if reasons:
         return _refused(" ".join(("Nothing can be sent back.", *reasons)))
     if choice.sent_before:
         return NothingToDo(f"Nothing is left to send: {words.already_sent(change, choice)}")
-    return NothingToDo(f"{change.topic} holds no dead letters.")
+    return NothingToDo(f"{change.topic} contains no dead letters.")
 
 
 def _refused(sentence: str) -> RequestError:
@@ -291,18 +294,23 @@ def _sent(change: SendBack, due: int | None = None) -> str:
     assert change.choice is not None
     sent = change.tally.sent
     count = words.letters(sent) if due in (None, sent) else f"{sent:,} of {words.letters(due or 0)}"
-    return f"Sent {count} of {change.topic} back to {', '.join(sorted(change.choice.by_target))}"
+    return f"Sent {count} from {change.topic} back to {', '.join(sorted(change.choice.by_target))}"
 
 
 def _ended_early(change: SendBack, error: AdapterError, due: int) -> Evidence:
     """Raises the error when it is certain that no letter was sent."""
     if isinstance(error, UnknownOutcome):
-        return Evidence(f"{_sent(change, due)}, then: {error}" if change.tally.sent else str(error), False)
+        return Evidence(
+            f"{_sent(change, due)} before an error occurred: {error}" if change.tally.sent else str(error),
+            False,
+        )
     if not change.tally.sent:
         raise error
     if change.tally.sent == due:
         return _all_sent(change, (str(error),))
-    return acknowledged(f"{_sent(change, due)}, then: {str(error).rstrip('.')}. {GOES_ON}", is_whole=False)
+    return acknowledged(
+        f"{_sent(change, due)} before an error occurred: {str(error).rstrip('.')}. {GOES_ON}", is_whole=False
+    )
 
 
 def _all_sent(change: SendBack, notes: tuple[str, ...]) -> Evidence:
@@ -319,11 +327,12 @@ def _evidence(change: SendBack, sending: Sending) -> Evidence:
     sent = f"{_sent(change, sending.due)}."
     if tally.came_back:
         causes = ", ".join(cause.id for cause in tally.came_back)
-        stay = ", so the others stay" if tally.sent < sending.due else ""
-        sentence = f"{sent} The first of cause {causes} failed again{stay}: fix the cause first."
+        stay = ", so the rest were skipped" if tally.sent < sending.due else ""
+        trial = "trial record for cause" if len(tally.came_back) == 1 else "trial records for causes"
+        sentence = f"{sent} The {trial} {causes} failed again{stay}. Fix the failure, then try again."
         return acknowledged(sentence, is_whole=False, notes=notes)
     if tally.sent == sending.due:
         return _all_sent(change, notes)
-    why = "The others could not be sent." if sending.left else "The others are not there any more."
-    why = "It was stopped; the others wait." if tally.stop.is_set() else why
+    why = "The rest could not be sent." if sending.left else "The rest are no longer in the topic."
+    why = "The run was stopped before the rest were sent." if tally.stop.is_set() else why
     return acknowledged(f"{sent} {why}", is_whole=False, notes=notes)

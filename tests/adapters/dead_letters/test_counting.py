@@ -79,8 +79,8 @@ async def test_limits_are_told(little: LittleLetters, monkeypatch: pytest.Monkey
     for number in (5, 6):
         little.fail(number, "other")
     assert (await step(CauseCounter(DLQ), little)).faults == (
-        "Only the oldest 6 records are counted.",
-        "Only 1 causes are listed; 1 records have others.",
+        "Only the oldest 6 records were counted.",
+        "The list is limited to 1 causes. Records with other causes: 1.",
     )
 
 

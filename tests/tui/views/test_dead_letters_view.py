@@ -52,14 +52,14 @@ async def test_from_the_topics_to_one_letter_sent_back(little: LittleLetters, tm
         await ui.until(lambda: f"{DLQ}  dead letters" in ui.text)
         await ui.press("Q")
         await ui.until(lambda: "Original  orders-1 at 1" in ui.text)
-        assert "2 dead letters of 1 cause" in ui.text
-        assert "Differs in: value" in ui.text
+        assert "2 dead letters, 1 cause" in ui.text
+        assert "Differences: value" in ui.text
         assert "\x1b" not in ui.text
         await ui.press("enter", "down")
         await ui.until(lambda: "Original  orders-1 at 0" in ui.text)
-        assert "Differs in" not in ui.text
+        assert "Differences" not in ui.text
         await ui.press("K")
-        await ui.until(lambda: "the letter 0:0" in ui.text)
+        await ui.until(lambda: "dead letter 0:0" in ui.text)
         await ui.press("tab", "backspace", "0", "ctrl+s")
         await ui.until(lambda: "Sends 1 dead letter" in ui.text)
         await ui.press("y", "e", "s", "enter")
@@ -67,7 +67,7 @@ async def test_from_the_topics_to_one_letter_sent_back(little: LittleLetters, tm
         await ui.until(lambda: "Sent 1 dead letter" in ui.text)
         await ui.pass_time(5)
         await ui.until(lambda: "sent back" in ui.line_with("orders-1 at 0"))
-        assert "waiting" in ui.line_with("orders-1 at 1")
+        assert "pending" in ui.line_with("orders-1 at 1")
 
 
 @pytest.mark.parametrize("masked", ["orders", DLQ])
@@ -80,6 +80,21 @@ async def test_the_masks_of_both_topics_hold(little: LittleLetters, tmp_path: Pa
         letter = record(topic=DLQ, value=ORDER, headers=spring_headers("orders", 1, 0, "X", "no"))
         in_the_tail = decoder_of(ui.app.state.settings, lambda: None).part_of(letter, RecordPart.VALUE)
         assert in_the_tail.text == '{"card":"***","order":7}'
+
+
+async def test_a_key_in_the_list_has_the_masks_of_every_source_topic(
+    little: LittleLetters, tmp_path: Path
+) -> None:
+    little.logs[DLQ, 0].clear()
+    headers = (*spring_headers("orders", 0, 9, "X", "no"), *spring_headers("payments", 0, 0, "X", "no"))
+    little.put((DLQ, 0), b"secret", ORDER, headers)
+    async with on(little, tmp_path, mask_rules=(MaskRule("payments", part=RecordPart.KEY),)) as ui:
+        await ui.press("3", "down", "Q")
+        await ui.until(lambda: "several source topics: orders, payments" in ui.text)
+        assert "SQLException  no rows (in X: no)" in ui.text
+        await ui.press("enter")
+        await ui.until(lambda: "pending" in ui.text)
+        assert "secret" not in ui.text
 
 
 async def test_an_ordinary_topic_is_not_called_one_of_dead_letters(
@@ -113,16 +128,16 @@ async def test_a_time_in_nanoseconds_is_not_known(
     little.put((DLQ, 0), b"c42", ORDER, spring_headers("orders", 1, 0, "X", "no"))
     async with on(little, tmp_path) as ui:
         await ui.press("Q", "enter")
-        await ui.until(lambda: "time no time" in ui.text)
+        await ui.until(lambda: "time unknown" in ui.text)
         await ui.press("enter")
-        await ui.until(lambda: "1 letter of cause" in ui.text and "waiting" in ui.text)
+        await ui.until(lambda: "1 dead letter with cause" in ui.text and "pending" in ui.text)
 
 
 async def test_q_leads_from_the_letters_back_to_their_causes(little: LittleLetters, tmp_path: Path) -> None:
     async with on(little, tmp_path) as ui:
         await ui.press("3", "down", "Q")
-        await ui.until(lambda: "2 dead letters of 1 cause" in ui.text)
+        await ui.until(lambda: "2 dead letters, 1 cause" in ui.text)
         await ui.press("enter")
-        await ui.until(lambda: "letters of cause" in ui.text)
+        await ui.until(lambda: "dead letters with cause" in ui.text)
         await ui.press("Q")
-        await ui.until(lambda: "2 dead letters of 1 cause" in ui.text)
+        await ui.until(lambda: "2 dead letters, 1 cause" in ui.text)

@@ -16,7 +16,7 @@ from ktui.tui.text.dead_letters import cause_text
 from ktui.tui.text.formats import number
 from ktui.tui.text.sanitise import safe
 
-_TITLES: Final = ("ID", "COUNT", "SENT BACK", "FROM", "FIRST", "LAST", "CAUSE")
+_TITLES: Final = ("ID", "COUNT", "SENT BACK", "SOURCE", "FIRST", "LAST", "CAUSE")
 
 
 async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool) -> int:
@@ -31,7 +31,7 @@ async def list_causes(target: ConnectionConfig, topic: str, *, as_json: bool) ->
     elif causes.causes:
         print_lines(_lines(causes))
     elif causes.is_complete:
-        complain(f"{topic} holds no records.")
+        complain(f"{topic} contains no records.")
     for fault in causes.faults:
         complain(fault)
     return Exit.DONE if causes.is_complete else Exit.REFUSED

@@ -34,7 +34,7 @@ async def _send_back(target: ConnectionConfig, change: SendBack, *, executes: bo
         await cluster.snapshot()
         operator = cluster.operator
         if not executes and not as_json:
-            return await show_plan(operator, change, then="with --execute they are sent.")
+            return await show_plan(operator, change, then="add --execute to send the records.")
         try:
             plan = await operator.plan(change)
         except NothingToDo:

@@ -17,7 +17,6 @@ from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.json_text import is_json, laid_out
 from ktui.adapters.records.record import Headers, Record
 from ktui.frozen import frozen
-from ktui.tui.text.dead_letters import NOT_TOLD
 from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import Times
@@ -54,7 +53,7 @@ async def read_pair(brokers: Brokers, topic: str, letter_id: LetterId) -> Pair |
     try:
         return Pair(letter, await Originals(brokers).of(letter))
     except AdapterError as error:
-        return Pair(letter, f"the original could not be read ({error})")
+        return Pair(letter, f"the original record could not be read ({error})")
 
 
 @frozen
@@ -81,14 +80,16 @@ def pair_lines(pair: Pair, texts: LetterTexts, times: Times, width: int, height:
     left = [heading((Run("Dead letter", Tone.TITLE), _muted(f"  {letter.id[0]}:{letter.id[1]}")), half)]
     right = [heading((Run("Original", Tone.TITLE), _muted(f"  {place_text(letter.origin)}")), half)]
     if letter.is_partial:
-        left += wrap_line((_muted("It holds no full copy, so only the original can be sent back."),), half)
+        left += wrap_line(
+            (_muted("The key or value is missing, so the original record is sent instead."),), half
+        )
     else:
         left += _record(letter.record, origin, texts, times, half, room)
     if isinstance(original, str):
         right += wrap_line((Run(f"{safe(original[:1].upper() + original[1:])}.", Tone.WARN),), half)
     else:
         if not letter.is_partial and (parts := differing_parts(letter, original)):
-            right.append((Run(f"▲ Differs in: {', '.join(parts)}", Tone.WARN),))
+            right.append((Run(f"▲ Differences: {', '.join(parts)}", Tone.WARN),))
         right += _record(original, origin, texts, times, half, room + 1 - len(right))
     both = zip_longest(left, right, fillvalue=())
     lines = [*why, *((*fit_line(one, half), Run(" " * _GAP), *cut_line(other, half)) for one, other in both)]
@@ -110,7 +111,7 @@ def _trace(letter: Letter, width: int, height: int) -> Sequence[Line]:
 
 def _why(letter: Letter, width: int, *, is_roomy: bool) -> Iterator[Line]:
     if letter.convention is None:
-        yield (_muted(f"{NOT_TOLD.capitalize()}, or where it came from."),)
+        yield (_muted("No header identifies the cause or the source topic."),)
         return
     exception = letter.cause.exception or ""
     name = exception if is_roomy else exception.rpartition(".")[2]
@@ -125,8 +126,8 @@ def _why(letter: Letter, width: int, *, is_roomy: bool) -> Iterator[Line]:
         names = safe(", ".join(topics)[:_SHOWN])
         yield (Run(cut(f"▲ The headers name several source topics: {names}", width), Tone.WARN),)
     if is_roomy:
-        failed = "" if letter.group is None else f"; the group {safe(letter.group)} failed on it"
-        yield (_muted(cut(f"Written by {letter.writer}{failed}.", width)),)
+        failed = "" if letter.group is None else f" Failed in consumer group {safe(letter.group)}."
+        yield (_muted(cut(f"Written by {letter.writer}.{failed}", width)),)
         yield ()
 
 
@@ -134,7 +135,7 @@ def _record(
     record: Record, origin: str | None, texts: LetterTexts, times: Times, width: int, height: int
 ) -> list[Line]:
     key = texts.of(record.key, origin, RecordPart.KEY, record.headers)
-    at = "no time" if known_time(record.timestamp) is None else times.full(record.timestamp / 1000)
+    at = "unknown" if known_time(record.timestamp) is None else times.full(record.timestamp / 1000)
     facts: list[Line] = [(_muted("key  "), Run(safe(key))), (_muted("time "), Run(at))]
     for name, content in own_headers(record.headers)[:_HEADERS]:
         shown = "null" if content is None else content[:width].decode("utf-8", "backslashreplace")

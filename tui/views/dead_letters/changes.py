@@ -37,14 +37,14 @@ async def send_back(app: DialogHost, chosen: Selection) -> None:
     """A plan that is refused leads back to the form as it was filled in. Runs in a worker."""
     here = chosen.one(LettersHere)
     if here is None:
-        app.refuse(f"There are no dead letters here; {app.state.key('dlq')} shows them.")
+        app.refuse(f"No dead letter is selected. Press {app.state.key('dlq')} to list dead letters.")
         return
     operation, now = BY_NAME["send-back"], Now(app.state.clock_ms, app.state.times.shown_zone)
     known = dict(here.values) if here.only is None else {**here.values, "first": None, "rate": 1}
-    what = f"cause {here.cause}" if here.only is None else "the letter {}:{}".format(*here.only)
+    what = f"cause {here.cause}" if here.only is None else "dead letter {}:{}".format(*here.only)
     typed: Mapping[str, str] | None = None
     while True:
-        title = f"Send back {what} of {safe(here.topic)}"
+        title = f"Send back {what} from {safe(here.topic)}"
         form = ChangeForm(operation, title, known, now, app.state.newest, offered={"to": here.to})
         if typed is not None:
             form.refill(typed, "")

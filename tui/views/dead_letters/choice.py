@@ -22,9 +22,9 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 class DeadLetterTopics(TopicsView):
     ABOUT = HelpPage(
-        "Which topics hold dead letters?",
-        (("TOPIC", "those whose name or connector says so; any other: :dlq TOPIC"),),
-        (("open", "its dead letters by cause"), ("filter", "by name")),
+        "Topics that may contain dead letters.",
+        (("TOPIC", "found by name or connector config; :dlq TOPIC opens any topic"),),
+        (("open", "show the topic's dead letters by cause"), ("filter", "filter by name")),
     )
     KEYS: ClassVar[Mapping[str, str]] = {"open": "causes", "filter": "filter", "sort": "sort"}
 
@@ -42,12 +42,12 @@ class DeadLetterTopics(TopicsView):
     def title(self) -> Line:
         if not self.state.snapshot.is_loaded:
             return super().title()
-        topics = counted(self.table.model.count, "topic")
-        return Run("Dead letters", Tone.TITLE), Run(f"  {topics} that may hold some", Tone.MUTED)
+        topics = counted(self.table.model.count, "possible dead-letter topic")
+        return Run("Dead letters", Tone.TITLE), Run(f"  {topics}", Tone.MUTED)
 
     def empty_text(self, model: RowModel) -> str:
         if self.state.snapshot.knows_topics and self.name_filter.is_empty:
-            return "No topic has a name that suggests dead letters. :dlq TOPIC opens any topic."
+            return "No topic is named like a dead-letter topic. Use :dlq TOPIC to open any topic."
         return super().empty_text(model)
 
     def offers(self) -> frozenset[str]:

@@ -19,7 +19,7 @@ LETTER_COLUMNS: Final = (
     ColumnSpec("partition", "P", 3, Align.RIGHT),
     ColumnSpec("offset", "OFFSET", 10, Align.RIGHT, min_width=7),
     ColumnSpec("key", "KEY", 10, grow=True, min_width=8, max_width=40),
-    ColumnSpec("from", "CAME FROM", 30, grow=True, min_width=24, max_width=50),
+    ColumnSpec("from", "SOURCE", 30, grow=True, min_width=24, max_width=50),
     ColumnSpec("state", "STATE", 15, grow=True, min_width=15, max_width=40),
 )
 
@@ -31,8 +31,8 @@ def cause_columns(causes: Causes | None) -> tuple[ColumnSpec, ...]:
     longest = max((len(each.cause.topic or "") for each in counts), default=0)
     return (
         ColumnSpec("count", "COUNT", max(5, digits), Align.RIGHT),
-        ColumnSpec("waiting", "WAITING", max(7, digits), Align.RIGHT),
-        ColumnSpec("from", "FROM", min(32, max(4, longest)), min_width=12),
+        ColumnSpec("waiting", "PENDING", max(7, digits), Align.RIGHT),
+        ColumnSpec("from", "SOURCE", min(32, max(6, longest)), min_width=12),
         ColumnSpec("cause", "CAUSE", 40, grow=True, min_width=22),
         ColumnSpec("first", "FIRST", 8, rank=1),
         ColumnSpec("last", "LAST", 8),
@@ -91,8 +91,8 @@ def _state(letter: Listed, sent: Set[LetterId], sent_to: Mapping[str | None, Set
         is_back = not topics or (letter.origin is not None and letter.origin.topic in topics)
         return Run("sent back" if is_back else f"sent to {safe(topics[-1])}", Tone.GOOD)
     if letter.returns >= MOST_RETURNS:
-        return Run("came back twice", Tone.BAD)
-    return Run("came back once", Tone.WARN) if letter.returns else Run("waiting")
+        return Run("failed 3 times", Tone.BAD)
+    return Run("failed again", Tone.WARN) if letter.returns else Run("pending")
 
 
 def place_text(origin: Origin | None) -> str:
@@ -104,8 +104,8 @@ def place_text(origin: Origin | None) -> str:
 
 
 def summary(causes: Causes) -> str:
-    """`812 dead letters of 3 causes, 12 sent back`"""
+    """`812 dead letters, 3 causes, 12 sent back`"""
     sent = sum(each.sent_back for each in causes.causes)
-    words = f"{counted(causes.records, 'dead letter')} of {counted(len(causes.causes), 'cause')}"
+    words = f"{counted(causes.records, 'dead letter')}, {counted(len(causes.causes), 'cause')}"
     words += f", {sent:,} sent back" if sent else ""
-    return words + (f"; reading, {causes.unread:,} to go" if causes.unread else "")
+    return words + (f" (reading, {causes.unread:,} left)" if causes.unread else "")

@@ -45,17 +45,18 @@ _RESTS: Final = 10.0
 
 class DeadLettersView(DetailedTableView):
     ABOUT = HelpPage(
-        "Why did these records fail, and which still wait to be sent back?",
+        "Why these records failed, and which have not been sent back yet.",
         (
-            ("CAUSE", "exception and message; # stands for a number or an id"),
-            ("WAITING", "those that were not sent back from this machine"),
-            ("FROM", "the topic in which they failed, and to which they go back"),
-            ("FIRST LAST", "times of the records; Kafka Connect keeps the original's"),
-            ("came back twice", "sent back twice, and failed each time: it stays"),
+            ("CAUSE", "root exception and message; # replaces numbers and IDs"),
+            ("PENDING", "dead letters not yet sent back from this machine"),
+            ("SOURCE", "the topic where they failed, and the default target"),
+            ("FIRST LAST", "record timestamps; Kafka Connect keeps the original timestamp"),
+            ("failed again", "was sent back once and failed again"),
+            ("failed 3 times", "was sent back twice and will not be sent again"),
         ),
         (
-            ("open", "the letters of a cause; a letter with all headers"),
-            ("send-back", "this cause or letter"),
+            ("open", "list a cause's dead letters, or show one with all its headers"),
+            ("send-back", "send back the selected cause or dead letter"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {"open": "open", "send-back": "send back"}
@@ -202,7 +203,7 @@ class DeadLettersView(DetailedTableView):
                 ),
             )
         if pair is None:
-            return ((Run("This dead letter is not in the topic any more.", Tone.WARN),),)
+            return ((Run("This dead letter is no longer in the topic.", Tone.WARN),),)
         return pair_lines(pair, self._texts(), self.state.times, self.size.width, self.detail_height)
 
     def title(self) -> Line:
@@ -213,17 +214,17 @@ class DeadLettersView(DetailedTableView):
         if self._cause is None or cause is None:
             return name, Run(f"  {rows.summary(known)}", Tone.MUTED)
         some = f"the newest {len(cause.newest):,} of " if len(cause.newest) < cause.count else ""
-        return name, Run(f"  {some}{counted(cause.count, 'letter')} of cause {self._cause}", Tone.MUTED)
+        return name, Run(
+            f"  {some}{counted(cause.count, 'dead letter')} with cause {self._cause}", Tone.MUTED
+        )
 
     def empty_text(self, model: RowModel) -> str:
         if self._known is None and self._causes.error is not None:
-            return f"{safe(self._topic)} could not be read: {safe(str(self._causes.error))}"
+            return f"Cannot read {safe(self._topic)}: {safe(str(self._causes.error))}"
         if self._causes.value is None or self._causes.value[0] != self._topic:
-            return "Reading the dead letters…"
+            return "Reading dead letters…"
         if self._known is None:
-            return (
-                f"The newest records of {safe(self._topic)} are not dead letters: no header names a failure."
-            )
+            return f"The newest records in {safe(self._topic)} are not dead letters: they have no failure headers."
         if not self.name_filter.is_empty:
             return self.name_filter.nothing_text
         return "No dead letters." if self._known.is_complete else "No dead letters were read."

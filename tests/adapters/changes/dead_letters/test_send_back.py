@@ -99,7 +99,7 @@ def stage(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Stage:
 
 
 def test_one_first_then_the_rest_and_then_nothing(stage: Stage) -> None:
-    assert stage.send(first=1).sentence == f"Sent 1 dead letter of {DLQ} back to orders."
+    assert stage.send(first=1).sentence == f"Sent 1 dead letter from {DLQ} back to orders."
     assert stage.seen == ALL[:1]
     assert "Not included: 1 dead letter was already sent to orders." in stage.plan().facts
     assert stage.send().is_done
@@ -207,7 +207,7 @@ def test_an_original_that_goes_after_the_plan_is_not_taken_for_a_missing_letter(
     stage.little.put(("orders", 1), b"key", b"value")
     plan = stage.plan(only=(0, 6))
     stage.little.logs["orders", 1].clear()
-    assert stage.apply(plan).sentence.endswith("The others could not be sent.")
+    assert stage.apply(plan).sentence.endswith("The rest could not be sent.")
 
 
 def test_it_is_not_done_while_a_partition_could_not_be_read(stage: Stage) -> None:
@@ -304,7 +304,7 @@ def test_a_cause_whose_first_letter_fails_again_stays_and_the_others_go(stage: S
 
     outcome = stage.apply(stage.plan(wait_s=5), fail_again)
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert "failed again, so the others stay" in outcome.sentence
+    assert "failed again, so the rest were skipped" in outcome.sentence
     assert stage.seen == [b"v0", b"v6", b"v7"]
 
 
@@ -327,7 +327,7 @@ def test_what_cannot_be_sent_stays_and_the_plan_says_why(stage: Stage) -> None:
         if " cannot be sent: " in told
     ] == [
         "already sent back twice, and failed again both times.",
-        "no header names the source topic. Choose a target topic with --to.",
+        "no header identifies the source topic. Choose a target topic with --to.",
         "larger than 1,048,576 bytes, and max.message.bytes of orders could not be read.",
         "topic gone does not exist.",
         "the key or value is missing, and the original is not in its topic any more.",
@@ -362,14 +362,18 @@ def test_a_line_that_was_cut_off_is_passed_over_and_a_damaged_one_is_not(stage: 
 
 def test_one_run_at_a_time(stage: Stage) -> None:
     stage.send(first=1)
-    with Journal.lock(stage.journal), pytest.raises(RequestError, match="Another ktui on this machine"):
+    with (
+        Journal.lock(stage.journal),
+        pytest.raises(RequestError, match="Another ktui process on this machine"),
+    ):
         stage.send()
     assert stage.seen == ALL[:1]
 
 
 @pytest.mark.parametrize(
     ("given", "said"),
-    [({"causes": ("00000000",)}, "no dead letter of cause 00000000"), ({"only": (0, 6)}, "no such dead letter at 0:6"),
+    [({"causes": ("00000000",)}, "no dead letters with cause 00000000"),
+     ({"only": (0, 6)}, "no matching dead letter at 0:6"),
      ({"to": "nowhere"}, "no topic nowhere"), ({"topic": "nowhere"}, "no topic nowhere")],
 )  # fmt: skip
 def test_what_is_not_there_is_refused(stage: Stage, given: dict[str, Any], said: str) -> None:
