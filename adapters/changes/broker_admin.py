@@ -12,14 +12,15 @@ from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.extras import best_effort, or_none
 from ktui.adapters.changes.groups.coordinators import find_group
 from ktui.adapters.changes.operation import SERVER_SHARE
-from ktui.adapters.changes.sentences import POLICY_VIOLATION, TOPIC_EXISTS
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
-from ktui.adapters.client.client import KafkaClient, LinkPool, before_change
+from ktui.adapters.client.client import KafkaClient, LinkPool, before_change, known_values
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.api_versions import api_versions, mode_of
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -32,7 +33,7 @@ from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
-from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.cluster.topic_names import name_fault
 from ktui.adapters.common.addresses import Address
@@ -163,14 +164,16 @@ class BrokerAdmin:
             return self._known_size(topic.name)
         if topic.leaderless:
             return None
-        leaders = {partition.index: partition.leader for partition in topic.partitions}
-        by_broker = {}
-        for broker in set(leaders.values()):
-            response = await self.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs)
-            by_broker[broker] = response.replica_bytes.get(topic.name, {})
-        sizes = [by_broker[leader].get(index) for index, leader in leaders.items()]
-        known = [size for size in sizes if size is not None]
-        return sum(known) if len(known) == len(sizes) else None
+
+        async def send(link: Link, led: Mapping[str, Sequence[int]]) -> dict[TopicPartition, int]:
+            sizes = (await describe_log_dirs(link)).replica_bytes.get(topic.name, {})
+            return {(topic.name, index): sizes[index] for index in led[topic.name] if index in sizes}
+
+        partitions, leaders = topic.topic_partitions, LeaderMap([topic])
+        sizes = known_values(
+            await self.client.on_leaders(ApiKey.DESCRIBE_LOG_DIRS, partitions, send, leaders)
+        )
+        return sum(sizes.values()) if len(sizes) == len(partitions) else None
 
     async def create(self, spec: CreateTopic, *, validate_only: bool, timeout_s: float) -> ChangeResult:
         async def send(link: Link) -> ChangeResult:
@@ -221,9 +224,9 @@ class BrokerAdmin:
             return name in pending
         # A dry run is refused while the name is marked: `AdminZkClient.validateTopicCreate` reads ZooKeeper itself.
         answer = await self.create(CreateTopic(name, 1, 1), validate_only=True, timeout_s=self._timeout_s)
-        if answer.code == TOPIC_EXISTS:
+        if answer.code == ErrorCode.TOPIC_ALREADY_EXISTS:
             return True
-        return False if answer.code in (0, POLICY_VIOLATION) else None
+        return False if answer.code in (0, ErrorCode.POLICY_VIOLATION) else None
 
     async def rights(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
         if kind is SubjectKind.CLUSTER:

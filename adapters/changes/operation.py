@@ -22,10 +22,10 @@ from ktui.adapters.changes.change import (
 from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.plan import ChangeProgress, ChangeStage, Draft, Plan
-from ktui.adapters.changes.sentences import REQUEST_TIMED_OUT
 from ktui.adapters.changes.watch import Patience
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import ConnectionBroke, NotSupported, ProtocolError
@@ -105,7 +105,7 @@ def _is_given_up(told: object) -> bool:
     parts = (
         told.values() if isinstance(told, Mapping) else told if isinstance(told, list | tuple) else (told,)
     )
-    return any(getattr(part, "code", 0) == REQUEST_TIMED_OUT for part in parts)
+    return any(getattr(part, "code", 0) == ErrorCode.REQUEST_TIMED_OUT for part in parts)
 
 
 class Operation(ABC, Generic[C]):

@@ -10,16 +10,12 @@ from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Need, Right, SubjectKind
 from ktui.adapters.changes.extras import best_effort, or_none
 from ktui.adapters.changes.guard import GuardName, Refusal
-from ktui.adapters.changes.sentences import (
-    CLUSTER_AUTHORIZATION_FAILED,
-    GROUP_AUTHORIZATION_FAILED,
-    TOPIC_AUTHORIZATION_FAILED,
-)
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 
 _CODES: Final = {
-    SubjectKind.TOPIC: TOPIC_AUTHORIZATION_FAILED,
-    SubjectKind.GROUP: GROUP_AUTHORIZATION_FAILED,
+    SubjectKind.TOPIC: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+    SubjectKind.GROUP: ErrorCode.GROUP_AUTHORIZATION_FAILED,
 }
 _Resource = tuple[SubjectKind, str]
 _Granted = dict[_Resource, frozenset[AclOperation] | None]
@@ -33,7 +29,7 @@ async def missing_rights(admin: AdminClient, needs: Sequence[Need], undone: str)
         Refusal(
             GuardName.PERMISSION,
             f"Not permitted: {undone}; needs the right {need.text}.",
-            _CODES.get(need.any_of[0].kind, CLUSTER_AUTHORIZATION_FAILED),
+            _CODES.get(need.any_of[0].kind, ErrorCode.CLUSTER_AUTHORIZATION_FAILED),
         )
         for need in needs
         if all(_is_missing(right, granted) for right in need.any_of)

@@ -5,8 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.sentences import UNKNOWN_TOPIC, UNKNOWN_TOPIC_ID
 from ktui.adapters.changes.watch import Patience
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.topic_ids import topic_id_text
 from ktui.adapters.common.errors import AuthorizationError, RequestError
@@ -50,17 +50,17 @@ async def still_the_same(
 
 def _none_there(name: str) -> RequestError:
     text = f"There is no topic {name}, or this principal may not see it."
-    return RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+    return RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
 
 
 def _not_agreed(name: str) -> RequestError:
     text = f"Not all brokers tell of {name}: it is being made or deleted at this moment. Nothing was sent."
-    return RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+    return RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
 
 
 def made_anew(name: str, topic_id: bytes | None, other: TopicDescription) -> RequestError:
     return RequestError(
-        UNKNOWN_TOPIC_ID,
+        ErrorCode.UNKNOWN_TOPIC_ID,
         "UNKNOWN_TOPIC_ID",
         f"Somebody has deleted {name} (id {topic_id_text(topic_id)}) meanwhile and made another "
         f"topic of that name (id {id_text(other)}), which was left alone.",

@@ -10,11 +10,12 @@ from typing import Final, Protocol, TypeAlias, TypeVar
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Lane, Link
-from ktui.adapters.client.lanes import is_change, lane_for
+from ktui.adapters.client.lanes import lane_for
 from ktui.adapters.client.leaders import LeaderMap, LeaderRequest, unknown_topic
 from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
 from ktui.adapters.client.requests.api_versions import api_versions, mode_of
 from ktui.adapters.client.requests.find_coordinator import find_coordinator
+from ktui.adapters.client.requests.last_write import max_timestamps
 from ktui.adapters.client.requests.list_offsets import list_offsets
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, NamedMetadata
 from ktui.adapters.client.requests.metadata.header import MetadataHeader
@@ -155,7 +156,9 @@ class KafkaClient:
         The offset is -1 if no record is that recent. With `read_committed`, the latest is the last stable offset.
         """
         send = partial(_list_offsets, at=at, read_committed=read_committed)
-        return await self.on_leaders(ApiKey.LIST_OFFSETS, partitions, send, leaders)
+        # A search by timestamp reads the disk or tiered storage, and must not hold up Metadata.
+        lane = Lane.READ if at < 0 else Lane.BULK
+        return await self._on_leaders(lane, partitions, send, leaders, self._retry)
 
     async def offset_ranges(
         self,
@@ -167,6 +170,15 @@ class KafkaClient:
         """Return the earliest and the latest offset of each partition."""
         send = partial(_offset_ranges, read_committed=read_committed)
         return await self.on_leaders(ApiKey.LIST_OFFSETS, partitions, send, leaders)
+
+    async def max_timestamps(
+        self, partitions: Iterable[TopicPartition], leaders: LeaderMap | None = None
+    ) -> dict[TopicPartition, int | AdapterError | None]:
+        """Return the largest record timestamp of each partition, in ms. The error is NotSupported before Kafka 3.0.
+
+        None means that no record on the leader's disk has a timestamp. Tiered storage may still hold records.
+        """
+        return await self.on_leaders(ApiKey.LIST_OFFSETS, partitions, max_timestamps, leaders)
 
     async def on_leaders(
         self,
@@ -182,6 +194,21 @@ class KafkaClient:
         An error that `send` raises applies to all partitions of that leader. For a throttled response without data,
         `send` should report THROTTLING_QUOTA_EXCEEDED, which is retried. `leaders` saves the first Metadata request.
         """
+        return await self._on_leaders(lane_for(api), partitions, send, leaders, retry or self._retry)
+
+    async def _on_leaders(
+        self,
+        lane: Lane,
+        partitions: Iterable[TopicPartition],
+        send: SendToLeader[T],
+        leaders: LeaderMap | None,
+        retry: RetryPolicy,
+    ) -> dict[TopicPartition, T | AdapterError]:
+        async def send_to(
+            broker: int, led: Mapping[str, Sequence[int]]
+        ) -> Mapping[TopicPartition, T | AdapterError]:
+            return await send(await self._resolved_link(broker, lane), led)
+
         wanted = list(dict.fromkeys(partitions))
         leaders = LeaderMap() if leaders is None else leaders
         if missing := {topic for topic, _ in wanted if topic not in leaders}:
@@ -192,11 +219,11 @@ class KafkaClient:
                     leaders.update(topic, error)
         request = LeaderRequest[T](
             leaders,
-            lambda broker, led: self.on_broker(api, broker, lambda link: send(link, led)),
+            send_to,
             partial(self._refresh, leaders),
             # A leader can lose its role after it has applied a change, so no error code proves that it has not.
-            was_not_sent if is_change(api) else may_repeat_read,
-            retry or self._retry,
+            was_not_sent if lane is Lane.ADMIN else may_repeat_read,
+            retry,
         )
         results = await request.run(wanted)
         return {partition: results[partition] for partition in wanted}
@@ -265,15 +292,22 @@ class KafkaClient:
 
         return await _retry(attempt, CONTROLLER_MOVED, timeout_s)
 
-    async def on_any_broker(self, api: ApiKey, send: Send[T]) -> T:
-        """Send a request to whichever broker responds."""
-        return await send(self._any_link(lane_for(api)))
+    async def on_any_broker(self, api: ApiKey, send: Send[T], *, is_large: bool = False) -> T:
+        """Send a request to whichever broker responds. `is_large`: the response covers every topic."""
+        return await send(self._any_link(lane_for(api, is_large=is_large)))
 
-    async def on_broker(self, api: ApiKey, broker: int | Address, send: Send[T]) -> T:
-        """Send a request to one node. A broker's address is looked up if it is unknown, and before every change."""
-        if is_change(api) or self._pool.address_of(broker) is None:
-            await before_change(self.metadata())
-        return await send(self._link(broker, lane_for(api)))
+    async def on_broker(
+        self, api: ApiKey, broker: int | Address, send: Send[T], *, is_large: bool = False
+    ) -> T:
+        """Send a request to one node. ListGroups is repeated while the broker is still loading its groups."""
+        link = await self._resolved_link(broker, lane_for(api, is_large=is_large))
+        if api is not ApiKey.LIST_GROUPS:
+            return await send(link)
+        return await _retry(lambda _: send(link), COORDINATOR_MOVED, self._retry.within_s, reconnects=False)
+
+    def link(self, api: ApiKey, broker: int, *, is_large: bool = False) -> Link:
+        """Return a link to a known broker, for a series of reads that must all reach that broker."""
+        return self._link(broker, lane_for(api, is_large=is_large))
 
     async def _metadata(self, link: Link, topics: Sequence[str]) -> NamedMetadata:
         response = await in_steps(MetadataDecoder().named(await fetch_metadata(link, topics)))
@@ -288,6 +322,12 @@ class KafkaClient:
     async def _refresh(self, leaders: LeaderMap, topics: Collection[str]) -> None:
         with suppress(AdapterError):  # The caller reports the failure that led to the refresh.
             await self._update(leaders, topics, min(self._timeout_s, _REFRESH_S))
+
+    async def _resolved_link(self, node: int | Address, lane: Lane) -> Link:
+        """Return a link, after looking up the broker's address if it is unknown or a change depends on it."""
+        if lane is Lane.ADMIN or self._pool.address_of(node) is None:
+            await before_change(self.metadata())
+        return self._link(node, lane)
 
     def _link(self, node: int | Address, lane: Lane, timeout_s: float | None = None) -> Link:
         return self._pool.link(node, lane, timeout_s=timeout_s or self._timeout_s, is_urgent=self._is_urgent)
@@ -319,8 +359,10 @@ async def before_change(read: Awaitable[T]) -> T:
         raise NoResponseError(str(error)) from None
 
 
-async def _retry(attempt: Callable[[int], Awaitable[T]], moved: frozenset[int], within_s: float) -> T:
-    """Repeat a request while it cannot be sent or is rejected with one of the `moved` codes."""
+async def _retry(
+    attempt: Callable[[int], Awaitable[T]], moved: frozenset[int], within_s: float, *, reconnects: bool = True
+) -> T:
+    """Repeat a request while it is rejected with one of the `moved` codes or, with `reconnects`, cannot be sent."""
     loop = asyncio.get_running_loop()
     deadline, number = loop.time() + within_s, 0
     while True:
@@ -328,7 +370,7 @@ async def _retry(attempt: Callable[[int], Awaitable[T]], moved: frozenset[int], 
             response = await attempt(number)
         except AdapterError as error:
             is_moved = isinstance(error, RequestError) and error.code in moved
-            if loop.time() >= deadline or not (is_moved or was_not_sent(error)):
+            if loop.time() >= deadline or not (is_moved or (reconnects and was_not_sent(error))):
                 raise
         else:
             if loop.time() >= deadline or not was_rejected(response, moved):

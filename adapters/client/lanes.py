@@ -12,7 +12,6 @@ _READS: Final[Mapping[Lane, tuple[ApiKey, ...]]] = {
     Lane.READ: (
         ApiKey.API_VERSIONS, ApiKey.SASL_HANDSHAKE, ApiKey.METADATA, ApiKey.DESCRIBE_CLUSTER,
         ApiKey.DESCRIBE_TOPIC_PARTITIONS, ApiKey.FIND_COORDINATOR, ApiKey.LIST_OFFSETS, ApiKey.DESCRIBE_PRODUCERS,
-        ApiKey.LIST_TRANSACTIONS, ApiKey.DESCRIBE_TRANSACTIONS,
     ),
     Lane.BULK: (
         ApiKey.FETCH, ApiKey.DESCRIBE_CONFIGS, ApiKey.DESCRIBE_LOG_DIRS, ApiKey.DESCRIBE_ACLS,
@@ -21,17 +20,15 @@ _READS: Final[Mapping[Lane, tuple[ApiKey, ...]]] = {
     Lane.GROUPS: (
         ApiKey.LIST_GROUPS, ApiKey.DESCRIBE_GROUPS, ApiKey.OFFSET_FETCH, ApiKey.CONSUMER_GROUP_DESCRIBE,
         ApiKey.SHARE_GROUP_DESCRIBE, ApiKey.STREAMS_GROUP_DESCRIBE, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS,
+        ApiKey.LIST_TRANSACTIONS, ApiKey.DESCRIBE_TRANSACTIONS,
     ),
     Lane.FORWARD: (ApiKey.DESCRIBE_QUORUM, ApiKey.LIST_PARTITION_REASSIGNMENTS),
 }  # fmt: skip
 _LANES: Final = {api: lane for lane, apis in _READS.items() for api in apis}
 
 
-def is_change(api: ApiKey) -> bool:
-    """Return whether a request may change the cluster. That is assumed unless it is a known read."""
-    return api not in _LANES
-
-
-def lane_for(api: ApiKey) -> Lane:
-    """Return the lane for a request. Changes use the admin lane, the only one that never resends on its own."""
-    return _LANES.get(api, Lane.ADMIN)
+def lane_for(api: ApiKey, *, is_large: bool = False) -> Lane:
+    """Return the lane for a request. All but the known reads use the admin lane, the only one that never resends."""
+    if api not in _LANES:
+        return Lane.ADMIN
+    return Lane.WHOLE if is_large else _LANES[api]

@@ -54,6 +54,18 @@ class LeaderMap:
         leaders, index = self._leaders.get(partition[0], ()), partition[1]
         return max(leaders[index], NO_LEADER) if 0 <= index < len(leaders) else NO_LEADER
 
+    def online(self, topic: str) -> list[TopicPartition]:
+        """Return the partitions of a topic that have a leader."""
+        return [(topic, index) for index, leader in enumerate(self._leaders.get(topic, ())) if leader >= 0]
+
+    def first_errors(self, results: Mapping[TopicPartition, object]) -> dict[int, AdapterError]:
+        """Return the first error among the results of each leader, by broker ID or NO_LEADER."""
+        errors: dict[int, AdapterError] = {}
+        for partition, result in results.items():
+            if isinstance(result, AdapterError):
+                errors.setdefault(self.leader(partition), result)
+        return errors
+
     def error(self, partition: TopicPartition) -> AdapterError:
         """Return the reason why a partition has no leader."""
         name, index = partition
@@ -62,6 +74,11 @@ class LeaderMap:
         if not 0 <= index < len(self._leaders.get(name, ())):
             return refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, f"Topic {name} has no partition {index}.")
         return refusal(ErrorCode.LEADER_NOT_AVAILABLE, f"{name}-{index} has no leader")
+
+
+def leader_text(topic: str, leader: int) -> str:
+    """Return where a request failed, such as `orders, broker 2`."""
+    return topic if leader == NO_LEADER else f"{topic}, broker {leader}"
 
 
 def unknown_topic(name: str) -> RequestError:

@@ -63,15 +63,18 @@ def may_repeat_read(error: AdapterError) -> bool:
 def was_rejected(response: object, codes: frozenset[int]) -> bool:
     """Return whether a response has one of these error codes and reports no success, so nothing was applied.
 
-    The response is a `ChangeResult`, or a mapping, list or tuple of them. Anything else is not a rejection.
+    The codes are in a `ChangeResult`, a `RequestError`, or a mapping, list or tuple of them. Any other value counts
+    as a success.
     """
     found = set(_error_codes(response))
     return 0 not in found and not found.isdisjoint(codes)
 
 
 def _error_codes(response: object) -> Iterator[int]:
-    if isinstance(response, ChangeResult):
+    if isinstance(response, ChangeResult | RequestError):
         yield response.code
     elif isinstance(response, Mapping | list | tuple):
         for part in response.values() if isinstance(response, Mapping) else response:
             yield from _error_codes(part)
+    else:
+        yield 0

@@ -38,6 +38,11 @@ class TopicDescription:
     partitions: tuple[Partition, ...]
 
     @property
+    def topic_partitions(self) -> list[TopicPartition]:
+        """All of its partitions, in the form that the client takes."""
+        return [(self.name, partition.index) for partition in self.partitions]
+
+    @property
     def leaderless(self) -> tuple[int, ...]:
         """The indexes of the partitions that have no leader."""
         return tuple(partition.index for partition in self.partitions if partition.leader < 0)

@@ -11,13 +11,13 @@ from dataclasses import replace
 from typing import Final
 from urllib.parse import urlsplit
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connectors.model import RUNNING, UNASSIGNED, Connector
 from ktui.adapters.groups.requests.connect_groups import PROTOCOL, connect_workers
 from ktui.adapters.groups.requests.list_groups import list_groups
-from ktui.adapters.rates.sampling.offsets_line import OffsetsLinks
 
 _ANSWER_S: Final = 3.0
 _LISTED_S: Final = 60.0
@@ -27,8 +27,8 @@ _LISTED_S: Final = 60.0
 class ConnectMembers:
     """The groups of the workers, from the brokers: a worker that is in none of them is gone."""
 
-    def __init__(self, pool: OffsetsLinks, snapshot: Callable[[], ClusterSnapshot]) -> None:
-        self._pool = pool
+    def __init__(self, pool: LinkPool, snapshot: Callable[[], ClusterSnapshot]) -> None:
+        self._client = KafkaClient(pool, timeout_s=_ANSWER_S)
         self._snapshot = snapshot
         self._coordinators: dict[str, int] = {}
         self._listed_at = -math.inf
@@ -78,9 +78,10 @@ class ConnectMembers:
             self._listed_at = time.monotonic()
 
         async def ask(broker: int) -> None:
-            link = self._pool.link(broker, Lane.GROUPS, timeout_s=_ANSWER_S)
             try:
-                listed = await list_groups(link, broker)
+                listed = await self._client.on_broker(
+                    ApiKey.LIST_GROUPS, broker, lambda link: list_groups(link, broker)
+                )
             except AdapterError:
                 return
             self._coordinators |= {group.name: broker for group in listed if group.protocol == PROTOCOL}
@@ -89,9 +90,10 @@ class ConnectMembers:
 
     async def _describe(self, broker: int, names: Sequence[str]) -> None:
         """What was known stays while workers come and go, or the coordinator moves."""
-        link = self._pool.link(broker, Lane.GROUPS, timeout_s=_ANSWER_S)
         try:
-            told = await connect_workers(link, names)
+            told = await self._client.on_broker(
+                ApiKey.DESCRIBE_GROUPS, broker, lambda link: connect_workers(link, names)
+            )
         except AdapterError:
             told = dict.fromkeys(names)
         self._is_found = self._is_found and None not in told.values()

@@ -8,10 +8,12 @@ from collections import defaultdict
 from collections.abc import Awaitable, Iterable, Mapping, Sequence
 from typing import Final, TypeVar
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
 from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
+from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import AdapterError, NoResponseError, RequestError
@@ -24,7 +26,6 @@ from ktui.adapters.groups.past.habits import HabitTurns, ReadHabits
 from ktui.adapters.groups.reading import AT_ONCE, batches, read_groups, readers_among
 from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.adapters.groups.unread import first_records
-from ktui.adapters.rates.sampling.offsets_line import OffsetsLinks
 
 T = TypeVar("T")
 
@@ -32,9 +33,6 @@ PERIOD_S: Final = 5.0
 """Between two looks while a trend is measured, or less."""
 MOST_READ: Final = 1_000
 """Records are read for this many groups, to say since when they wait."""
-_PAUSE_S: Final = 0.2
-"""Before a coordinator is asked again that has not loaded its groups yet."""
-_STARTING: Final = frozenset({ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.COORDINATOR_NOT_AVAILABLE})
 LOOKS: Final = 6
 """At least this many looks make a trend."""
 
@@ -44,13 +42,14 @@ class GroupReader:
 
     def __init__(
         self,
-        pool: OffsetsLinks,
+        pool: LinkPool,
         snapshot: ClusterSnapshot,
         *,
         timeout_s: float,
         read_habits: ReadHabits | None = None,
     ) -> None:
         self._pool = pool
+        self._client = KafkaClient(pool, timeout_s=timeout_s, retry=RetryPolicy(timeout_s))
         self._snapshot = snapshot
         self._timeout_s = timeout_s
         self._read_habits = read_habits
@@ -129,13 +128,17 @@ class GroupReader:
         up = next((b.id for b in self._snapshot.brokers if b.state is BrokerState.UP), None)
         if not names or up is None:
             return {}
-        link = self._pool.link(up, Lane.BULK, timeout_s=self._timeout_s)
         try:
-            return (await fetch_topic_settings(link, sorted(names), TOPIC_NAMES)).settings
+            response = await self._client.on_broker(
+                ApiKey.DESCRIBE_CONFIGS,
+                up,
+                lambda link: fetch_topic_settings(link, sorted(names), TOPIC_NAMES),
+            )
         except AdapterError as error:
             fault = Fault("retention", "topics", str(error), time.time())
             self._faults[fault.what, fault.where] = fault
             return {}
+        return response.settings
 
     async def readers_of(self, topic: str) -> list[GroupListed]:
         """The groups that committed offsets of the topic or have members which read it, by name."""
@@ -145,7 +148,7 @@ class GroupReader:
         found: set[str] = set()
 
         async def look(broker: int, some: Sequence[GroupListed]) -> None:
-            link = self._pool.link(broker, Lane.GROUPS, timeout_s=self._timeout_s)
+            link = self._client.link(ApiKey.OFFSET_FETCH, broker)
             for few in batches(some, AT_ONCE):
                 found.update((await readers_among(link, few, topic, indexes))[0])
 
@@ -176,19 +179,14 @@ class GroupReader:
         await book.write(book.ends_in_steps(book.committed(names), keys, *joined(answers)))
 
     async def _list(self, broker: int) -> tuple[GroupListed, ...]:
-        link = self._pool.link(broker, Lane.GROUPS, timeout_s=self._timeout_s)
-        until = time.monotonic() + self._timeout_s
-        while True:
-            try:
-                return await list_groups(link, broker)
-            except RequestError as refused:
-                if refused.code not in _STARTING or time.monotonic() + _PAUSE_S > until:
-                    raise
-            await asyncio.sleep(_PAUSE_S)
+        return await self._client.on_broker(
+            ApiKey.LIST_GROUPS, broker, lambda link: list_groups(link, broker)
+        )
 
     async def _read(self, broker: int, groups: Sequence[GroupListed], book: GroupStore) -> None:
-        link = self._pool.link(broker, Lane.GROUPS, timeout_s=self._timeout_s)
-        told = await read_groups(link, groups, self._snapshot.topics)
+        told = await self._client.on_broker(
+            ApiKey.DESCRIBE_GROUPS, broker, lambda link: read_groups(link, groups, self._snapshot.topics)
+        )
         await book.write(book.groups_in_steps(told, time.time()))
 
     async def _read_records(self, book: GroupStore) -> None:

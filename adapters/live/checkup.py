@@ -6,15 +6,17 @@ import asyncio
 import time
 from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from time import perf_counter
 from typing import Final
 
 from ktui.adapters.authentication.certificate_times import Lifetime
 from ktui.adapters.authentication.security import Security
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.connection import ConnectionOpener
 from ktui.adapters.client.connections.identity import ClusterIdentity
-from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.reasons import first_request_failed
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -175,11 +177,10 @@ async def reach(
 ) -> Reached:
     """One address, with a connection of its own that is closed again. `opener`: knows of logins that were refused."""
     pool = BrokerPool((address,), security, connector=opener)
-    began = perf_counter()
+    client, began = KafkaClient(pool, timeout_s=timeout_s), perf_counter()
     try:
-        link = pool.link(address, Lane.READ, timeout_s=timeout_s)
-        versions = await api_versions(link)
-        cluster_id = await read_cluster_id(link)
+        versions = await client.on_broker(ApiKey.API_VERSIONS, address, api_versions)
+        cluster_id = await client.on_broker(ApiKey.METADATA, address, read_cluster_id)
     except AdapterError as error:
         failure = (
             error if isinstance(error, ConnectFailed) else first_request_failed(str(address), str(error))
@@ -222,10 +223,9 @@ async def _all(
 
 
 async def _described(pool: BrokerPool, timeout_s: float) -> ClusterDescription | AdapterError:
+    describe = partial(describe_cluster, include_operations=True)
     try:
-        return await describe_cluster(
-            pool.bootstrap_link(Lane.READ, timeout_s=timeout_s), include_operations=True
-        )
+        return await KafkaClient(pool, timeout_s=timeout_s).on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe)
     except AdapterError as error:
         return error
 

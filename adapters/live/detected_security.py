@@ -7,7 +7,8 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.authentication.security import Security, SecurityProtocol, TlsSettings
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.requests.sasl_handshake import enabled_mechanisms
@@ -110,8 +111,9 @@ async def _at(
 
 async def _mechanisms(broker: Address, security: Security, timeout_s: float) -> tuple[str, ...]:
     pool = BrokerPool((broker,), security)
+    client = KafkaClient(pool, timeout_s=timeout_s)
     try:
-        return await enabled_mechanisms(pool.link(broker, Lane.READ, timeout_s=timeout_s))
+        return await client.on_broker(ApiKey.SASL_HANDSHAKE, broker, enabled_mechanisms)
     except NotSupported:
         return ()
     finally:

@@ -4,30 +4,21 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import field
-from typing import Protocol
 
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui import old_names_of
+from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.leaders import LeaderMap, leader_text
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue
-from ktui.adapters.client.requests.list_offsets import list_offsets
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
-from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.client.types import OffsetRange, TopicPartition
 from ktui.adapters.cluster.model import Fault
-from ktui.adapters.cluster.partitions import led_by
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, NotSupported, RequestError
+from ktui.adapters.common.errors import AdapterError, NotSupported
 from ktui.frozen import frozen
-
-
-class DetailLinks(Protocol):
-    """The part of `BrokerPool` that is used here."""
-
-    def link(self, node: int | Address, lane: Lane, *, timeout_s: float) -> Link: ...
-
-    def bootstrap_link(self, lane: Lane, *, timeout_s: float) -> Link: ...
 
 
 @frozen
@@ -50,57 +41,37 @@ class TopicDetails:
         return tuple(value for value in self.configs or () if value.source is ConfigSource.TOPIC)
 
 
-async def fetch_topic_details(pool: DetailLinks, topic: Topic, *, timeout_s: float) -> TopicDetails:
+async def fetch_topic_details(pool: LinkPool, topic: Topic, *, timeout_s: float) -> TopicDetails:
     """Ask everybody concerned at once; one broker that does not answer costs only its own partitions."""
-    (earliest, early_faults), (latest, late_faults), eligible, configs = await asyncio.gather(
-        _offsets(pool, topic, OffsetSpec.EARLIEST, timeout_s),
-        _offsets(pool, topic, OffsetSpec.LATEST, timeout_s),
-        _eligible(pool, topic.name, timeout_s),
-        _configs(pool, topic.name, timeout_s),
+    client = KafkaClient(pool, timeout_s=timeout_s)
+    (ranges, faults), eligible, configs = await asyncio.gather(
+        _offsets(client, topic), _eligible(client, topic.name), _configs(client, topic.name)
     )
-    faults = list({(f.what, f.where): f for f in (*early_faults, *late_faults)}.values())
-    faults += [told for told in (eligible, configs) if isinstance(told, Fault)]
     return TopicDetails(
-        earliest,
-        latest,
+        {index: offsets.first for (_, index), offsets in ranges.items()},
+        {index: offsets.end for (_, index), offsets in ranges.items()},
         None if isinstance(eligible, Fault) else eligible,
         None if isinstance(configs, Fault) else configs,
-        tuple(faults),
+        (*faults, *(result for result in (eligible, configs) if isinstance(result, Fault))),
     )
 
 
 async def _offsets(
-    pool: DetailLinks, topic: Topic, at: OffsetSpec, timeout_s: float
-) -> tuple[dict[int, int], list[Fault]]:
-    answers = await asyncio.gather(
-        *(_offsets_at(pool, topic.name, leader, led, at, timeout_s) for leader, led in led_by(topic.table))
-    )
-    offsets: dict[int, int] = {}
-    faults: list[Fault] = []
-    for found, fault in answers:
-        offsets |= found
-        faults += [fault] if fault is not None else []
-    return offsets, faults
+    client: KafkaClient, topic: Topic
+) -> tuple[dict[TopicPartition, OffsetRange], list[Fault]]:
+    """Return the offsets of the partitions that have a leader, and one fault for each leader that failed."""
+    leaders = LeaderMap([topic])
+    results = await client.offset_ranges(leaders.online(topic.name), leaders)
+    errors = leaders.first_errors(results).items()
+    faults = [_fault("offsets", leader_text(topic.name, leader), error) for leader, error in errors]
+    return known_values(results), faults
 
 
-async def _offsets_at(
-    pool: DetailLinks, name: str, leader: int, indexes: Sequence[int], at: OffsetSpec, timeout_s: float
-) -> tuple[dict[int, int], Fault | None]:
+async def _eligible(client: KafkaClient, name: str) -> Mapping[int, tuple[int, ...]] | Fault | None:
     try:
-        link = pool.link(leader, Lane.READ, timeout_s=timeout_s)
-        told = (await list_offsets(link, {name: indexes}, at)).get(name, {})
-    except AdapterError as error:
-        return {}, _fault("offsets", f"{name}, broker {leader}", error)
-    refused = [value for value in told.values() if isinstance(value, RequestError)]
-    found = {index: value for index, value in told.items() if isinstance(value, int)}
-    return found, _fault("offsets", f"{name}, broker {leader}", refused[0]) if refused else None
-
-
-async def _eligible(
-    pool: DetailLinks, name: str, timeout_s: float
-) -> Mapping[int, tuple[int, ...]] | Fault | None:
-    try:
-        told = await describe_topic_partitions(pool.bootstrap_link(Lane.READ, timeout_s=timeout_s), name)
+        told = await client.on_any_broker(
+            ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda link: describe_topic_partitions(link, name)
+        )
     except NotSupported:
         return None
     except AdapterError as error:
@@ -108,9 +79,11 @@ async def _eligible(
     return {row.index: tuple(row.eligible) for row in told.partitions if row.eligible is not None}
 
 
-async def _configs(pool: DetailLinks, name: str, timeout_s: float) -> tuple[ConfigValue, ...] | Fault:
+async def _configs(client: KafkaClient, name: str) -> tuple[ConfigValue, ...] | Fault:
     try:
-        told = await describe_topic_configs_all(pool.bootstrap_link(Lane.BULK, timeout_s=timeout_s), name)
+        told = await client.on_any_broker(
+            ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs_all(link, name)
+        )
     except AdapterError as error:
         return _fault("configuration", name, error)
     return tuple(told[key] for key in sorted(told))
@@ -118,3 +91,6 @@ async def _configs(pool: DetailLinks, name: str, timeout_s: float) -> tuple[Conf
 
 def _fault(what: str, where: str, error: AdapterError) -> Fault:
     return Fault(what, where, str(error), time.time())
+
+
+__getattr__ = old_names_of(__name__)

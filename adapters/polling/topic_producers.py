@@ -6,19 +6,22 @@ Leaders remember producers with an id: idempotent and transactional ones, for a 
 
 from __future__ import annotations
 
-import asyncio
 import time
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field
-from typing import Final, Protocol
+from typing import Final
 
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui import old_names_of
+from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.leaders import LeaderMap, leader_text
 from ktui.adapters.client.requests.describe_producers import ActiveProducer, describe_producers
 from ktui.adapters.client.requests.transactions import Transaction
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import Fault
-from ktui.adapters.cluster.partitions import led_by
+from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topics import Topic
-from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, NotSupported, RequestError
 from ktui.adapters.transactions.diagnosis import Diagnosis, PartitionProducer, diagnose
 from ktui.adapters.transactions.verdict import NO_VERDICT, TransactionStatus, TransactionVerdict
@@ -27,12 +30,6 @@ from ktui.frozen import frozen
 _MOST_SERIOUS_FIRST: Final = (
     TransactionStatus.HANGING, TransactionStatus.UNKNOWN, TransactionStatus.COMPLETING, TransactionStatus.LIVE,
 )  # fmt: skip
-
-
-class ProducerLinks(Protocol):
-    """The part of `BrokerPool` that is used here."""
-
-    def link(self, node: int | Address, lane: Lane, *, timeout_s: float) -> Link: ...
 
 
 @frozen
@@ -85,25 +82,20 @@ class TopicProducers:
 
 
 async def fetch_topic_producers(
-    pool: ProducerLinks, topic: Topic, brokers: Collection[int], *, timeout_s: float
+    pool: LinkPool, topic: Topic, brokers: Collection[int], *, timeout_s: float
 ) -> TopicProducers:
     """`brokers`: all that may coordinate transactions. AdapterError when no leader tells anything."""
-    by_leader = dict(led_by(topic.table))
-    told = await asyncio.gather(
-        *(_at_leader(pool, topic.name, leader, some, timeout_s) for leader, some in by_leader.items())
+    client, leaders = KafkaClient(pool, timeout_s=timeout_s), LeaderMap([topic])
+    results = await client.on_leaders(
+        ApiKey.DESCRIBE_PRODUCERS, leaders.online(topic.name), _describe, leaders
     )
-    errors = {
-        leader: one for leader, one in zip(by_leader, told, strict=True) if isinstance(one, AdapterError)
-    }
-    if errors and len(errors) == len(by_leader):
+    known, errors = known_values(results), leaders.first_errors(results)
+    if errors and not known:
         raise next(iter(errors.values()))
-    links = {broker: pool.link(broker, Lane.READ, timeout_s=timeout_s) for broker in {*brokers, *by_leader}}
+    coordinators = {*brokers, *map(leaders.leader, results)} - {NO_LEADER}
+    links = {broker: client.link(ApiKey.LIST_TRANSACTIONS, broker) for broker in coordinators}
     active = [
-        PartitionProducer(topic.name, index, one, links[leader])
-        for leader, answer in zip(by_leader, told, strict=True)
-        if not isinstance(answer, AdapterError)
-        for index, producers in answer.items()
-        for one in producers
+        PartitionProducer(*key, one, link) for key, (link, producers) in known.items() for one in producers
     ]
     diagnosis = await diagnose(links, active)
     listed = sorted(
@@ -112,7 +104,7 @@ async def fetch_topic_producers(
     # Brokers before 3.0 never report transactional IDs; the verdicts say so where it matters.
     failed = {broker: one for broker, one in diagnosis.errors.items() if not isinstance(one, NotSupported)}
     faults = (
-        Fault(what, f"{topic.name}, broker {broker}", str(error), time.time())
+        Fault(what, leader_text(topic.name, broker), str(error), time.time())
         for what, by_broker in (("producers", errors), ("transactional IDs", failed))
         for broker, error in by_broker.items()
     )
@@ -134,15 +126,15 @@ def _by_id(active: Sequence[PartitionProducer], diagnosis: Diagnosis) -> Iterato
         yield TopicProducer(id_, on, diagnosis.transactions.get(id_), verdicts.get(id_, {}))
 
 
-async def _at_leader(
-    pool: ProducerLinks, name: str, leader: int, indexes: Sequence[int], timeout_s: float
-) -> dict[int, tuple[ActiveProducer, ...]] | AdapterError:
+async def _describe(
+    link: Link, partitions: Mapping[str, Sequence[int]]
+) -> Mapping[TopicPartition, tuple[Link, tuple[ActiveProducer, ...]] | AdapterError]:
+    """Return each partition's producers with the link to its leader, which the diagnosis queries again."""
     try:
-        told = await describe_producers(pool.link(leader, Lane.READ, timeout_s=timeout_s), {name: indexes})
+        response = await describe_producers(link, partitions)
     except NotSupported:
-        return NotSupported("Brokers before Kafka 2.8 do not tell who writes to a topic.")
-    except AdapterError as error:
-        return error
-    known = {index: one for (_, index), one in told.items() if not isinstance(one, RequestError)}
-    refused = next((one for one in told.values() if isinstance(one, RequestError)), None)
-    return known if known or refused is None else refused
+        raise NotSupported("Brokers before Kafka 2.8 do not tell who writes to a topic.") from None
+    return {key: one if isinstance(one, RequestError) else (link, one) for key, one in response.items()}
+
+
+__getattr__ = old_names_of(__name__)

@@ -6,9 +6,11 @@ import asyncio
 import time
 from collections.abc import Callable, Collection
 from dataclasses import replace
+from functools import partial
 from typing import Final
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.describe_quorum import describe_quorum
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
@@ -104,13 +106,14 @@ class StopCheck:
     async def _topics(self) -> tuple[ClusterSnapshot, frozenset[int], Collection[str]]:
         """Return the snapshot with the ISRs that all brokers agree on, the brokers that responded, and their topics."""
         snapshot, told, decoder = self._snapshot(), Told(), MetadataDecoder()
+        client = KafkaClient(self._pool, timeout_s=self._timeout_s, is_urgent=True)
+        all_topics = partial(fetch_metadata, topics=None)
         gate, reading = asyncio.Semaphore(ASKED_AT_ONCE), asyncio.Lock()
 
         async def ask(broker: int) -> bool:
-            link = self._pool.link(broker, Lane.WHOLE, timeout_s=self._timeout_s, is_urgent=True)
             async with gate:
                 try:
-                    raw = await fetch_metadata(link, None)
+                    raw = await client.on_broker(ApiKey.METADATA, broker, all_topics, is_large=True)
                     async with reading:
                         told.take((await in_steps(decoder.whole(raw))).changed)
                 except AdapterError:
@@ -129,8 +132,9 @@ class StopCheck:
         """Return the snapshot with the current quorum, and the reason if brokers will never describe it."""
         if snapshot.mode not in (Mode.KRAFT, Mode.MIGRATING):
             return snapshot, None
+        client = KafkaClient(self._pool, timeout_s=QUORUM_S)
         try:
-            answer = await describe_quorum(self._pool.bootstrap_link(Lane.FORWARD, timeout_s=QUORUM_S))
+            answer = await client.on_any_broker(ApiKey.DESCRIBE_QUORUM, describe_quorum)
         except (AuthorizationError, NotSupported) as error:
             # The pollers may still have it, straight from the controllers.
             polled = self._snapshot()

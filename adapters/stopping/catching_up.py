@@ -5,10 +5,12 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Iterator, Mapping
 from dataclasses import replace
+from functools import partial
 from itertools import islice
 from typing import Final, TypeAlias
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.connections.response_times import timed
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
@@ -39,6 +41,7 @@ async def measure(
     pool: BrokerPool, snapshot: ClusterSnapshot, judgement: Judgement, timeout_s: float
 ) -> Gaps:
     """What the copies lack for which the blocks wait."""
+    client = KafkaClient(pool, timeout_s=timeout_s)
     leaders = await asyncio.to_thread(dict, _lacking(snapshot, judgement))
     wanted: dict[int, dict[str, list[int]]] = {}
     for (topic, index, broker), leader in leaders.items():
@@ -48,9 +51,9 @@ async def measure(
                 indexes.append(index)
 
     async def sizes(broker: int) -> Mapping[str, Mapping[int, int]]:
+        describe = partial(describe_log_dirs, partitions=wanted[broker])
         try:
-            link = pool.link(broker, Lane.BULK, timeout_s=timeout_s)
-            return (await describe_log_dirs(link, wanted[broker])).replica_bytes
+            return (await client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe)).replica_bytes
         except AdapterError:
             return {}
 

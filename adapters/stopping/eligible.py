@@ -10,7 +10,8 @@ from collections.abc import Collection, Iterator, Mapping
 from dataclasses import replace
 from typing import Final, TypeAlias
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
 from ktui.adapters.common.errors import AdapterError
@@ -35,13 +36,14 @@ async def ask_eligible(pool: BrokerPool, judgement: Judgement, timeout_s: float)
             for topic, _ in reason.by_topic
         }
     )[:MOST]
+    client = KafkaClient(pool, timeout_s=timeout_s)
     gate = asyncio.Semaphore(ASKED_AT_ONCE)
 
     async def ask(name: str) -> Eligible:
         async with gate:
             try:
-                told = await describe_topic_partitions(
-                    pool.bootstrap_link(Lane.READ, timeout_s=timeout_s), name
+                told = await client.on_any_broker(
+                    ApiKey.DESCRIBE_TOPIC_PARTITIONS, lambda link: describe_topic_partitions(link, name)
                 )
             except AdapterError:
                 return {}

@@ -5,11 +5,14 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Collection, Sequence
+from functools import partial
 from itertools import islice
 from math import inf
 from typing import TYPE_CHECKING, Final
 
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.api_versions import api_versions, mode_of
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
@@ -45,7 +48,7 @@ class Probes:
     def __init__(
         self, pool: BrokerPool, zookeeper: ZooKeeperSource | None = None, *, timeout_s: float
     ) -> None:
-        self._pool: Final = pool
+        self._client: Final = KafkaClient(pool, timeout_s=timeout_s, is_urgent=True)
         self._zookeeper: Final = zookeeper
         self._timeout_s: Final = timeout_s
         self._turn: Final = asyncio.Lock()
@@ -81,9 +84,12 @@ class Probes:
         async def topics_on(broker: int) -> Collection[str] | AdapterError:
             async with gate:
                 try:
-                    return (await describe_log_dirs(self._link(broker, Lane.WHOLE))).replica_bytes.keys()
+                    response = await self._client.on_broker(
+                        ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs, is_large=True
+                    )
                 except AdapterError as error:
                     return error
+            return response.replica_bytes.keys()
 
         listings: list[Collection[str]] = []
         ids = sorted(brokers)
@@ -94,7 +100,8 @@ class Probes:
             listings.append(listing)
         try:
             names = await unlisted_names(listings, visible)
-            hidden = (await sort_missing(lambda: self._link(ids[0], Lane.WHOLE), names)).hidden
+            link = partial(self._client.link, ApiKey.METADATA, is_large=True)
+            hidden = (await sort_missing(lambda: link(ids[0]), names)).hidden
         except AdapterError as error:
             return unverified(Unseen.TOPICS, str(error), is_permanent=isinstance(error, _PERMANENT))
         self._listed, self._listed_at, self._listing_result = brokers, time.time(), VERIFIED
@@ -121,13 +128,10 @@ class Probes:
         """
         controller = None if snapshot.controller is None else snapshot.controller.id
         for broker in sorted(answering, key=lambda broker: (broker != controller, broker)):
-            versions = await api_versions(self._link(broker, Lane.READ))
+            versions = await self._client.on_broker(ApiKey.API_VERSIONS, broker, api_versions)
             if mode_of(versions) is Mode.ZOOKEEPER:
-                return self._link(broker, Lane.BULK), versions.is_migrating
+                return self._client.link(ApiKey.DESCRIBE_CONFIGS, broker), versions.is_migrating
         raise NotSupported("no responding broker runs in ZooKeeper mode")
-
-    def _link(self, broker: int, lane: Lane) -> Link:
-        return self._pool.link(broker, lane, timeout_s=self._timeout_s, is_urgent=True)
 
 
 async def _check_topic_configs(link: Link, names: Sequence[str]) -> Blocks:

@@ -15,6 +15,7 @@ from ktui.adapters.client.connections.link import Lane, VersionRange
 from ktui.adapters.client.requests.offsets.wire import EARLIEST
 from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import response
+from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.benchmarks.test_rates_cost import cluster
 
 VERSIONS: Final = {ApiKey.LIST_GROUPS: 5, ApiKey.OFFSET_FETCH: 9, ApiKey.LIST_OFFSETS: 11}
@@ -24,7 +25,7 @@ LATE: Final = 10
 """One group of so many reads at half that speed."""
 
 
-class MadeUpCluster:
+class MadeUpCluster(KnownBrokers):
     """Group n reads topic n, and is coordinated by broker n modulo their number."""
 
     def __init__(self, groups: int, partitions: int, brokers: int) -> None:
@@ -38,7 +39,9 @@ class MadeUpCluster:
         self._brokers = brokers
         self._began = time.monotonic()
 
-    def link(self, node: int | Address, _lane: Lane, *, timeout_s: float) -> MadeUpBroker:
+    def link(
+        self, node: int | Address, _lane: Lane, *, timeout_s: float, is_urgent: bool = False
+    ) -> MadeUpBroker:
         assert isinstance(node, int)
         return MadeUpBroker(self, node)
 

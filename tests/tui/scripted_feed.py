@@ -13,6 +13,7 @@ from ktui.adapters.common.yield_to_screen import ScreenPriority
 from ktui.adapters.groups.view import NOTHING, Wanted
 from ktui.adapters.live.picture import ClusterPicture, OnPicture
 from ktui.adapters.live.problems import ProblemWatch
+from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.tui.builders import NOW
 
 
@@ -116,7 +117,7 @@ async def _awaited(awaitable: Awaitable[Any]) -> Any:
     return await awaitable
 
 
-class SilentPool:
+class SilentPool(KnownBrokers):
     """Connections to brokers of which none answers."""
 
     def link(self, *_: Any, **__: Any) -> Any:

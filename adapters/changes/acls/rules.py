@@ -20,7 +20,7 @@ from ktui.adapters.acls.model import (
 from ktui.adapters.acls.requests.acls import describe_acls
 from ktui.adapters.changes.acls.rule_fields import rule_words
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.common.errors import ConfigError
 
@@ -36,7 +36,7 @@ _SEEN = 20
 
 async def rules_now(admin: AdminClient) -> tuple[AclEntry, ...]:
     """RequestError SECURITY_DISABLED: there is no authorizer. AuthorizationError needs Describe on Cluster."""
-    return await admin.at_any(describe_acls, Lane.BULK)
+    return await admin.client.on_any_broker(ApiKey.DESCRIBE_ACLS, describe_acls)
 
 
 def check_entries(entries: Sequence[AclEntry]) -> None:

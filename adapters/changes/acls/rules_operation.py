@@ -61,7 +61,9 @@ class RulesOperation(Operation[R]):
 
     async def apply(self, context: ApplyContext, plan: Plan, change: R) -> Evidence:
         context.sent(plan)
-        sending = context.admin.at_controller(partial(self.send, entries=change.entries), context.timeout_s)
+        sending = context.admin.client.on_controller(
+            partial(self.send, entries=change.entries), context.timeout_s
+        )
         told, lost = await context.told(sending)
         answers = dict(zip(change.entries, told or (), strict=False))
         refused = {entry: answer for entry, answer in answers.items() if isinstance(answer, RequestError)}

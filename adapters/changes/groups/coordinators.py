@@ -3,34 +3,29 @@
 from __future__ import annotations
 
 import asyncio
-import time
-from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 from typing import Final, TypeVar
 
+from ktui import old_names_of
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.client.client import before_change
-from ktui.adapters.client.connections.link import Lane, Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
-from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.client.requests.find_coordinator import find_coordinator
+from ktui.adapters.client.client import Send, before_change
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of, refusal
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.errors import AuthorizationError, ConnectFailed, RequestError, WrongCluster
+from ktui.adapters.common.errors import AuthorizationError, RequestError, WrongCluster
 from ktui.adapters.groups.model import GroupDescription, GroupListed, GroupType
 from ktui.adapters.groups.past.partition_of import OFFSETS
-from ktui.adapters.groups.reading import read_groups
+from ktui.adapters.groups.reading import GroupTold, read_groups
 from ktui.adapters.groups.requests.group_offsets import hidden_topics
 from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.frozen import frozen
 
 T = TypeVar("T")
-_PAUSE_S: Final = 0.3
 _NOBODY: Final = -1
-_ELSEWHERE: Final = frozenset(
-    {ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR}
-)
 LIVE: Final = frozenset({
     ErrorCode.NON_EMPTY_GROUP, ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.ILLEGAL_GENERATION,
     ErrorCode.REBALANCE_IN_PROGRESS, ErrorCode.FENCED_MEMBER_EPOCH, ErrorCode.STALE_MEMBER_EPOCH,
@@ -76,7 +71,9 @@ async def _look_for(admin: AdminClient, name: str) -> tuple[GroupListed | None, 
 
     async def groups_of(broker: int) -> Sequence[GroupListed]:
         try:
-            return await admin.at_broker(broker, partial(list_groups, broker=broker), Lane.GROUPS)
+            return await admin.client.on_broker(
+                ApiKey.LIST_GROUPS, broker, partial(list_groups, broker=broker)
+            )
         except WrongCluster as mismatch:
             mismatches.append(mismatch)
             raise
@@ -109,9 +106,16 @@ async def group_there_or_new(admin: AdminClient, name: str) -> GroupThere:
 
 async def _described(admin: AdminClient, listed: GroupListed) -> GroupThere:
     name = listed.name
-    told = (await admin.at_broker(listed.coordinator, lambda link: read_groups(link, [listed]), Lane.GROUPS))[
-        name
-    ]
+
+    async def read(link: Link) -> GroupTold:
+        group = (await read_groups(link, [listed]))[name]
+        if group.has_moved:
+            raise refusal(
+                ErrorCode.NOT_COORDINATOR, f"{name} was not changed: its coordinator is moving; try again."
+            )
+        return group
+
+    told = await _read_group(admin, listed, read)
     if told.seen is None or told.offsets is None:
         text = f"{name} was not changed: its members or offsets could not be read ({told.reason})."
         raise AuthorizationError(
@@ -130,7 +134,7 @@ async def may_have_more(admin: AdminClient, there: GroupThere) -> bool:
     ask = partial(
         hidden_topics, kind=there.listed.type or GroupType.CLASSIC, group=there.listed.name, topics=[OFFSETS]
     )
-    told = await best_effort(admin.at_broker(there.listed.coordinator, ask, Lane.GROUPS))
+    told = await best_effort(_read_group(admin, there.listed, ask))
     return told is UNKNOWN or bool(told)
 
 
@@ -141,47 +145,27 @@ async def refuse_hidden(admin: AdminClient, there: GroupThere, topics: Collectio
         return
     group = there.listed
     ask = partial(hidden_topics, kind=group.type or GroupType.CLASSIC, group=group.name, topics=sorted(asked))
-    hidden = await admin.at_broker(group.coordinator, ask, Lane.GROUPS)
+    hidden = await _read_group(admin, group, ask)
     if hidden:
         code, names = ErrorCode.TOPIC_AUTHORIZATION_FAILED, ", ".join(sorted(hidden))
         text = f"{undone}: its offsets on {names} are not told; needs Describe on topic {names}."
         raise AuthorizationError(code, name_of(code), text)
 
 
-async def at_coordinator(
-    admin: AdminClient,
-    name: str,
-    send: Callable[[Link], Awaitable[T]],
-    codes: Callable[[T], set[int]],
-    wait_s: float,
-) -> T:
-    """Let `send` use a link to the coordinator, looked for again while it moves or loads.
+async def change_group(admin: AdminClient, api: ApiKey, name: str, send: Send[T], within_s: float) -> T:
+    """Send a change to the coordinator of a group, which may be a new one.
 
-    `codes`: those in an answer. What was sent and had no answer is not sent again.
+    An existing group is found with ListGroups, because FindCoordinator can block while ZooKeeper is down.
     """
-    deadline = time.monotonic() + wait_s
-    while True:
-        is_last = time.monotonic() + _PAUSE_S > deadline
-        try:
-            told = await admin.at_broker(await before_change(_coordinator(admin, name)), send)
-        except ConnectFailed as failure:
-            if is_last or not failure.is_retriable:
-                raise
-        except RequestError as refused:
-            if is_last or refused.code not in _ELSEWHERE:
-                raise
-        else:
-            if is_last or not codes(told) & _ELSEWHERE:
-                return told
-        await asyncio.sleep(_PAUSE_S)
+    listed, _ = await before_change(_look_for(admin, name))
+    coordinator = None if listed is None else listed.coordinator
+    return await admin.client.on_coordinator(api, name, send, coordinator=coordinator, within_s=within_s)
 
 
-async def _coordinator(admin: AdminClient, name: str) -> int:
-    """Its id, also for a group that does not exist yet."""
-    listed, _ = await _look_for(admin, name)
-    if listed is not None:
-        return listed.coordinator
-    return await admin.at_any(partial(find_coordinator, group=name))
+async def _read_group(admin: AdminClient, group: GroupListed, send: Send[T]) -> T:
+    return await admin.client.on_coordinator(
+        ApiKey.OFFSET_FETCH, group.name, send, coordinator=group.coordinator
+    )
 
 
 def refuse_live(there: GroupThere, undone: str) -> None:
@@ -208,9 +192,8 @@ def refuse_share(there: GroupThere, undone: str) -> None:
         raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
 
 
-def code_set(told: Mapping[TopicPartition, ChangeResult]) -> set[int]:
-    return {one.code for one in told.values()}
-
-
 def part_text(key: TopicPartition) -> str:
     return f"{key[0]} {key[1]}"
+
+
+__getattr__ = old_names_of(__name__)

@@ -10,11 +10,12 @@ from typing import ClassVar, TypeVar
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence, Proof, acknowledged
-from ktui.adapters.changes.groups.coordinators import at_coordinator, code_set, part_text
+from ktui.adapters.changes.groups.coordinators import change_group, part_text
 from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicPartition
@@ -32,6 +33,8 @@ O = TypeVar("O", bound=OffsetsChange)  # noqa: E741
 
 class OffsetsOperation(Operation[O]):
     done = "changed"
+    api: ClassVar[ApiKey]
+    """The request that `send` sends."""
     did: ClassVar[str]
     """What is done to offsets: `set`."""
 
@@ -70,7 +73,7 @@ class OffsetsOperation(Operation[O]):
             return acknowledged(f"{change.group} is there already; nothing was sent.")
         context.sent(plan)
         send = partial(self.send, change=change)
-        sending = at_coordinator(context.admin, change.group, send, code_set, context.timeout_s)
+        sending = change_group(context.admin, self.api, change.group, send, context.timeout_s)
         told, lost = await context.told(sending)
         if told is None:
             return Evidence(

@@ -4,20 +4,21 @@ from __future__ import annotations
 
 import asyncio
 import contextlib
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from datetime import tzinfo
 from functools import partial
 from typing import Final
 
+from ktui import old_names_of
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.groups.coordinators import part_text
+from ktui.adapters.client.client import all_values
 from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
 from ktui.adapters.client.requests.fetch import FetchedTopic
-from ktui.adapters.client.requests.last_write import last_write_ms
-from ktui.adapters.client.requests.list_offsets import list_offsets
-from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
+from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import NotSupported, RequestError
 from ktui.adapters.common.masking import Masks
@@ -31,30 +32,6 @@ _MOST_READ: Final = 50
 _MOST_ASKED: Final = 10
 """Partitions of a topic: one producer writes to all of them."""
 _LONGEST_KEY: Final = 40
-
-
-async def listed_offsets(
-    admin: AdminClient,
-    keys: Sequence[TopicPartition],
-    leaders: Mapping[TopicPartition, int],
-    at: OffsetSpec | int,
-) -> dict[TopicPartition, int]:
-    """`at` as in `list_offsets`. AdapterError when one is not told."""
-    by_leader: dict[int, dict[str, list[int]]] = {}
-    for topic, index in keys:
-        by_leader.setdefault(leaders[topic, index], {}).setdefault(topic, []).append(index)
-    found: dict[TopicPartition, int] = {}
-    asking = (
-        admin.at_broker(leader, partial(list_offsets, partitions=parts, at=at), Lane.READ)
-        for leader, parts in by_leader.items()
-    )
-    for told in await asyncio.gather(*asking):
-        for topic, answers in told.items():
-            for index, offset in answers.items():
-                if isinstance(offset, RequestError):
-                    raise offset
-                found[topic, index] = offset
-    return found
 
 
 async def unread_record(
@@ -111,9 +88,9 @@ async def refuse_without_times(
 
 async def _have_times(admin: AdminClient, topic: TopicDescription, index: int, first: int, end: int) -> bool:
     """By the newest time that the leader tells; where it tells none, by the first record (needs the right Read)."""
-    ask = partial(last_write_ms, topic=topic.name, indexes=[index])
+    results = await admin.client.max_timestamps([(topic.name, index)], LeaderMap([topic]))
     with contextlib.suppress(NotSupported):
-        if await admin.at_broker(_leader(topic, index), ask, Lane.READ) is not None:
+        if all_values(results)[topic.name, index] is not None:
             return True
     record = await unread_record(admin, topic, index, first, end)
     return record is None or record.timestamp >= 0
@@ -143,3 +120,6 @@ async def record_to_skip(
     else:
         text = f"{undone}: no record of {where} can be read at offset {offset:,}; an open transaction may hold it up."
     raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
+
+
+__getattr__ = old_names_of(__name__)

@@ -11,7 +11,8 @@ from typing import Final
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.changes.topics.extent import extents_of
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.types import OffsetRange, TopicDescription
 from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.adapters.groups.model import EMPTY_STATES, GroupListed, Member
@@ -44,7 +45,7 @@ async def readers_of(admin: AdminClient, topic: TopicDescription) -> tuple[Readi
     brokers = list((await admin.identity()).brokers)
     told = await asyncio.gather(
         *(
-            admin.at_broker(broker, partial(_at_one, broker=broker, topic=topic), Lane.GROUPS)
+            admin.client.on_broker(ApiKey.LIST_GROUPS, broker, partial(_at_one, broker=broker, topic=topic))
             for broker in brokers
         )
     )

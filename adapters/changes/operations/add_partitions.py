@@ -17,12 +17,13 @@ from ktui.adapters.changes.change import (
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import Draft, Impact, Plan
-from ktui.adapters.changes.sentences import INVALID_PARTITIONS, refusal_error
+from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.changes.spec import MAX_INT32, assignment_of, format_assignment
 from ktui.adapters.changes.topic_checks import counted, still_the_same, topic_there
 from ktui.adapters.changes.watch import watch_created
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.create_partitions import create_partitions
 from ktui.adapters.cluster.model import ClusterSnapshot
@@ -99,7 +100,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
             raise NothingToDo(f"{change.topic} was not changed: it has as many already.")
         if change.count < now:
             text = f"{change.topic} was not changed: it has {counted(now, 'partition')}, which cannot shrink."
-            raise RequestError(INVALID_PARTITIONS, "INVALID_PARTITIONS", text)
+            raise RequestError(ErrorCode.INVALID_PARTITIONS, "INVALID_PARTITIONS", text)
         added = change.count - now
         if change.assignment is not None and len(change.assignment) != added:
             raise ConfigError(
@@ -174,7 +175,7 @@ async def _ask(
             timeout_s=timeout_s * SERVER_SHARE,
         )
 
-    return await admin.answer_at_controller(send, timeout_s)
+    return await admin.client.on_controller(send, timeout_s)
 
 
 def _refusal(change: AddPartitions, answer: ChangeResult) -> RequestError:

@@ -23,7 +23,7 @@ from ktui.adapters.changes.extras import best_effort, or_none
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import Draft, Impact, Plan
 from ktui.adapters.changes.reassignments.throttle import RATES
-from ktui.adapters.changes.sentences import INVALID_CONFIG, refusal_error, words_of
+from ktui.adapters.changes.sentences import refusal_error, words_of
 from ktui.adapters.changes.topic_checks import still_the_same, topic_there
 from ktui.adapters.changes.topics.configs import (
     ALL_BROKERS,
@@ -34,8 +34,10 @@ from ktui.adapters.changes.topics.configs import (
     read_configs,
     shown,
 )
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.protocol.topic_settings import BROKER_NAMES
 from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -216,8 +218,8 @@ async def _ask(
         return told[resource]
 
     if owner.kind is ResourceType.BROKER and owner.name != ALL_BROKERS:
-        return await admin.at_broker(int(owner.name), send, Lane.ADMIN)
-    return await admin.answer_at_controller(send, timeout_s)
+        return await admin.client.on_broker(ApiKey.INCREMENTAL_ALTER_CONFIGS, int(owner.name), send)
+    return await admin.client.on_controller(send, timeout_s)
 
 
 async def _values(admin: AdminClient, change: AlterConfig, *, is_taken: bool) -> dict[str, _Value]:
@@ -256,12 +258,18 @@ def _is_set_while_running(value: ConfigValue) -> bool:
 
 
 def _refused(change: AlterConfig, why: str) -> RequestError:
-    return RequestError(INVALID_CONFIG, "INVALID_CONFIG", f"{change.owner.subject_text} not changed: {why}.")
+    return RequestError(
+        ErrorCode.INVALID_CONFIG, "INVALID_CONFIG", f"{change.owner.subject_text} not changed: {why}."
+    )
 
 
 def refusal_of(change: AlterConfig, answer: ChangeResult) -> RequestError:
     undone = f"{change.owner.subject_text} not changed"
-    own = f"{undone}: the value is refused{words_of(answer)}" if answer.code == INVALID_CONFIG else None
+    own = (
+        f"{undone}: the value is refused{words_of(answer)}"
+        if answer.code == ErrorCode.INVALID_CONFIG
+        else None
+    )
     is_topic = change.owner.subject.kind is SubjectKind.TOPIC
     needs = f"AlterConfigs on {f'topic {change.owner.name}' if is_topic else 'Cluster'}"
     return refusal_error(answer, undone, own, needs=needs)

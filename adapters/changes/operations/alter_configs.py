@@ -29,7 +29,6 @@ from ktui.adapters.changes.operations.alter_config import (
     what_text,
 )
 from ktui.adapters.changes.plan import Draft, Impact, Plan
-from ktui.adapters.changes.sentences import NOT_CONTROLLER
 from ktui.adapters.changes.shell import ktui_line
 from ktui.adapters.changes.spec import parse_configs
 from ktui.adapters.changes.topics.configs import SETTING_FIELDS, ConfigOwner, owners_of
@@ -170,13 +169,9 @@ async def _ask(
 
     async def send(link: Link) -> Sequence[ChangeResult]:
         told = await alter_configs(link, resources, validate_only=validate_only)
-        answers = [told[one] for one in resources]
-        for one, answer in zip(change.topics, answers, strict=True):
-            if answer.code == NOT_CONTROLLER:  # So it is for all of them: the next controller is asked.
-                raise refusal_of(one, answer)
-        return answers
+        return [told[one] for one in resources]
 
-    return await admin.at_controller(send, timeout_s)
+    return await admin.client.on_controller(send, timeout_s)
 
 
 def _refused(change: AlterConfigs, answers: Sequence[ChangeResult]) -> dict[str, RequestError]:

@@ -126,7 +126,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
         }
         timeout_s = context.timeout_s * SERVER_SHARE
         told, lost = await context.told(
-            context.admin.at_controller(
+            context.admin.client.on_controller(
                 lambda link: alter_reassignments(link, moves, timeout_s=timeout_s), context.timeout_s
             )
         )

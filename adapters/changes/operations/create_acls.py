@@ -25,6 +25,7 @@ from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import Draft
 from ktui.adapters.changes.shell import ktui_line
 from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.api_versions import METADATA_VERSION, api_versions
@@ -87,7 +88,7 @@ class CreateAclsOperation(RulesOperation[CreateAcls]):
 
 async def _supports_cidr(admin: AdminClient) -> bool | None:
     """Ask one broker for its release. Returns None if it does not respond."""
-    versions = await best_effort(admin.at_any(api_versions))
+    versions = await best_effort(admin.client.on_any_broker(ApiKey.API_VERSIONS, api_versions))
     if versions is UNKNOWN:
         return None
     level = versions.finalized_features.get(METADATA_VERSION)

@@ -10,17 +10,7 @@ from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import best_effort, or_none
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import Draft, Impact, Plan
-from ktui.adapters.changes.sentences import (
-    INVALID_CONFIG,
-    INVALID_PARTITIONS,
-    INVALID_REPLICA_ASSIGNMENT,
-    INVALID_REPLICATION_FACTOR,
-    INVALID_TOPIC,
-    LACKS_RIGHT,
-    TOPIC_EXISTS,
-    refusal_error,
-    words_of,
-)
+from ktui.adapters.changes.sentences import LACKS_RIGHT, refusal_error, words_of
 from ktui.adapters.changes.shell import create_words, ktui_line, shape_words
 from ktui.adapters.changes.spec import CreateTopic, check_create, create_faults, format_assignment
 from ktui.adapters.changes.topic_checks import counted
@@ -40,6 +30,7 @@ from ktui.adapters.changes.topics.warnings import (
 )
 from ktui.adapters.changes.watch import Created, watch_created
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.min_isr import is_strict
@@ -85,7 +76,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
         await self.recheck(context.admin, change)
         collision = collision_in(context.snapshot, change.name)
         if collision is not None:
-            raise RequestError(INVALID_TOPIC, "INVALID_TOPIC_EXCEPTION", collision)
+            raise RequestError(ErrorCode.INVALID_TOPIC_EXCEPTION, "INVALID_TOPIC_EXCEPTION", collision)
         _refuse_unknown_brokers(change, context.identity)
         defaults = or_none(await best_effort(context.admin.defaults())) or Defaults()
         partitions = len(change.assignment) if change.assignment is not None else change.partitions
@@ -119,7 +110,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
                 return
         except AuthorizationError:
             return
-        raise _refusal(change, ChangeResult(TOPIC_EXISTS))
+        raise _refusal(change, ChangeResult(ErrorCode.TOPIC_ALREADY_EXISTS))
 
     async def validate(self, admin: AdminClient, change: CreateTopic, timeout_s: float) -> ChangeResult:
         """The answer holds what the topic would have."""
@@ -161,7 +152,7 @@ def _refuse_unknown_brokers(change: CreateTopic, identity: Identity) -> None:
             f"{change.name} was not created: the replica assignment counts on brokers that should be up: "
             f"{named_brokers(unknown)} not."
         )
-        raise RequestError(INVALID_REPLICA_ASSIGNMENT, "INVALID_REPLICA_ASSIGNMENT", text)
+        raise RequestError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, "INVALID_REPLICA_ASSIGNMENT", text)
 
 
 def _shape(change: CreateTopic, defaults: Defaults) -> str:
@@ -218,19 +209,19 @@ def _sentence(change: CreateTopic, answer: ChangeResult) -> str | None:
                 f"Not permitted: creating {name} needs the right Create on the topic or on the cluster; "
                 "nothing was created."
             )
-        case c if c == TOPIC_EXISTS and "marked for deletion" in (answer.message or ""):
+        case c if c == ErrorCode.TOPIC_ALREADY_EXISTS and "marked for deletion" in (answer.message or ""):
             return f"{name} is still being deleted; a new topic of that name must wait until it is gone."
-        case c if c == TOPIC_EXISTS:
+        case c if c == ErrorCode.TOPIC_ALREADY_EXISTS:
             return f"A topic {name} exists already; nothing was created."
-        case c if c == INVALID_TOPIC:
+        case c if c == ErrorCode.INVALID_TOPIC_EXCEPTION:
             return f"The cluster does not take the name {name}{words}"
-        case c if c == INVALID_PARTITIONS:
+        case c if c == ErrorCode.INVALID_PARTITIONS:
             return f"{name} was not created: the number of partitions is refused{words}"
-        case c if c == INVALID_REPLICATION_FACTOR:
+        case c if c == ErrorCode.INVALID_REPLICATION_FACTOR:
             factor = "" if change.replication_factor is None else f" {change.replication_factor}"
             return f"{name} was not created: the replication factor{factor} is refused{words}"
-        case c if c == INVALID_REPLICA_ASSIGNMENT:
+        case c if c == ErrorCode.INVALID_REPLICA_ASSIGNMENT:
             return f"{name} was not created: the replica assignment is refused{words}"
-        case c if c == INVALID_CONFIG:
+        case c if c == ErrorCode.INVALID_CONFIG:
             return f"{name} was not created: its configuration is refused{words}"
     return None

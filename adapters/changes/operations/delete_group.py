@@ -12,7 +12,7 @@ from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.groups.coordinators import (
     LIVE,
     GroupThere,
-    at_coordinator,
+    change_group,
     find_group,
     group_there,
     may_have_more,
@@ -22,6 +22,7 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -97,7 +98,7 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
     async def apply(self, context: ApplyContext, plan: Plan, change: DeleteGroup) -> Evidence:
         context.sent(plan)
         send = partial(delete_group, group=change.group)
-        sending = at_coordinator(context.admin, change.group, send, _codes, context.timeout_s)
+        sending = change_group(context.admin, ApiKey.DELETE_GROUPS, change.group, send, context.timeout_s)
         told, lost = await context.told(sending)
         if told is not None and told.code and told.code != ErrorCode.GROUP_ID_NOT_FOUND:
             raise _refusal(change, told)
@@ -130,10 +131,6 @@ async def _is_gone(admin: AdminClient, group: str) -> bool:
     except RequestError as refused:
         return refused.code == ErrorCode.GROUP_ID_NOT_FOUND and "did not answer" not in str(refused)
     return False
-
-
-def _codes(told: ChangeResult) -> set[int]:
-    return {told.code}
 
 
 def _refusal(change: DeleteGroup, told: ChangeResult) -> RequestError:

@@ -12,6 +12,7 @@ from ktui.adapters.changes.groups.offsets_operation import OffsetsChange, Offset
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
@@ -33,6 +34,7 @@ class DeleteGroupOffsets(OffsetsChange):
 class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
     name = "delete-group-offsets"
     change = DeleteGroupOffsets
+    api = ApiKey.OFFSET_DELETE
     uses = (
         DocumentedChange(
             "delete offsets of a group",

@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-import asyncio
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import field, replace
 from datetime import UTC, tzinfo
 from typing import Final
@@ -12,16 +11,21 @@ from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Change, Confirmation, DocumentedChange, Grant, Subject, SubjectKind
 from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
-from ktui.adapters.changes.groups.partition_reads import listed_offsets, refuse_without_times
+from ktui.adapters.changes.groups.partition_reads import refuse_without_times
 from ktui.adapters.changes.mistaken_moments import refuse_moment
 from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import Draft, Impact, Plan
-from ktui.adapters.changes.sentences import POLICY_VIOLATION, REQUEST_TIMED_OUT, UNKNOWN_TOPIC, refusal_error
+from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.changes.topic_checks import counted, still_the_same, topic_there
+from ktui.adapters.client.client import all_values, known_values
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode, is_retriable
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.delete_records import DeletedRecords, delete_records
+from ktui.adapters.client.retries import NO_RETRY
 from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, NothingToDo, RequestError
 from ktui.adapters.typed.fields import Field, OneOf, Values, moment, whole_number
@@ -104,8 +108,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
 
     async def plan(self, context: PlanContext, change: DeleteRecords) -> Draft:
         topic = await topic_there(context.admin, change.topic, change.topic_id)
-        leaders = _leaders(topic, change)
-        bounds = await _bounds(context.admin, change, leaders)
+        bounds = await _bounds(context.admin, change, topic)
         if change.offset is not None:
             last = (end for _, _, end in bounds.values())
             refuse_moment(change.offset, last, f"{change.topic} was not changed", "--before")
@@ -119,7 +122,7 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         policy = overrides.get("cleanup.policy", "")
         if "compact" in policy and "delete" not in policy:
             text = f"{change.topic} was not changed: it is compacted only, and Kafka deletes no records from such."
-            raise RequestError(POLICY_VIOLATION, "POLICY_VIOLATION", text)
+            raise RequestError(ErrorCode.POLICY_VIOLATION, "POLICY_VIOLATION", text)
         going = sum(before[index] - bounds[index][0] for index in before)
         if not going:
             limit = change.time_text or f"offset {change.offset}"
@@ -196,40 +199,34 @@ _Bounds = dict[int, tuple[int, int, int]]
 """By partition: the first offset now, the first that stays, the end."""
 
 
-def _leaders(topic: TopicDescription, change: DeleteRecords) -> dict[TopicPartition, int]:
-    """The leader of each partition; Raises RequestError if one has no leader or does not exist."""
+def _partitions(topic: TopicDescription, change: DeleteRecords) -> list[TopicPartition]:
+    """Return the partitions of the change. Raises RequestError if one has no leader or does not exist."""
     by_index = {partition.index: partition for partition in topic.partitions}
     wanted = by_index if change.partitions is None else change.partitions
     for index in wanted:
         if index not in by_index:
             text = f"{change.topic} has no partition {index}; nothing was deleted."
-            raise RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+            raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
         if by_index[index].leader < 0:
             text = f"{change.topic} was not changed: partition {index} has no leader now."
             raise RequestError(ErrorCode.LEADER_NOT_AVAILABLE, "LEADER_NOT_AVAILABLE", text)
-    return {(topic.name, index): by_index[index].leader for index in wanted}
+    return [(topic.name, index) for index in wanted]
 
 
-async def _bounds(
-    admin: AdminClient, change: DeleteRecords, leaders: Mapping[TopicPartition, int]
-) -> _Bounds:
-    first = await _offsets(admin, leaders, OffsetSpec.EARLIEST)
-    end = await _offsets(admin, leaders, OffsetSpec.LATEST)
-    found = {} if change.time_ms is None else await _offsets(admin, leaders, change.time_ms)
+async def _bounds(admin: AdminClient, change: DeleteRecords, topic: TopicDescription) -> _Bounds:
+    partitions, leaders = _partitions(topic, change), LeaderMap([topic])
+    ranges = all_values(await admin.client.offset_ranges(partitions, leaders))
+    at_time: Mapping[TopicPartition, int] = {}
+    if change.time_ms is not None:
+        at_time = all_values(await admin.client.list_offsets(partitions, change.time_ms, leaders))
     bounds: _Bounds = {}
-    for index in sorted(first):
-        cut = change.offset if change.offset is not None else found[index]
+    for key in sorted(ranges):
+        first, end = ranges[key].first, ranges[key].end
+        cut = change.offset if change.offset is not None else at_time[key]
         # No record is as new as the time: all of them are older.
-        cut = end[index] if cut == _UNKNOWN_OFFSET else cut
-        bounds[index] = (first[index], min(max(cut, first[index]), end[index]), end[index])
+        cut = end if cut == _UNKNOWN_OFFSET else cut
+        bounds[key[1]] = (first, min(max(cut, first), end), end)
     return bounds
-
-
-async def _offsets(
-    admin: AdminClient, leaders: Mapping[TopicPartition, int], at: OffsetSpec | int
-) -> dict[int, int]:
-    found = await listed_offsets(admin, list(leaders), leaders, at)
-    return {index: offset for (_, index), offset in found.items()}
 
 
 async def _cut_everywhere(context: ApplyContext, change: DeleteRecords) -> _Told:
@@ -243,13 +240,8 @@ async def _cut_everywhere(context: ApplyContext, change: DeleteRecords) -> _Told
 
     async def ask() -> list[int]:
         topic = or_none(await best_effort(context.admin.topic(change.topic)))
-        rows = {} if topic is None or topic.id != change.topic_id else {p.index: p for p in topic.partitions}
-        by_leader: dict[int, list[int]] = {}
-        for index in left():
-            if index in rows:
-                by_leader.setdefault(rows[index].leader, []).append(index)
-        for answers in await asyncio.gather(*(_cut(context, change, *item) for item in by_leader.items())):
-            for index, one in answers.items():
+        if topic is not None and topic.id == change.topic_id:
+            for index, one in (await _cut(context, change, topic, left())).items():
                 # What was sent once may have been done, whatever else is said later.
                 if _is_done(one) or not _was_sent(told[index]):
                     told[index] = one
@@ -272,35 +264,48 @@ async def _found_cut(
 ) -> dict[int, DeletedRecords]:
     """Those of the partitions that begin where they should by now."""
     topic = await topic_there(admin, change.topic, change.topic_id)
-    leaders = _leaders(topic, replace(change, partitions=tuple(wanted)))
-    first = await _offsets(admin, leaders, OffsetSpec.EARLIEST)
+    partitions = [(topic.name, index) for index in wanted]
+    first = known_values(await admin.client.list_offsets(partitions, OffsetSpec.EARLIEST, LeaderMap([topic])))
     return {
         index: DeletedRecords(ChangeResult(0), at)
-        for index, at in first.items()
+        for (_, index), at in first.items()
         if at >= change.before[index]
     }
 
 
-async def _cut(context: ApplyContext, change: DeleteRecords, leader: int, indexes: list[int]) -> _Told:
-    """Doing it twice is doing it once: after a lost answer it is simply asked again."""
-    if leader < 0:
-        return dict.fromkeys(indexes, _Missing("it has no leader"))
-    before = {index: change.before[index] for index in indexes}
-    timeout_s = context.timeout_s * SERVER_SHARE
-    asking = context.admin.at_broker(
-        leader, lambda link: delete_records(link, change.topic, before, timeout_s=timeout_s)
+async def _cut(
+    context: ApplyContext, change: DeleteRecords, topic: TopicDescription, indexes: Collection[int]
+) -> _Told:
+    """Send DeleteRecords to the leaders once. It is idempotent, so the caller repeats it after a lost response."""
+
+    async def send(
+        link: Link, led: Mapping[str, Sequence[int]]
+    ) -> dict[TopicPartition, DeletedRecords | _Missing]:
+        before = {index: change.before[index] for index in led[topic.name]}
+        sending = delete_records(link, topic.name, before, timeout_s=context.timeout_s * SERVER_SHARE)
+        response, lost = await context.told(sending)
+        missing = _Missing(lost or "The leader omitted the partition from its response.", was_sent=True)
+        return {(topic.name, index): (response or {}).get(index, missing) for index in before}
+
+    partitions, leaders = [(topic.name, index) for index in indexes], LeaderMap([topic])
+    results: Mapping[TopicPartition, DeletedRecords | _Missing | AdapterError]
+    results = await context.admin.client.on_leaders(
+        ApiKey.DELETE_RECORDS, partitions, send, leaders, retry=NO_RETRY
     )
-    try:
-        answer, lost = await context.told(asking)
-    except RequestError as refused:
-        return dict.fromkeys(indexes, DeletedRecords(ChangeResult(refused.code, str(refused)), None))
-    except AdapterError as error:
-        return dict.fromkeys(indexes, _Missing(f"broker {leader} was not reached ({error})"))
-    if answer is None:
-        return dict.fromkeys(indexes, _Missing(lost or "", was_sent=True))
-    # The leader has deleted them, and waits for the other replicas.
-    late = _Missing(f"Broker {leader} did not finish in the time it was given.", was_sent=True)
-    return {index: late if cut.told.code == REQUEST_TIMED_OUT else cut for index, cut in answer.items()}
+    return {key[1]: _outcome(result, leaders.leader(key)) for key, result in results.items()}
+
+
+def _outcome(result: DeletedRecords | _Missing | AdapterError, leader: int) -> DeletedRecords | _Missing:
+    if leader < 0:
+        return _Missing("it has no leader")
+    if isinstance(result, RequestError):
+        return DeletedRecords(ChangeResult(result.code, str(result)), None)
+    if isinstance(result, AdapterError):
+        return _Missing(f"broker {leader} was not reached ({result})")
+    if isinstance(result, DeletedRecords) and result.told.code == ErrorCode.REQUEST_TIMED_OUT:
+        # The leader has deleted the records, and is waiting for the other replicas.
+        return _Missing(f"Broker {leader} did not finish in the time it was given.", was_sent=True)
+    return result
 
 
 def _facts(bounds: _Bounds) -> Iterator[str]:

@@ -12,15 +12,7 @@ from ktui.adapters.changes.extras import UNKNOWN, best_effort, or_none
 from ktui.adapters.changes.groups.readers import reader_warnings, readers_before_deletion
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import Draft, Impact, OutcomeState, Plan
-from ktui.adapters.changes.sentences import (
-    DELETION_DISABLED,
-    INVALID_REQUEST,
-    LACKS_RIGHT,
-    UNKNOWN_TOPIC,
-    UNKNOWN_TOPIC_ID,
-    refusal_error,
-    words_of,
-)
+from ktui.adapters.changes.sentences import LACKS_RIGHT, refusal_error, words_of
 from ktui.adapters.changes.shell import create_line
 from ktui.adapters.changes.spec import DeleteTopic
 from ktui.adapters.changes.topic_checks import id_text, made_anew, topic_there
@@ -30,6 +22,7 @@ from ktui.adapters.changes.topics.last_write import last_write
 from ktui.adapters.changes.topics.warnings import delete_warnings, replica_brokers
 from ktui.adapters.changes.watch import Deleted, watch_deleted
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.topic_ids import topic_id_text
@@ -159,7 +152,7 @@ def _evidence(change: DeleteTopic, seen: Deleted, lost: str | None, waited_s: fl
 
 async def _refusal(admin: AdminClient, change: DeleteTopic, answer: ChangeResult) -> RequestError:
     """Tells a topic that was deleted and made anew by somebody else from one that is only gone."""
-    if answer.code == UNKNOWN_TOPIC_ID:
+    if answer.code == ErrorCode.UNKNOWN_TOPIC_ID:
         other = or_none(await best_effort(admin.topic(change.name)))
         if other is not None and other.id != change.topic_id:
             return made_anew(change.name, change.topic_id, other)
@@ -173,11 +166,11 @@ def _sentence(change: DeleteTopic, answer: ChangeResult) -> str | None:
                 f"Not permitted: deleting {change.name} needs the rights Delete and Describe on the topic; "
                 "nothing was deleted."
             )
-        case c if c in (UNKNOWN_TOPIC, UNKNOWN_TOPIC_ID):
+        case c if c in (ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID):
             return f"There is no topic {change.name} any more, or this principal may not see it; nothing was deleted."
-        case c if c in (DELETION_DISABLED, INVALID_REQUEST):
+        case c if c in (ErrorCode.TOPIC_DELETION_DISABLED, ErrorCode.INVALID_REQUEST):
             return (
                 f"{change.name} was not deleted: the cluster has deletion switched off "
-                f"(delete.topic.enable=false){words_of(answer) if answer.code == INVALID_REQUEST else '.'}"
+                f"(delete.topic.enable=false){words_of(answer) if answer.code == ErrorCode.INVALID_REQUEST else '.'}"
             )
     return None

@@ -19,7 +19,6 @@ from ktui.adapters.changes.endings import Evidence
 from ktui.adapters.changes.extras import UNKNOWN, Unknown, best_effort
 from ktui.adapters.changes.operation import SERVER_SHARE, ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
-from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
 from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
@@ -116,7 +115,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         context.sent(plan)
         timeout_s = context.timeout_s * SERVER_SHARE
         told, lost = await context.told(
-            context.admin.at_controller(
+            context.admin.client.on_controller(
                 lambda link: elect_preferred(link, change.partitions, timeout_s=timeout_s), context.timeout_s
             )
         )
@@ -164,7 +163,7 @@ async def partitions_there(
         for index in indexes:
             if index not in known:
                 text = f"There is no partition {name}-{index}, or this principal may not see it."
-                raise RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+                raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
             rows[name, index] = known[index]
     return rows
 

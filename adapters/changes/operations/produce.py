@@ -13,8 +13,8 @@ from ktui.adapters.changes.endings import Evidence, acknowledged
 from ktui.adapters.changes.extras import best_effort
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangeStage, Draft, Impact, Plan
-from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
 from ktui.adapters.client.protocol.acl_operation import AclOperation
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import (
     AdapterError,
@@ -160,7 +160,11 @@ class ProduceOperation(Operation[Produce]):
         topic = await _topic_there(admin, change)
         if change.seen is not None and topic.id != change.seen.id:
             text = f"Somebody has deleted {change.topic} meanwhile and made another topic of that name."
-            raise RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", f"{text} Nothing was written.")
+            raise RequestError(
+                ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+                "UNKNOWN_TOPIC_OR_PARTITION",
+                f"{text} Nothing was written.",
+            )
 
     def interrupted(self, change: Produce, stage: ChangeStage) -> str:
         if stage is ChangeStage.CHECKING:
@@ -248,5 +252,5 @@ async def _topic_there(admin: AdminClient, change: Produce) -> TopicDescription:
     topic = await admin.topic(change.topic)
     if topic is None:
         text = f"There is no topic {change.topic}, or this principal may not see it; nothing was written."
-        raise RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+        raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
     return topic

@@ -224,7 +224,7 @@ class ReassignOperation(Operation[Reassign]):
             moves.setdefault(topic, {})[index] = new
         timeout_s = context.timeout_s * SERVER_SHARE
         return await context.told(
-            context.admin.at_controller(
+            context.admin.client.on_controller(
                 lambda link: alter_reassignments(link, moves, timeout_s=timeout_s), context.timeout_s
             )
         )

@@ -24,7 +24,6 @@ from ktui.adapters.changes.groups.coordinators import (
 from ktui.adapters.changes.groups.offsets_file import read_offsets
 from ktui.adapters.changes.groups.offsets_operation import OffsetsOperation
 from ktui.adapters.changes.groups.partition_reads import (
-    listed_offsets,
     record_to_skip,
     record_words,
     refuse_without_times,
@@ -41,13 +40,15 @@ from ktui.adapters.changes.groups.reset_change import (
 from ktui.adapters.changes.mistaken_moments import refuse_moment
 from ktui.adapters.changes.operation import PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
-from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
 from ktui.adapters.changes.topic_checks import counted, topic_there
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.client import all_values
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
 from ktui.adapters.client.requests.change_result import ChangeResult
-from ktui.adapters.client.types import OffsetSpec, TopicDescription, TopicPartition
+from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.dead_letters.masks import LetterMasks
 from ktui.adapters.groups.requests.commit_offsets import commit_offsets
@@ -70,6 +71,7 @@ _NEW_UNDO: Final = "Delete the group."
 class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     name = "reset-offsets"
     change = ResetOffsets
+    api = ApiKey.OFFSET_COMMIT
     uses = (
         DocumentedChange(
             "set the offsets of a group",
@@ -206,11 +208,16 @@ def _wanted(change: ResetOffsets) -> dict[TopicPartition, int]:
 
 async def _offsets_now(admin: AdminClient, group: str) -> Mapping[TopicPartition, int]:
     listed = await find_group(admin, group)
-    told = await admin.at_broker(listed.coordinator, lambda link: fetch_offsets(link, [group]), Lane.GROUPS)
-    offsets = told[group]
-    if isinstance(offsets, RequestError):
-        raise offsets
-    return {key: committed.offset for key, committed in offsets.items()}
+
+    async def fetch(link: Link) -> Mapping[TopicPartition, int]:
+        offsets = (await fetch_offsets(link, [group]))[group]
+        if isinstance(offsets, RequestError):
+            raise offsets
+        return {key: committed.offset for key, committed in offsets.items()}
+
+    return await admin.client.on_coordinator(
+        ApiKey.OFFSET_FETCH, group, fetch, coordinator=listed.coordinator
+    )
 
 
 async def _topics(
@@ -233,7 +240,7 @@ def _scope(
         missing = [index for index in indexes or () if index not in there]
         if missing:
             text = f"{change.group} was not changed: {name} has no partition {missing[0]}."
-            raise RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+            raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
         wanted += [(name, index) for index in (sorted(there) if indexes is None else indexes)]
     leaders = {(name, p.index): p.leader for name, topic in topics.items() for p in topic.partitions}
     keys = [key for key in dict.fromkeys(wanted) if leaders.get(key, -1) >= 0]
@@ -257,12 +264,12 @@ async def _aimed(
     topics: Mapping[str, TopicDescription],
     offsets: Mapping[TopicPartition, int],
 ) -> _Aimed:
-    leaders = {(name, p.index): p.leader for name, topic in topics.items() for p in topic.partitions}
-    first = await listed_offsets(admin, keys, leaders, OffsetSpec.EARLIEST)
-    end = await listed_offsets(admin, keys, leaders, OffsetSpec.LATEST)
-    at_time = (
-        await listed_offsets(admin, keys, leaders, change.value) if change.aim is ResetTarget.TIME else {}
-    )
+    client, leaders = admin.client, LeaderMap(topics.values())
+    ranges = all_values(await client.offset_ranges(keys, leaders))
+    first, end = {key: ranges[key].first for key in keys}, {key: ranges[key].end for key in keys}
+    at_time: Mapping[TopicPartition, int] = {}
+    if change.aim is ResetTarget.TIME:
+        at_time = all_values(await client.list_offsets(keys, change.value, leaders))
     unfound = {key: first[key] for key, offset in at_time.items() if offset == _NOT_FOUND}
     await refuse_without_times(admin, topics, unfound, end, f"{change.group} was not changed")
     skipped: dict[TopicPartition, Record] = {}

@@ -17,6 +17,7 @@ from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import Draft, Plan
 from ktui.adapters.changes.sentences import refusal_error
 from ktui.adapters.changes.topic_checks import counted
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
@@ -93,7 +94,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
     async def apply(self, context: ApplyContext, plan: Plan, change: UnregisterBroker) -> Evidence:
         context.sent(plan)
         send = partial(unregister_broker, broker_id=change.broker)
-        answer, lost = await context.answer(context.admin.answer_at_controller(send, context.timeout_s))
+        answer, lost = await context.answer(context.admin.client.on_controller(send, context.timeout_s))
         if answer is not None and answer.code:
             raise refusal_error(
                 answer, f"Broker {change.broker} was not unregistered", needs="Alter on Cluster"
@@ -114,7 +115,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
 
 async def _is_registered(admin: AdminClient, broker: int) -> bool | None:
     """None: brokers before 4.0 do not tell of those that are fenced."""
-    described = await admin.at_any(describe_cluster)
+    described = await admin.client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe_cluster)
     if not described.tells_fenced:
         return None
     return any(one.id == broker for one in described.brokers)

@@ -19,7 +19,7 @@ from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.quotas.quota_fields import check_entity
 from ktui.adapters.changes.sentences import refusal_error
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.common.errors import RequestError
 from ktui.frozen import frozen
@@ -97,7 +97,7 @@ class QuotaOperation(Operation[Q]):
 
 async def quotas_now(admin: AdminClient) -> tuple[Quota, ...]:
     """AuthorizationError needs DescribeConfigs on Cluster."""
-    return await admin.at_any(describe_quotas, Lane.BULK)
+    return await admin.client.on_any_broker(ApiKey.DESCRIBE_CLIENT_QUOTAS, describe_quotas)
 
 
 def limits_now(quotas: Sequence[Quota], entity: Entity) -> Mapping[str, float]:
@@ -113,7 +113,7 @@ async def _ask(
     admin: AdminClient, entity: Entity, limits: Limits, timeout_s: float, *, validate_only: bool
 ) -> ChangeResult:
     send = partial(alter_quota, entity=entity, limits=limits, validate_only=validate_only)
-    return await admin.answer_at_controller(send, timeout_s)
+    return await admin.client.on_controller(send, timeout_s)
 
 
 def difference(before: Mapping[str, float], limits: Limits) -> tuple[str, ...]:

@@ -11,7 +11,7 @@ from typing import Final
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.reassignments.planner import Replicas
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.log_dirs import LogDirs, describe_log_dirs
 from ktui.adapters.client.types import TopicPartition
 
@@ -31,7 +31,7 @@ async def copy_warnings(
     brokers = sorted({broker for key, new in copied.items() for broker in (*now[key], *new) if broker in up})
     ask = partial(describe_log_dirs, partitions=wanted)
     answers = await asyncio.gather(
-        *(best_effort(admin.at_broker(broker, ask, Lane.BULK)) for broker in brokers)
+        *(best_effort(admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, ask)) for broker in brokers)
     )
     disks = {broker: told for broker, told in zip(brokers, answers, strict=True) if told is not UNKNOWN}
     return copy_sentences(now, copied, disks, stored) if copied else ()

@@ -13,7 +13,7 @@ from typing import Final
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.topic_checks import counted
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.metadata.missing import missing_names
 from ktui.frozen import frozen
@@ -55,10 +55,10 @@ async def hidden_on(admin: AdminClient, broker: int, is_seen: Callable[[str], bo
 
 async def _held(admin: AdminClient, broker: int, is_seen: Callable[[str], bool]) -> dict[str, int]:
     """The number of partitions by topic."""
-    told = await admin.at_broker(broker, describe_log_dirs, Lane.BULK)
+    told = await admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs)
     held = {name: len(sizes) for name, sizes in told.replica_bytes.items() if not is_seen(name)}
     if not held:
         return {}
     # Directories outlast topics for a while, and some of Kafka's own are of none.
-    missing = await admin.at_any(partial(missing_names, names=list(held)))
+    missing = await admin.client.on_any_broker(ApiKey.METADATA, partial(missing_names, names=list(held)))
     return {name: held[name] for name in missing.hidden}

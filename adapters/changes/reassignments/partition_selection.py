@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Iterator, Mapping
 from dataclasses import replace
 
 from ktui.adapters.changes.reassignments.planner import Brokers, Replicas, off_broker, with_factor
-from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.reassignments import Reassignment
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
@@ -28,7 +28,7 @@ def rows_of(
     for name in topics or ():
         if snapshot.topics.get(name) is None:
             text = f"There is no topic {name}, or this principal may not see it."
-            raise RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+            raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
     for topic in snapshot.topics:
         if topics is None or topic.name in topics:
             indexes = topics[topic.name] if isinstance(topics, Mapping) else range(topic.partition_count)

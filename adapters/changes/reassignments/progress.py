@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Collection, Mapping
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.response_times import timed
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.reassignments import Reassignment, list_reassignments
@@ -42,7 +42,9 @@ class Moving:
 
 async def running_moves(admin: AdminClient, timeout_s: float) -> dict[TopicPartition, Reassignment]:
     """By topic and partition; AuthorizationError needs Describe on Cluster."""
-    told = await admin.at_controller(lambda link: list_reassignments(link, timeout_s=timeout_s), timeout_s)
+    told = await admin.client.on_controller(
+        lambda link: list_reassignments(link, timeout_s=timeout_s), timeout_s
+    )
     return {(topic, index): one for topic, rows in told.items() for index, one in rows.items()}
 
 
@@ -68,7 +70,9 @@ _Sizes = Mapping[int, Mapping[str, Mapping[int, int]] | None]
 async def _sizes(admin: AdminClient, brokers: Collection[int]) -> _Sizes:
     async def ask(broker: int) -> Mapping[str, Mapping[int, int]] | None:
         try:
-            return (await admin.at_broker(broker, describe_log_dirs, Lane.BULK)).replica_bytes
+            return (
+                await admin.client.on_broker(ApiKey.DESCRIBE_LOG_DIRS, broker, describe_log_dirs)
+            ).replica_bytes
         except AdapterError:
             return None
 

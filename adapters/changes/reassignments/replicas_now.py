@@ -6,7 +6,7 @@ from collections.abc import Collection, Mapping
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.reassignments.planner import Replicas
-from ktui.adapters.changes.sentences import UNKNOWN_TOPIC
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.common.errors import RequestError
 
@@ -20,7 +20,7 @@ async def replicas_now(
     for key in keys:
         if key not in now:
             text = f"There is no partition {key[0]}-{key[1]}, or this principal may not see it."
-            raise RequestError(UNKNOWN_TOPIC, "UNKNOWN_TOPIC_OR_PARTITION", text)
+            raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
     return {key: now[key] for key in keys}
 
 

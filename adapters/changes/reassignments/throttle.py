@@ -14,7 +14,7 @@ from typing import Final
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.reassignments.throttled_replicas import ALL, entries, is_damaged
 from ktui.adapters.changes.topics.configs import ConfigOwner, read_configs
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.alter_configs import ConfigStep, alter_configs
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -104,7 +104,9 @@ async def lists_of(admin: AdminClient, topics: Sequence[str]) -> Mapping[str, Va
     """By topic; those that may not be read, or are not there, are left out."""
     if not topics:
         return {}
-    told = await admin.at_any(lambda link: describe_topic_configs(link, topics, REPLICAS), Lane.BULK)
+    told = await admin.client.on_any_broker(
+        ApiKey.DESCRIBE_CONFIGS, lambda link: describe_topic_configs(link, topics, REPLICAS)
+    )
     return {
         topic: {value.name: value.value for value in values.values() if value.source is ConfigSource.TOPIC}
         for topic, values in told.items()
@@ -142,9 +144,15 @@ async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_
 
     async def send() -> ChangeResult:
         if owner.kind is ResourceType.BROKER:
-            told = await admin.at_broker(int(owner.name), lambda link: alter_configs(link, {resource: steps}))
+            told = await admin.client.on_broker(
+                ApiKey.INCREMENTAL_ALTER_CONFIGS,
+                int(owner.name),
+                lambda link: alter_configs(link, {resource: steps}),
+            )
         else:
-            told = await admin.at_controller(lambda link: alter_configs(link, {resource: steps}), timeout_s)
+            told = await admin.client.on_controller(
+                lambda link: alter_configs(link, {resource: steps}), timeout_s
+            )
         if told[resource].code == ErrorCode.REQUEST_TIMED_OUT:  # No refusal: it may be done all the same.
             raise ProtocolError(told[resource].sentence)
         return told[resource]

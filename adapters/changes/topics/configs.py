@@ -12,7 +12,8 @@ from typing import Any, Final
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import Subject, SubjectKind
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue, ResourceType
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
@@ -121,21 +122,25 @@ async def read_configs(
     broker alone is left out.
     """
     if owner.kind is ResourceType.TOPIC:
-        return await admin.at_any(
+        return await admin.client.on_any_broker(
+            ApiKey.DESCRIBE_CONFIGS,
             lambda link: describe_topic_configs_all(
                 link, owner.name, include_documentation=with_documentation
             ),
-            Lane.BULK,
         )
 
     async def ask(link: Link, broker: int | None) -> Mapping[str, ConfigValue]:
         return await describe_broker_configs(link, broker, include_documentation=with_documentation)
 
     if owner.name != ALL_BROKERS:
-        return await admin.at_broker(int(owner.name), partial(ask, broker=int(owner.name)), Lane.BULK)
-    of_all = await admin.at_any(partial(ask, broker=None), Lane.BULK)
+        return await admin.client.on_broker(
+            ApiKey.DESCRIBE_CONFIGS, int(owner.name), partial(ask, broker=int(owner.name))
+        )
+    of_all = await admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, partial(ask, broker=None))
     for broker in sorted((await admin.identity()).brokers)[:_MOST_ASKED]:
-        of_one = await best_effort(admin.at_broker(broker, partial(ask, broker=broker), Lane.BULK))
+        of_one = await best_effort(
+            admin.client.on_broker(ApiKey.DESCRIBE_CONFIGS, broker, partial(ask, broker=broker))
+        )
         if of_one is not UNKNOWN:
             break
     else:  # Without them it would look as if there were no such settings.

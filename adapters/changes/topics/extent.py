@@ -2,27 +2,17 @@
 
 from __future__ import annotations
 
-import asyncio
-from functools import partial
-
 from ktui import old_names_of
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.client.connections.link import Lane
-from ktui.adapters.client.requests.list_offsets import list_offsets
-from ktui.adapters.client.types import OffsetRange, OffsetSpec, TopicDescription
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.client.client import known_values
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.types import OffsetRange, TopicDescription
 
 
 async def extents_of(admin: AdminClient, topic: TopicDescription) -> dict[int, OffsetRange]:
-    """By partition index; those without a leader, or whose leader refuses, are missing."""
-    by_leader: dict[int, list[int]] = {}
-    for partition in topic.partitions:
-        if partition.leader >= 0:
-            by_leader.setdefault(partition.leader, []).append(partition.index)
-    told = await asyncio.gather(
-        *(_at_leader(admin, topic.name, leader, indexes) for leader, indexes in by_leader.items())
-    )
-    return {index: extent for some in told for index, extent in some.items()}
+    """Return the offset ranges by partition index, without the partitions whose offsets are unknown."""
+    results = await admin.client.offset_ranges(topic.topic_partitions, LeaderMap([topic]))
+    return {index: offsets for (_, index), offsets in known_values(results).items()}
 
 
 def offsets_in(topic: TopicDescription, extents: dict[int, OffsetRange]) -> int | None:
@@ -30,31 +20,6 @@ def offsets_in(topic: TopicDescription, extents: dict[int, OffsetRange]) -> int 
     if any(partition.index not in extents for partition in topic.partitions):
         return None
     return sum(extent.end - extent.first for extent in extents.values())
-
-
-async def _at_leader(
-    admin: AdminClient, topic: str, leader: int, indexes: list[int]
-) -> dict[int, OffsetRange]:
-    first, end = [
-        (
-            await admin.at_broker(
-                leader, partial(list_offsets, partitions={topic: indexes}, at=at), Lane.READ
-            )
-        ).get(topic, {})
-        for at in (OffsetSpec.EARLIEST, OffsetSpec.LATEST)
-    ]
-    found: dict[int, OffsetRange] = {}
-    for index in indexes:
-        begins, ends = first.get(index), end.get(index)
-        if (
-            begins is None
-            or ends is None
-            or isinstance(begins, RequestError)
-            or isinstance(ends, RequestError)
-        ):
-            continue
-        found[index] = OffsetRange(begins, ends)
-    return found
 
 
 __getattr__ = old_names_of(__name__)

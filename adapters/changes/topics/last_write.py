@@ -2,12 +2,9 @@
 
 from __future__ import annotations
 
-import asyncio
-from functools import partial
-
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.client.connections.link import Lane
-from ktui.adapters.client.requests.last_write import last_write_ms
+from ktui.adapters.client.client import all_values
+from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import NoResponseError
 
@@ -19,13 +16,5 @@ async def last_write(admin: AdminClient, topic: TopicDescription) -> int | None:
     """
     if topic.leaderless:
         raise NoResponseError(f"{topic.name} has partitions without a leader")
-    by_leader: dict[int, list[int]] = {}
-    for partition in topic.partitions:
-        by_leader.setdefault(partition.leader, []).append(partition.index)
-    told = await asyncio.gather(
-        *(
-            admin.at_broker(leader, partial(last_write_ms, topic=topic.name, indexes=indexes), Lane.READ)
-            for leader, indexes in by_leader.items()
-        )
-    )
-    return max((at for at in told if at is not None), default=None)
+    results = await admin.client.max_timestamps(topic.topic_partitions, LeaderMap([topic]))
+    return max((at for at in all_values(results).values() if at is not None), default=None)

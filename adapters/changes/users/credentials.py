@@ -14,6 +14,7 @@ from ktui.adapters.changes.endings import Evidence, Proof
 from ktui.adapters.changes.operation import ApplyContext, Operation
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.sentences import refusal_error
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -55,7 +56,9 @@ def mechanism_words(mechanisms: Collection[str]) -> tuple[str, ...]:
 
 async def credentials_now(admin: AdminClient, user: str) -> Iterations:
     """Empty: there is no such user. AuthorizationError needs Describe on Cluster."""
-    users = await admin.at_any(partial(describe_scram_users, names=(user,)))
+    users = await admin.client.on_any_broker(
+        ApiKey.DESCRIBE_USER_SCRAM_CREDENTIALS, partial(describe_scram_users, names=(user,))
+    )
     return next((one.mechanisms for one in users if one.name == user), {})
 
 
@@ -98,7 +101,7 @@ class CredentialsOperation(Operation[C]):
         lost: dict[str, str] = {}
         failed: dict[str, AdapterError] = {}
         for name in change.mechanisms:
-            sending = context.admin.answer_at_controller(
+            sending = context.admin.client.on_controller(
                 partial(self._send, change=change, name=name), context.timeout_s
             )
             try:

@@ -10,7 +10,8 @@ from itertools import groupby
 from operator import itemgetter
 from typing import Final, TypeVar
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
@@ -67,6 +68,7 @@ class Inspection:
     ) -> None:
         self.group = group
         self._pool = pool
+        self._client = KafkaClient(pool, timeout_s=timeout_s)
         self._snapshot = snapshot
         self._timeout_s = timeout_s
         self._listed: GroupListed | None = None
@@ -179,7 +181,7 @@ class Inspection:
                 pace.restart()
 
     async def _ask_coordinator(self, look: _Look, group: GroupListed) -> GroupTold | None:
-        link = self._pool.link(group.coordinator, Lane.GROUPS, timeout_s=self._timeout_s)
+        link = self._client.link(ApiKey.DESCRIBE_GROUPS, group.coordinator)
         told = await self._asked(look, group.coordinator, read_groups(link, [group], look.snapshot.topics))
         one = None if told is None else told.get(group.name)
         if one is None or one.has_moved:
@@ -234,7 +236,7 @@ class Inspection:
         look.troubles += leaderless(look.snapshot, keys)
 
     async def _ask_leader(self, look: _Look, leader: int, parts: Parts) -> None:
-        link = self._pool.link(leader, Lane.READ, timeout_s=self._timeout_s)
+        link = self._client.link(ApiKey.LIST_OFFSETS, leader)
         keys = [(topic, index) for topic, indexes in parts.items() for index in indexes]
         told = await self._asked(look, leader, bounds(link, parts), keys)
         if told is None:

@@ -2,18 +2,18 @@
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Collection, Iterable, Mapping, Sequence
-from typing import Final
+from typing import Final, TypeVar
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.client import KafkaClient, known_values
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.requests.list_offsets import known_offsets
-from ktui.adapters.client.types import OffsetSpec, TopicPartition
+from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.types import TopicPartition
+from ktui.adapters.cluster.partitions import NO_LEADER
 from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.groups.ends import Parts, by_leader
+from ktui.adapters.common.errors import AdapterError, RequestError
 
+T = TypeVar("T")
 _ANSWER_S: Final = 5.0
 _NONE: Final = -1
 """No record is as young."""
@@ -23,8 +23,10 @@ class PastEnds:
     """Each moment is one question to each leader, and none is asked twice. Leaders that fail know nothing."""
 
     def __init__(self, pool: BrokerPool, topics: TopicMap, keys: Iterable[TopicPartition]) -> None:
-        self._pool = pool
-        self._leaders = by_leader(topics, keys)
+        self._client = KafkaClient(pool, timeout_s=_ANSWER_S)
+        wanted = set(keys)
+        self._leaders = LeaderMap(filter(None, map(topics.get, {name for name, _ in wanted})))
+        self._partitions = sorted(key for key in wanted if self._leaders.leader(key) != NO_LEADER)
         self._first: dict[TopicPartition, int] = {}
         self._last: dict[TopicPartition, int] = {}
         self._found: dict[int, dict[TopicPartition, int]] = {}
@@ -54,24 +56,27 @@ class PastEnds:
         wanted = [at_ms for at_ms in moments if at_ms not in self._found]
         for at_ms in wanted:
             self._found[at_ms] = {}
-        leaders = self._leaders
-        if keys is not None:
-            leaders = {leader: _within(parts, keys) for leader, parts in leaders.items()}
-        await asyncio.gather(
-            *(self._ask(leader, parts, wanted) for leader, parts in leaders.items() if wanted and parts)
-        )
+        if not wanted:
+            return
+        partitions = [key for key in self._partitions if keys is None or key in keys]
+        new = [key for key in partitions if key not in self._last]
+        for key, offsets in self._known(await self._client.offset_ranges(new, self._leaders)).items():
+            self._first[key], self._last[key] = offsets.first, offsets.end
+        # A partition that fails is not queried again in this call, so a silent broker costs one timeout.
+        partitions = [key for key in partitions if key in self._last]
+        for at_ms in wanted:
+            self.asked += len(partitions)
+            found = self._known(await self._client.list_offsets(partitions, at_ms, self._leaders))
+            for key, offset in found.items():
+                self._take(at_ms, key, offset)
+            partitions = list(found)
 
-    async def _ask(self, leader: int, parts: Parts, moments: Sequence[int]) -> None:
-        try:
-            if not any((topic, indexes[0]) in self._last for topic, indexes in parts.items()):
-                self._first |= await self._offsets(leader, parts, OffsetSpec.EARLIEST)
-                self._last |= await self._offsets(leader, parts, OffsetSpec.LATEST)
-            for at_ms in moments:
-                self.asked += sum(map(len, parts.values()))
-                for key, offset in (await self._offsets(leader, parts, at_ms)).items():
-                    self._take(at_ms, key, offset)
-        except AdapterError as error:
-            self._errors[leader] = str(error)
+    def _known(self, results: Mapping[TopicPartition, T | AdapterError]) -> dict[TopicPartition, T]:
+        """Return the values, and note the errors of the leaders that failed."""
+        for leader, error in self._leaders.first_errors(results).items():
+            if not isinstance(error, RequestError):
+                self._errors[leader] = str(error)
+        return known_values(results)
 
     def _take(self, at_ms: int, key: TopicPartition, offset: int) -> None:
         first, last = self._first.get(key), self._last.get(key)
@@ -81,12 +86,3 @@ class PastEnds:
         # What retention has deleted may have been younger than the moment.
         if end > first or not first:
             self._found[at_ms][key] = end
-
-    async def _offsets(self, leader: int, parts: Parts, at: OffsetSpec | int) -> dict[TopicPartition, int]:
-        link = self._pool.link(leader, Lane.TAIL, timeout_s=_ANSWER_S)
-        return await known_offsets(link, parts, at)
-
-
-def _within(parts: Parts, keys: Collection[TopicPartition]) -> Parts:
-    found = {name: [index for index in indexes if (name, index) in keys] for name, indexes in parts.items()}
-    return {name: indexes for name, indexes in found.items() if indexes}

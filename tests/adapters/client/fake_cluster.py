@@ -12,11 +12,24 @@ from ktui.adapters.client.connections.codec import ApiKey, _known_versions
 from ktui.adapters.client.connections.link import Lane, VersionRange
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import AdapterError, ConnectionBroke
+from ktui.adapters.common.errors import AdapterError, ConnectionBroke, NoResponseError
 from tests.adapters.client.connections.scripted_link import Sent, response
 
 Handler = Callable[[int, Any], Mapping[str, Any]]
 """Makes the fields of a response from the broker's ID and the request."""
+
+
+class KnownBrokers:
+    """A base for fake pools: every broker's address is known, and no broker serves requests for any broker."""
+
+    def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Any:
+        raise NoResponseError("no broker serves Metadata")
+
+    def address_of(self, node: int | Address) -> Address:
+        return node if isinstance(node, Address) else Address(f"host{node}", 9092)
+
+    def learn(self, brokers: Mapping[int, Address]) -> None:
+        pass
 
 
 @dataclass
@@ -25,6 +38,8 @@ class FakeCluster:
 
     leaders: dict[str, list[int]] = field(default_factory=lambda: {"orders": [1, 2, 3]})
     topic_id: UUID = field(default_factory=lambda: UUID(int=1))
+    timestamps: dict[tuple[str, int], int] = field(default_factory=dict)
+    """The largest timestamp of the partitions that have records with one."""
     denied: set[str] = field(default_factory=set)
     is_kraft: bool = True
     controllers: list[int] = field(default_factory=lambda: [1])
@@ -34,6 +49,8 @@ class FakeCluster:
     failing: dict[int, AdapterError] = field(default_factory=dict)
     silent: set[int] = field(default_factory=set)
     """Brokers that take a request and never respond."""
+    highest: dict[ApiKey, int] = field(default_factory=dict)
+    """The highest version of a request, where it is not the newest."""
     handlers: dict[ApiKey, Handler] = field(default_factory=dict)
     requests: list[tuple[ApiKey, int, Lane]] = field(default_factory=list)
     addresses: dict[int, Address] = field(default_factory=dict)
@@ -92,8 +109,13 @@ class FakeCluster:
 
     def _list_offsets(self, broker: int, request: Any) -> Mapping[str, Any]:
         def result(topic: str, index: int, timestamp: int) -> Mapping[str, Any]:
+            if topic in self.denied:
+                return {"partition_index": index, "error_code": ErrorCode.TOPIC_AUTHORIZATION_FAILED}
             if self.leaders[topic][index] != broker:
                 return {"partition_index": index, "error_code": ErrorCode.NOT_LEADER_OR_FOLLOWER}
+            if timestamp == -3:
+                largest = self.timestamps.get((topic, index), -1)
+                return {"partition_index": index, "offset": min(largest, 0), "timestamp": largest}
             return {"partition_index": index, "offset": index if timestamp == -2 else 100 + index}
 
         return {
@@ -123,7 +145,10 @@ class _Link:
 
     async def versions(self) -> Mapping[int, VersionRange]:
         known = {api: _known_versions(api) for api in self.cluster.handlers}
-        return {api: VersionRange(versions[0], versions[-1]) for api, versions in known.items()}
+        return {
+            api: VersionRange(versions[0], self.cluster.highest.get(api, versions[-1]))
+            for api, versions in known.items()
+        }
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         cluster, api = self.cluster, ApiKey(api_key)

@@ -299,3 +299,20 @@ async def test_the_request_decides_the_lane(client: KafkaClient, api: ApiKey, la
     await client.on_any_broker(api, send)
     await client.on_broker(api, 3, send)
     assert send.sent == [(1, lane), (3, lane)]
+
+
+async def test_slow_and_large_reads_stay_off_the_lane_of_metadata(
+    cluster: FakeCluster, client: KafkaClient
+) -> None:
+    await client.list_offsets([("orders", 0)], 1_700_000_000_000)
+    assert cluster.requests[-1] == (ApiKey.LIST_OFFSETS, 1, Lane.BULK)
+    send = Script("ok")
+    await client.on_broker(ApiKey.METADATA, 2, send, is_large=True)
+    assert send.sent == [(2, Lane.WHOLE)]
+
+
+async def test_groups_are_listed_once_the_broker_has_loaded_them(client: KafkaClient) -> None:
+    send = Script(refusal(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS), "ok")
+    assert await client.on_broker(ApiKey.LIST_GROUPS, 2, send) == "ok"
+    with pytest.raises(ConnectFailed):
+        await client.on_broker(ApiKey.LIST_GROUPS, 2, Script(REFUSED, "ok"))

@@ -10,6 +10,7 @@ from ktui.adapters.connectors.members import ConnectMembers
 from ktui.adapters.connectors.model import Connector, Task
 from ktui.adapters.timeline.connector_steps import ConnectorsTold
 from tests.adapters.changes.answering_link import AnsweringLink
+from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.connectors.connect_group import connect_group
 
 SNAPSHOT = ClusterSnapshot(brokers=(Broker(1, "h", 1, None, BrokerState.UP),))
@@ -20,7 +21,7 @@ FOUND = (
 )
 
 
-class Pool:
+class Pool(KnownBrokers):
     def __init__(self) -> None:
         self.broker = AnsweringLink(connect_group("one:8083", "two:8083"))
 

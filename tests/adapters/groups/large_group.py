@@ -18,6 +18,7 @@ from ktui.adapters.cluster.model import Broker, BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Partition, table_of
 from ktui.adapters.cluster.topics import Topic, TopicMap
 from tests.adapters.client.connections.scripted_link import response
+from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.groups.coordinators import TOPIC
 from tests.adapters.records.reading.made_batches import Made, batch
 
@@ -42,7 +43,7 @@ class LeavesOut(Protocol):
     def left_out(self) -> AbstractContextManager[None]: ...
 
 
-class LargeGroup:
+class LargeGroup(KnownBrokers):
     """The pool, and every link of it; broker 1 coordinates the group. All partitions are late."""
 
     def __init__(self, members: int, partitions: int, pieces: LeavesOut) -> None:

@@ -16,6 +16,7 @@ from ktui.adapters.common.errors import AuthorizationError, NoResponseError, Not
 from ktui.adapters.polling.topic_producers import fetch_topic_producers
 from ktui.adapters.transactions.verdict import TransactionStatus
 from tests.adapters.client.connections.scripted_link import ScriptedLink, response
+from tests.adapters.client.fake_cluster import KnownBrokers
 
 DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS = 61, 65, 66
 TOPIC = Topic(
@@ -44,11 +45,11 @@ def leader(parts: Mapping[int, list[Mapping[str, Any]] | int], *more: tuple[int,
     return ScriptedLink(ranges, [response(api, 0, values) for api, values in answers])
 
 
-class Pool:
+class Pool(KnownBrokers):
     def __init__(self, links: Mapping[int, Link]) -> None:
         self._links = links
 
-    def link(self, node: int | Address, lane: Lane, *, timeout_s: float) -> Link:
+    def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link:
         assert isinstance(node, int)
         return self._links[node]
 

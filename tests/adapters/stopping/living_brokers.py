@@ -12,13 +12,14 @@ from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from tests.adapters.client.connections.scripted_link import response
+from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.client.requests.metadata.answers import T, answer
 
 _RANGES = {ApiKey.METADATA: 12, ApiKey.DESCRIBE_LOG_DIRS: 4, ApiKey.DESCRIBE_QUORUM: 1}
 
 
 @dataclass
-class LivingBrokers:
+class LivingBrokers(KnownBrokers):
     """Takes the place of a pool."""
 
     topics: dict[int, Sequence[T]]

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from functools import partial
 
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.cluster_id import verified_pool
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
@@ -14,7 +15,6 @@ from ktui.adapters.client.requests.internal_topics import uncreatable_message, u
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, in_steps
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.cluster.topic_names import OFFSETS_TOPIC
-from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.topic_patterns import matches, matches_as_regex
 from ktui.tui.cli.colour import takes_colour, toned
@@ -69,14 +69,17 @@ def pattern_lines(target: ConnectionConfig, topics: Sequence[str]) -> Iterator[s
 
 
 async def _uncreatable(pool: BrokerPool, timeout_s: float) -> Mapping[str, str]:
-    brokers = (await describe_cluster(pool.bootstrap_link(Lane.READ, timeout_s=timeout_s))).brokers
-    pool.learn({broker.id: Address(broker.host, broker.port) for broker in brokers})
+    client = KafkaClient(pool, timeout_s=timeout_s)
+    brokers = (await client.on_any_broker(ApiKey.DESCRIBE_CLUSTER, describe_cluster)).brokers
     active = next((broker.id for broker in brokers if not broker.is_fenced), None)
     if active is None:
         raise AdapterError("no broker is active")
-    return await uncreatable_topics(pool.link(active, Lane.READ, timeout_s=timeout_s), active, len(brokers))
+    return await client.on_broker(
+        ApiKey.DESCRIBE_CONFIGS, active, lambda link: uncreatable_topics(link, active, len(brokers))
+    )
 
 
 async def _topic_names(pool: BrokerPool, timeout_s: float) -> list[str]:
-    raw = await fetch_metadata(pool.bootstrap_link(Lane.READ, timeout_s=timeout_s), None)
+    client = KafkaClient(pool, timeout_s=timeout_s)
+    raw = await client.on_any_broker(ApiKey.METADATA, lambda link: fetch_metadata(link, None), is_large=True)
     return [topic.name for topic in (await in_steps(MetadataDecoder().whole(raw))).changed]

@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from ktui.adapters.changes.sentences import INVALID_CONFIG
 from ktui.adapters.changes.topic_checks import topic_there
 from ktui.adapters.changes.topics.configs import SECRET, ConfigOwner, read_configs
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.config_values import ConfigSource, ConfigValue, ResourceType
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.live.one_round import open_cluster
@@ -36,7 +36,9 @@ async def get(
     chosen = [value for value in values.values() if _is_asked(value, owner, keys, is_all=is_all)]
     missing = [key for key in keys if key not in values]
     if missing:
-        raise RequestError(INVALID_CONFIG, "INVALID_CONFIG", f"{owner.text} has no setting {missing[0]}.")
+        raise RequestError(
+            ErrorCode.INVALID_CONFIG, "INVALID_CONFIG", f"{owner.text} has no setting {missing[0]}."
+        )
     if as_json:
         entries = [_entry(value, is_documented=is_documented) for value in chosen]
         print_json({"configs": entries})

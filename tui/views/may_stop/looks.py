@@ -9,7 +9,8 @@ from typing import TYPE_CHECKING, Final
 
 from textual.widget import Widget
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.requests.describe_quorum import describe_quorum
 from ktui.adapters.cluster.model import ClusterSnapshot, Fault, Quorum
 from ktui.adapters.common.errors import AdapterError
@@ -149,9 +150,9 @@ async def quorum_now(cluster: Cluster, snapshot: ClusterSnapshot) -> Quorum | No
     """A controller is back within seconds: the picture may never have missed it."""
     if snapshot.quorum is None:
         return None
+    client = KafkaClient(cluster.pool, timeout_s=QUORUM_S)
     try:
-        link = cluster.pool.bootstrap_link(Lane.FORWARD, timeout_s=QUORUM_S)
-        return (await describe_quorum(link)).quorum
+        return (await client.on_any_broker(ApiKey.DESCRIBE_QUORUM, describe_quorum)).quorum
     except AdapterError:
         return snapshot.quorum
 

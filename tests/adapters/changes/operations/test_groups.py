@@ -233,7 +233,6 @@ async def test_a_group_that_is_not_there(stage: Stage, change: Change) -> None:
 
 
 async def test_a_group_gets_offsets_before_it_starts(stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr("ktui.adapters.changes.groups.coordinators._PAUSE_S", 0.001)
     stage.groups.errors[ApiKey.FIND_COORDINATOR] = [15]  # the topic of the offsets is only being made
     plan = await stage.plan(ResetOffsets("later", ResetTarget.OFFSET, 7, only=(("orders", (1,)),)))
     assert plan.warnings[0] == "There is no group later yet: this makes it. Check its name."
@@ -254,7 +253,6 @@ API = {
 async def test_a_coordinator_that_moves_is_found_again(
     stage: Stage, change: Change, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("ktui.adapters.changes.groups.coordinators._PAUSE_S", 0.001)
     stage.groups.errors[API[type(change)]] = [16, 14]
     assert (await stage.do(change)).is_done
 

@@ -5,15 +5,18 @@ from __future__ import annotations
 import time
 from array import array
 from collections.abc import Mapping, Sequence
+from typing import Any
 
 import pytest
 
-from ktui.adapters.client.types import OffsetSpec, TopicPartition
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.groups.past import history as module
 from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.model import Generation, GroupPast
-from ktui.adapters.groups.past.past_ends import PastEnds
 from ktui.tui.cli.groups.history import history_lines
+from tests.adapters.client.fake_cluster import FakeCluster
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
 from tests.adapters.groups.past.test_history import Following
 from tests.tui.made_up_groups import READER
@@ -36,23 +39,26 @@ async def verdict(
     """Return the text of `group history`. `records`: their ages in seconds; None: the leader returns an error."""
     now_ms = round(1000 * time.time())
 
-    async def offsets(
-        _ends: object, _leader: int, _parts: object, at: OffsetSpec | int
-    ) -> Mapping[TopicPartition, int]:
+    def result(at: int) -> Mapping[str, int]:
         if records is None:
-            return {}
-        if isinstance(at, OffsetSpec):
-            return {KEY: start if at is OffsetSpec.EARLIEST else len(records)}
+            return {"error_code": ErrorCode.UNKNOWN_SERVER_ERROR}
+        if at < 0:
+            return {"offset": start if at == OffsetSpec.EARLIEST else len(records)}
         young = (offset for offset in range(start, len(records)) if now_ms - 1000 * records[offset] >= at)
-        return {KEY: next(young, -1)}
+        return {"offset": next(young, -1)}
 
-    patch.setattr(PastEnds, "_offsets", offsets)
+    def list_offsets(_broker: int, request: Any) -> Mapping[str, Any]:
+        return {
+            "topics": [{"name": TOPIC, "partitions": [result(request.topics[0].partitions[0].timestamp)]}]
+        }
+
+    pool: Any = FakeCluster(handlers={ApiKey.LIST_OFFSETS: list_offsets})
     patch.setattr(module, "NextRecords", Following)
     times = array("q", (now_ms - 1000 * age_s for age_s, _ in commits))
     generation = Generation(times[0], 1, (READER,) if has_members else ())
     log = {KEY: Commits(times, array("q", (offset for _, offset in commits)))}
     past = GroupPast("g", log, (generation,), times[0], now_ms)
-    history = await module.history_of(None, snapshot_of({}).topics, past, 0)  # type: ignore[arg-type]
+    history = await module.history_of(pool, snapshot_of({}).topics, past, 0)
     return "\n".join(history_lines(history, 100))
 
 

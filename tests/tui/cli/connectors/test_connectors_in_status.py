@@ -19,6 +19,7 @@ from ktui.adapters.live import one_round
 from ktui.tui.cli.cluster import status_connectors
 from ktui.tui.cli.cluster.status import _status
 from tests.adapters.changes.answering_link import AnsweringLink
+from tests.adapters.client.fake_cluster import KnownBrokers
 from tests.adapters.connectors.connect_group import connect_group
 from tests.adapters.connectors.stub_worker import WORKER, StubWorker
 from tests.tui.builders import NOW, small, without_broker_2
@@ -50,7 +51,7 @@ def shown(monkeypatch: pytest.MonkeyPatch, members: AnsweringLink) -> dict[str, 
 
     @asynccontextmanager
     async def open_cluster(target: ConnectionConfig, **_: object) -> AsyncIterator[Any]:
-        pool = SimpleNamespace(link=lambda broker, lane, *, timeout_s: members)
+        pool = SimpleNamespace(link=lambda *_, **__: members, address_of=KnownBrokers().address_of)
         yield SimpleNamespace(
             with_internal_topics=as_reached, as_reached=as_reached, snapshot=snapshot, silence=None, pool=pool
         )
@@ -126,7 +127,9 @@ async def test_the_log_is_read_once_for_each_failure(
         return tuple(replace(each, since=NOW) for each in connectors)
 
     monkeypatch.setattr(status_connectors, "with_states_since", with_states_since)
-    cluster: Any = SimpleNamespace(pool=SimpleNamespace(link=lambda *_, **__: AnsweringLink()))
+    cluster: Any = SimpleNamespace(
+        pool=SimpleNamespace(link=lambda *_, **__: AnsweringLink(), address_of=KnownBrokers().address_of)
+    )
     target, dated = ConnectionConfig(connect=parse_web_addresses((stub.url,), ""), timeout_s=0.5), {}
     stub.put("to-s3", "FAILED")
     for others in ((), (), ("to-gcs",)):

@@ -1,0 +1,58 @@
+"""Released routing functions work under their released names and with their released parameters."""
+
+from __future__ import annotations
+
+from importlib import import_module
+from typing import Any
+
+import pytest
+
+from ktui.adapters.changes.broker_admin import BrokerAdmin
+from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.requests.change_result import ChangeResult
+from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.common.errors import AuthorizationError
+from tests.adapters.client.fake_cluster import FakeCluster
+from tests.support.patience import PATIENCE_S
+
+
+def released(module: str) -> Any:
+    return import_module(f"ktui.adapters.{module}")
+
+
+def admin_of(cluster: Any) -> BrokerAdmin:
+    return BrokerAdmin(cluster)
+
+
+async def test_at_coordinator_resends_after_the_codes_that_the_caller_finds() -> None:
+    module, admin = released("changes.groups.coordinators"), admin_of(FakeCluster())
+    moved, done = ({("orders", 0): ChangeResult(code)} for code in (ErrorCode.NOT_COORDINATOR, 0))
+    responses, receivers = [moved, moved, done], []
+
+    async def send(link: Any) -> object:
+        receivers.append((link.broker, link.lane))
+        return responses.pop(0)
+
+    arguments = {"admin": admin, "name": "billing", "send": send, "codes": module.code_set}
+    assert await module.at_coordinator(**arguments, wait_s=0) == moved
+    assert await module.at_coordinator(**arguments, wait_s=PATIENCE_S) == done
+    assert receivers == [(2, Lane.ADMIN)] * 3
+
+
+async def test_listed_offsets() -> None:
+    found = await released("changes.groups.partition_reads").listed_offsets(
+        admin=admin_of(FakeCluster()), keys=[("orders", 1)], leaders={("orders", 1): 2}, at=OffsetSpec.LATEST
+    )
+    assert found == {("orders", 1): 101}
+
+
+async def test_last_writes() -> None:
+    cluster = FakeCluster(
+        {"a": [1, 1], "b": [1], "c": [1]}, timestamps={("a", 0): 5, ("a", 1): 9}, denied={"c"}
+    )
+    module, link = released("requests.last_write"), cluster.link(1, Lane.READ, timeout_s=1)
+    assert await module.last_write_ms(link=link, topic="a", indexes=[0, 1]) == 9
+    assert await module.last_writes_ms(link=link, led={"a": [0], "b": [0], "c": [0]}) == {"a": 5, "b": None}
+    with pytest.raises(AuthorizationError):
+        await module.last_write_ms(link=link, topic="c", indexes=[0])
