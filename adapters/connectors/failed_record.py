@@ -8,17 +8,16 @@ import re
 from collections.abc import AsyncIterator, Callable, Mapping
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.requests.fetch import FetchedTopic
-from ktui.adapters.client.types import OffsetSpec, TopicPartition
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.groups.model import PartitionOffset
 from ktui.adapters.groups.one_look import GroupReader
-from ktui.adapters.records.reading.lookup import Lookup
-from ktui.adapters.records.reading.next_record import fetched_records
+from ktui.adapters.records.reading.record_stream import RecordStream
 
 _TOPIC: Final = r"'?(?P<topic>[\w.-]+)'?"
 _NAMED: Final = tuple(
@@ -46,9 +45,8 @@ class FailedAt(NamedTuple):
 
 
 class _Unread(NamedTuple):
-    topic: FetchedTopic
+    reader: PartitionReader
     partition: int
-    leader: int
     first: int
     end: int
 
@@ -70,14 +68,14 @@ async def failed_record(
     unread = [one async for one in _unread(pool, snapshot, connector)]
     is_unreadable = next((test for words, test in _CONVERTERS.items() if words in trace), None)
     if is_unreadable is not None:
-        found = await asyncio.gather(*(_first(pool, one, is_unreadable) for one in unread[:_MOST_PARTITIONS]))
+        found = await asyncio.gather(*(_first(one, is_unreadable) for one in unread[:_MOST_PARTITIONS]))
         place = next((place for place in found if place is not None), None)
         if place is not None:
             return FailedAt(place, is_exact=True)
     if len(unread) != 1:
         return None
     (one,) = unread
-    return FailedAt(PartitionOffset(one.topic.name, one.partition, one.first), is_exact=False)
+    return FailedAt(PartitionOffset(one.reader.topic.name, one.partition, one.first), is_exact=False)
 
 
 async def _committed(pool: BrokerPool, snapshot: ClusterSnapshot, group: str) -> Mapping[TopicPartition, int]:
@@ -97,40 +95,30 @@ async def _unread(
     committed = await _committed(pool, snapshot, connector.group)
     names = {topic for topic, _ in committed}
     names |= {name for name in connector.topics if snapshot.topics.get(name) is not None}
+    client = KafkaClient(pool, timeout_s=_ANSWER_S)
     for name in sorted(names):
-        lookup = Lookup(pool, name, timeout_s=_ANSWER_S)
-        found = await lookup.find()
-        if found is None:
+        topic = await client.describe_topic(name)
+        if topic is None:
             continue
-        leaders = {part.index: part.leader for part in found.partitions}
-        starts, ends = (
-            await lookup.offsets(leaders, OffsetSpec.EARLIEST),
-            await lookup.offsets(leaders, OffsetSpec.LATEST),
-        )
-        for index, leader in leaders.items():
-            start, end = starts[index], ends[index]
-            if isinstance(start, AdapterError) or isinstance(end, AdapterError):
+        reader = PartitionReader(client, topic, read_committed=False)
+        for index, readable in (await reader.ranges()).items():
+            if isinstance(readable, AdapterError):
                 continue
+            start, end = readable.offsets.start, readable.offsets.stop
             first = max(start, committed.get((name, index), start))
             if first < end:
-                yield _Unread(FetchedTopic(name, found.id), index, leader, first, end)
+                yield _Unread(reader, index, first, end)
 
 
-async def _first(pool: BrokerPool, unread: _Unread, is_unreadable: IsUnreadable) -> PartitionOffset | None:
+async def _first(unread: _Unread, is_unreadable: IsUnreadable) -> PartitionOffset | None:
     """Its value cannot be read; where all values can, its key: no trace says which of them it is about."""
     by_key: PartitionOffset | None = None
-    link = pool.link(unread.leader, Lane.BULK, timeout_s=_ANSWER_S)
-    position, looked_at = unread.first, 0
-    while position < unread.end and looked_at < _MOST_LOOKED_AT:
-        records, position = await fetched_records(
-            link,
-            unread.topic,
-            unread.partition,
-            position,
-            unread.end,
-            most_bytes=_PIECE,
-            reads_committed=False,
-        )
+    stream = RecordStream(
+        unread.reader, unread.partition, range(unread.first, unread.end), fetch_bytes=_PIECE
+    )
+    looked_at = 0
+    while not stream.is_done and looked_at < _MOST_LOOKED_AT:
+        records = await stream.read()
         for record in records:
             place = PartitionOffset(record.topic, record.partition, record.offset)
             if record.value and is_unreadable(record.value):

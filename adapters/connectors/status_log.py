@@ -13,17 +13,15 @@ from collections import defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.requests.fetch import FetchedTopic
-from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.connectors.model import Connector
 from ktui.adapters.connectors.state_times import Part, with_times
 from ktui.adapters.records.partitioning.partitioners import partition_of
-from ktui.adapters.records.reading.lookup import Lookup
-from ktui.adapters.records.reading.next_record import fetched_records
+from ktui.adapters.records.reading.record_stream import RecordStream
 
 _NAMES: Final = re.compile(r"connect.*status", re.IGNORECASE)
 _MOST_TOPICS: Final = 5
@@ -77,32 +75,28 @@ def _wanted(connectors: Iterable[Connector]) -> Iterable[tuple[bytes, _Wanted]]:
 
 
 async def _read_topic(pool: BrokerPool, name: str, wanted: Mapping[bytes, _Wanted]) -> dict[Part, float]:
-    lookup = Lookup(pool, name, timeout_s=_ANSWER_S)
     try:
-        topic = await lookup.find()
-        leaders = {} if topic is None else {part.index: part.leader for part in topic.partitions}
-        starts = await lookup.offsets(leaders, OffsetSpec.EARLIEST)
-        ends = await lookup.offsets(leaders, OffsetSpec.LATEST)
+        reader = await PartitionReader.open(
+            KafkaClient(pool, timeout_s=_ANSWER_S), name, read_committed=False
+        )
     except AdapterError:
         return {}
     by_partition: defaultdict[int, dict[bytes, _Wanted]] = defaultdict(dict)
     for key, one in wanted.items():
-        by_partition[partition_of("murmur2", key, max(1, len(leaders)))][key] = one
-    fetched = FetchedTopic(name, None if topic is None else topic.id)
+        by_partition[partition_of("murmur2", key, max(1, len(reader.partitions)))][key] = one
     told = await asyncio.gather(
         *(
-            _Partition(pool, fetched, index, leader).read(start, end, by_partition[index])
-            for index, leader in leaders.items()
-            if isinstance(start := starts[index], int) and isinstance(end := ends[index], int)
+            _Partition(reader, index).read(readable.offsets.start, readable.offsets.stop, by_partition[index])
+            for index, readable in (await reader.ranges(by_partition)).items()
+            if not isinstance(readable, AdapterError)
         )
     )
     return {part: at for found in told for part, at in found.items()}
 
 
 class _Partition:
-    def __init__(self, pool: BrokerPool, topic: FetchedTopic, index: int, leader: int) -> None:
-        self._link = pool.link(leader, Lane.BULK, timeout_s=_ANSWER_S)
-        self._topic = topic
+    def __init__(self, reader: PartitionReader, index: int) -> None:
+        self._reader = reader
         self._index = index
         self._bytes = 0
 
@@ -127,15 +121,14 @@ class _Partition:
     ) -> Mapping[bytes, tuple[int, bytes | None]]:
         """Time and value of the last record of each key between two offsets; nothing where that is too much."""
         newest: dict[bytes, tuple[int, bytes | None]] = {}
-        while first < end and self._bytes < _MOST_BYTES:
-            records, first = await fetched_records(
-                self._link, self._topic, self._index, first, end, most_bytes=_PIECE, reads_committed=False
-            )
+        stream = RecordStream(self._reader, self._index, range(first, end), fetch_bytes=_PIECE)
+        while not stream.is_done and self._bytes < _MOST_BYTES:
+            records = await stream.read()
             self._bytes += sum(len(record.value or b"") for record in records)
             for record in records:
                 if record.key is not None and record.key in keys:
                     newest[record.key] = (record.timestamp, record.value)
-        return newest if first >= end else {}
+        return newest if stream.is_done else {}
 
 
 def _says(value: bytes | None, wanted: _Wanted) -> bool:

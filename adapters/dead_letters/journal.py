@@ -22,11 +22,10 @@ from itertools import groupby, zip_longest
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
-from ktui.adapters.client.batches.walk import walk
+from ktui.adapters.client.reader import OffsetOutOfRangeError
 from ktui.adapters.common.errors import AuthorizationError, ConfigError
 from ktui.adapters.dead_letters.letter import LetterId
 from ktui.adapters.dead_letters.logs import Brokers, TopicLog
-from ktui.adapters.records.reading.scan import Aborted
 from ktui.frozen import frozen
 
 _FOLDER: Final = "sent-back"
@@ -128,18 +127,15 @@ async def ending_of(brokers: Brokers, batch: Batch) -> Ending:
         return Ending.UNTOLD
     _, partition, offset, producer_id = batch.written
     try:
-        answer = await TopicLog(brokers, topic).fetched(partition, offset, 1)
-    except AuthorizationError:
+        fetched = await TopicLog(brokers, topic).reader.fetch(partition, offset, 1)
+    except (AuthorizationError, OffsetOutOfRangeError):
         return Ending.UNTOLD
-    if answer is None:
-        return Ending.UNTOLD
-    data, part = answer
-    if part.last_stable <= offset:
+    if fetched.header.last_stable <= offset:
         return Ending.OPEN
-    for first in walk(data, part.start, part.end)[:1]:
+    for first in fetched.batches[:1]:
         # Compaction takes aborted records away, and committed ones too.
         if (first.base_offset, first.producer_id) == (offset, producer_id) and first.records:
-            return Ending.ABORTED if Aborted(part.aborted).hides(first) else Ending.COMMITTED
+            return Ending.COMMITTED if first in fetched.visible else Ending.ABORTED
     return Ending.UNTOLD
 
 

@@ -1,4 +1,4 @@
-"""The committed records of a topic, asked of its leaders: a block, the newest, or all in the order of time."""
+"""The committed records of a topic: one block, the newest, or all partitions merged by timestamp."""
 
 from __future__ import annotations
 
@@ -6,22 +6,21 @@ import asyncio
 import heapq
 import time
 from collections import deque
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping, Sequence
-from functools import partial
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple, Protocol, TypeVar
 
-from ktui.adapters.client.batches.walk import walk
+from ktui import old_names_of
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of, refusal
-from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, needs_read
-from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchOptions, PartitionFetch
-from ktui.adapters.client.requests.list_offsets import list_offsets
-from ktui.adapters.client.types import OffsetSpec
-from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, ReadableRange
+from ktui.adapters.client.requests.fetch_wire import FetchedPartition
+from ktui.adapters.client.retries import RetryPolicy
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, LoginRefused, RequestError
 from ktui.adapters.common.steps import StepPace
-from ktui.adapters.records.reading.next_record import Everything
-from ktui.adapters.records.reading.scan import Aborted, ScanJob, scan
+from ktui.adapters.records.reading.partition_cursor import named
+from ktui.adapters.records.reading.record_stream import DECODED_BYTES, RecordStream
 from ktui.adapters.records.record import Record
 
 T = TypeVar("T")
@@ -29,28 +28,27 @@ SMALL_BLOCK: Final = 1 << 16
 """Bytes of a fetch. A broker gives the first batch whole, however large it is."""
 _LARGE_BLOCK: Final = 1 << 20
 _ALL_BLOCKS: Final = 16 << 20
-_NEW_LEADER_S: Final = 10.0
+_MIN_DECODED: Final = 1 << 16
+_ALL_DECODED: Final = 32 << 20
+"""The memory for decoded records that wait in a merge, divided among its partitions."""
+_BLOCK_DECODED: Final = 1 << 20
+_RETRY: Final = RetryPolicy(10.0, waits_for_leader=True)
+_MAX_THROTTLE_S: Final = 15.0
+"""Longer than a broker's default quota window of 11 s, so that a long read slows down instead of failing."""
 _FIRST_PAUSE_S: Final = 0.01
 _LONGEST_PAUSE_S: Final = 0.5
+_STILL_OPEN: Final = "a transaction is still open"
 _MOST_SAMPLED: Final = 16
 """Partitions whose newest records are looked at."""
-
-
-class LedTopic(Protocol):
-    """A topic as a broker tells of it."""
-
-    @property
-    def name(self) -> str: ...
-    @property
-    def id(self) -> bytes | None: ...
-    @property
-    def partitions(self) -> Sequence[Partition]: ...
 
 
 class Brokers(Protocol):
     """The part of an admin client that is used here."""
 
-    async def topic(self, name: str) -> LedTopic | None: ...
+    @property
+    def client(self) -> KafkaClient: ...
+
+    async def topic(self, name: str) -> TopicDescription | None: ...
 
     async def at_broker(self, broker: int, send: Callable[[Link], Awaitable[T]], lane: Lane = ...) -> T: ...
 
@@ -81,13 +79,18 @@ async def retried(ask: Callable[[], Awaitable[T]], within_s: float) -> T:
 class TopicLog:
     """One topic; never a later one of the same name. Its methods raise AdapterErrors."""
 
-    def __init__(self, brokers: Brokers, topic: LedTopic) -> None:
+    def __init__(self, brokers: Brokers, topic: TopicDescription) -> None:
         self.name = topic.name
         self.id = topic.id
         self.faults: dict[int, str] = {}
         """By partition: why it was not read to its end."""
         self.damage: dict[int, str] = {}
         """By partition: a batch that cannot be read, and was passed over."""
+        self.held_back: dict[int, range] = {}
+        """By partition: the offsets that `spans` left out because an open transaction blocks them."""
+        self.reader = PartitionReader(
+            brokers.client, topic, read_committed=True, max_throttle_s=_MAX_THROTTLE_S, retry=_RETRY
+        )
         self._brokers = brokers
         self._leaders = {partition.index: partition.leader for partition in topic.partitions}
         self._has_failed = False
@@ -116,62 +119,33 @@ class TopicLog:
 
     async def spans(self) -> dict[int, range]:
         """The offsets that can be read now, by partition; the others are in `faults`. Raises where none can."""
-        by_leader: dict[int, list[int]] = {}
-        for partition, leader in self._leaders.items():
-            by_leader.setdefault(leader, []).append(partition)
-        answers = await asyncio.gather(*map(self._spans_at, by_leader.values()))
-        told = {partition: one for answer in answers for partition, one in answer.items()}
-        errors = {partition: one for partition, one in told.items() if isinstance(one, AdapterError)}
-        if errors and len(errors) == len(told):
+        results = await self.reader.ranges()
+        errors = {partition: one for partition, one in results.items() if isinstance(one, AdapterError)}
+        if errors and len(errors) == len(results):
             raise next(iter(errors.values()))
         self.faults |= {partition: str(error) for partition, error in errors.items()}
-        return {partition: one for partition, one in told.items() if isinstance(one, range)}
-
-    async def _spans_at(self, partitions: list[int]) -> Mapping[int, range | AdapterError]:
-        async def ask(link: Link) -> Mapping[int, range | AdapterError]:
-            firsts = await list_offsets(link, {self.name: partitions}, OffsetSpec.EARLIEST)
-            ends = await list_offsets(link, {self.name: partitions}, OffsetSpec.LATEST, reads_committed=True)
-            return {one: _span(firsts[self.name][one], ends[self.name][one]) for one in partitions}
-
-        try:
-            return await self.at_leader(partitions[0], ask, Lane.READ)
-        except AdapterError as error:
-            return dict.fromkeys(partitions, error)
+        readable = {partition: one for partition, one in results.items() if isinstance(one, ReadableRange)}
+        self.held_back = {partition: one.held_back for partition, one in readable.items() if one.held_back}
+        return {partition: one.offsets for partition, one in readable.items()}
 
     async def fetched(self, partition: int, offset: int, size: int) -> tuple[bytes, FetchedPartition] | None:
-        """An answer and the partition in it; None: the log does not have this offset."""
-
-        async def ask(link: Link) -> tuple[bytes, FetchedPartition] | None:
-            asks, terms = (
-                [PartitionFetch(partition, offset, size)],
-                FetchOptions(0, size, reads_committed=True),
-            )
-            answer = await fetch(link, FetchedTopic(self.name, self.id), asks, terms)
-            for part in answer.parts:
-                if not part.error:
-                    return answer.data, part
-                if part.error == ErrorCode.OFFSET_OUT_OF_RANGE:
-                    return None
-                raise needs_read(self.name, part.error)
-            raise refusal(
-                ErrorCode.THROTTLING_QUOTA_EXCEEDED, "the broker holds its answers back for a quota"
-            )
-
-        return await retried(partial(self.at_leader, partition, ask, Lane.BULK), _NEW_LEADER_S)
+        """Return a raw response, or None if the offset is out of range. Kept for callers of the released API."""
+        try:
+            record_set = await self.reader.fetch(partition, offset, size)
+        except OffsetOutOfRangeError:
+            return None
+        return record_set.data, record_set.header
 
     async def block(self, partition: int, offsets: range, size: int = SMALL_BLOCK) -> Block:
         """The first records of these offsets."""
-        answer = await self.fetched(partition, offsets.start, size)
-        batches = [] if answer is None else walk(answer[0], answer[1].start, answer[1].end)
-        if answer is None or not batches:
-            is_held = answer is not None and answer[1].last_stable <= offsets.start < answer[1].high_watermark
-            return Block((), offsets.start, "a transaction is still open" if is_held else None)
-        data, part = answer
-        job = ScanJob(self.name, partition, data, batches, offsets.start, offsets.stop, Aborted(part.aborted))
-        steps = list(scan(job, Everything()))
-        records = [record for step in steps for record in step.matched]
-        damage = next((step.damage for step in steps if step.damage), None)
-        return Block(records, min(offsets.stop, batches[-1].last_offset + 1), damage)
+        stream = RecordStream(self.reader, partition, offsets, fetch_bytes=size, decoded_bytes=_BLOCK_DECODED)
+        try:
+            records = await stream.read()
+        except OffsetOutOfRangeError:
+            return Block((), offsets.start)
+        if stream.is_held_back and stream.position == offsets.start:
+            return Block((), offsets.start, _STILL_OPEN)
+        return Block(records, stream.position, next(iter(stream.damage.values()), None))
 
     async def newest(self, each: int) -> list[Record]:
         """Records among the last offsets of some partitions, the newest first."""
@@ -182,13 +156,19 @@ class TopicLog:
     async def records(self, spans: Mapping[int, range]) -> AsyncIterator[Record]:
         """The oldest first, and each partition in its own order. One that cannot be read to its end is in `faults`."""
         size = max(SMALL_BLOCK, min(_LARGE_BLOCK, _ALL_BLOCKS // max(1, len(spans))))
-        left, waiting = dict(spans), {partition: deque[Record]() for partition in spans}
+        share = max(_MIN_DECODED, min(DECODED_BYTES, _ALL_DECODED // max(1, len(spans))))
+        streams = {
+            partition: RecordStream(self.reader, partition, span, fetch_bytes=size, decoded_bytes=share)
+            for partition, span in spans.items()
+            if span
+        }
+        waiting = {partition: deque[Record]() for partition in spans}
         heads: list[tuple[int, int]] = []
 
         async def line_up(partition: int) -> None:
-            while left[partition] and not waiting[partition]:
-                records, left[partition] = await self._next(partition, left[partition], size)
-                waiting[partition].extend(records)
+            while partition in streams and not waiting[partition]:
+                if not await self._read_into(waiting[partition], partition, streams[partition]):
+                    del streams[partition]
             if waiting[partition]:
                 heapq.heappush(heads, (waiting[partition][0].timestamp, partition))
 
@@ -203,21 +183,21 @@ class TopicLog:
                 await asyncio.sleep(0)
                 pace.restart()
 
-    async def _next(self, partition: int, offsets: range, size: int) -> tuple[Sequence[Record], range]:
-        """Some records, and the offsets that are left."""
+    async def _read_into(self, records: deque[Record], partition: int, stream: RecordStream) -> bool:
+        """Append the stream's next records, and return whether it has more."""
         try:
-            block = await self.block(partition, offsets, size)
+            records.extend(await stream.read())
         except AuthorizationError:
             raise
         except AdapterError as error:
             self.faults[partition] = str(error)
-            return (), range(0)
-        if block.next == offsets.start:
-            self.faults[partition] = f"the log has no offset {offsets.start:,} any more"
-            return (), range(0)
-        if block.damage is not None:
-            self.damage[partition] = block.damage
-        return block.records, range(block.next, offsets.stop)
+            return False
+        for reason in stream.damage.values():
+            self.damage[partition] = reason
+        if stream.is_done and stream.position < stream.stop:
+            truncated = f"the log now ends at offset {stream.position:,}"
+            self.faults[partition] = _STILL_OPEN if stream.is_held_back else truncated
+        return not stream.is_done
 
     def fault_sentences(self) -> tuple[str, ...]:
         """One for each reason."""
@@ -231,17 +211,20 @@ class TopicLog:
         )
         return (
             *unread,
+            *self._held_back_sentences(),
             *(f"Some records of {self.name} could not be read: {why}." for why in self.damage.values()),
         )
 
+    def _held_back_sentences(self) -> Iterator[str]:
+        if self.held_back:
+            count = sum(map(len, self.held_back.values()))
+            yield (
+                f"{named(sorted(self.held_back))} of {self.name} could not be read to the end: an open transaction"
+                f" holds back {count:,} offset{'s' if count > 1 else ''}. Try again after it has ended."
+            )
 
-def _span(first: int | RequestError, end: int | RequestError) -> range | RequestError:
-    if isinstance(first, RequestError):
-        return first
-    return end if isinstance(end, RequestError) else range(first, end)
 
-
-async def _topic_there(brokers: Brokers, name: str) -> LedTopic:
+async def _topic_there(brokers: Brokers, name: str) -> TopicDescription:
     topic = await brokers.topic(name)
     if topic is None:
         raise _no_topic(f"There is no topic {name}, or this principal may not see it.")
@@ -254,3 +237,6 @@ def _no_topic(sentence: str) -> RequestError:
     )
     error.is_retriable = False
     return error
+
+
+__getattr__ = old_names_of(__name__)

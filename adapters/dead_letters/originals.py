@@ -8,6 +8,7 @@ from typing import Final
 from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.dead_letters.letter import Letter, known_time
 from ktui.adapters.dead_letters.logs import SMALL_BLOCK, Brokers, TopicLog
+from ktui.adapters.records.reading.record_stream import END_OF_LOG
 from ktui.adapters.records.record import Record
 
 NOT_NAMED: Final = "no header says where the original is"
@@ -16,8 +17,9 @@ NEWER: Final = (
     "the record at the source offset is newer than the dead letter (the topic may have been recreated)"
 )
 _CLOCKS_DIFFER_MS: Final = 2_000
-_FAR: Final = 1 << 62
 _MOST_BLOCKS: Final = 256
+_MOST_BYTES: Final = 32 << 20
+"""The memory for the decoded records of all cached blocks."""
 
 
 class Originals:
@@ -27,6 +29,7 @@ class Originals:
         self._brokers = brokers
         self._logs: dict[str, tuple[TopicLog, int] | str] = {}
         self._blocks: dict[tuple[str, int], tuple[range, Mapping[int, Record], str]] = {}
+        self._bytes: dict[tuple[str, int], int] = {}
 
     async def of(self, letter: Letter) -> Record | str:
         """The original, or why there is none. AdapterError where that may be otherwise in a moment."""
@@ -58,11 +61,13 @@ class Originals:
             return GONE
         offsets, records, why_not = self._blocks.get((topic, partition), (range(0), {}, GONE))
         if offset not in offsets:
-            block = await log.block(partition, range(offset, _FAR), SMALL_BLOCK)
+            block = await log.block(partition, range(offset, END_OF_LOG), SMALL_BLOCK)
             records = {record.offset: record for record in block.records}
             why_not = GONE if block.damage is None else f"the original could not be read ({block.damage})"
-            if len(self._blocks) >= _MOST_BLOCKS:
+            if len(self._blocks) >= _MOST_BLOCKS or sum(self._bytes.values()) > _MOST_BYTES:
                 self._blocks.clear()
+                self._bytes.clear()
+            self._bytes[topic, partition] = sum(record.kept_bytes() for record in block.records)
             self._blocks[topic, partition] = range(offset, block.next), records, why_not
         return records.get(offset, why_not)
 

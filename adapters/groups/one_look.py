@@ -25,7 +25,7 @@ from ktui.adapters.groups.model import GroupDetail, GroupListed
 from ktui.adapters.groups.past.habits import HabitTurns, ReadHabits
 from ktui.adapters.groups.reading import AT_ONCE, batches, read_groups, readers_among
 from ktui.adapters.groups.requests.list_groups import list_groups
-from ktui.adapters.groups.unread import first_records
+from ktui.adapters.groups.unread import read_first_records
 
 T = TypeVar("T")
 
@@ -197,14 +197,14 @@ class GroupReader:
         places = await book.write(book.places_in_steps(names))
         leaders = await by_leaders(self._snapshot.topics, (place[:2] for place in places))
 
-        async def ask(leader: int, parts: Parts) -> None:
+        async def ask(parts: Parts) -> None:
             here = await places_in(parts, places)
-            topics, timeout_s = self._snapshot.topics, self._timeout_s
-            found = await first_records(self._pool, leader, topics, here, timeout_s=timeout_s)
+            client = KafkaClient(self._pool, timeout_s=self._timeout_s)
+            found = await read_first_records(client, self._snapshot.topics, here)
             await book.write(book.records_in_steps(names, found))
 
         await asyncio.gather(
-            *(self._asked(JobKind.RECORDS, leader, ask(leader, parts)) for leader, parts in leaders.items())
+            *(self._asked(JobKind.RECORDS, leader, ask(parts)) for leader, parts in leaders.items())
         )
 
     async def _asked(self, kind: JobKind, broker: int, ask: Awaitable[T]) -> T | None:

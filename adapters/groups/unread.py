@@ -12,18 +12,22 @@ from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
+from ktui import old_names_of
 from ktui.adapters.client.batches.plain_records import plain_records
-from ktui.adapters.client.batches.walk import HEADER_BYTES, RecordBatch, walk
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.batches.walk import HEADER_BYTES, RecordBatch
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.protocol.compression import decompress
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
-from ktui.adapters.client.requests.fetch import FetchedTopic, fetch
-from ktui.adapters.client.requests.fetch_wire import FetchOptions, PartitionFetch
-from ktui.adapters.cluster.topics import TopicMap
-from ktui.adapters.common.errors import NotSupported, ProtocolError
+from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.client.reader import BRIEF_THROTTLE_S, PartitionReader
+from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    NotSupported,
+    ProtocolError,
+    RequestError,
+)
 from ktui.adapters.groups.model import PartitionOffset
-from ktui.adapters.rates.sampling.offsets_line import OffsetsLinks
-from ktui.adapters.records.reading.scan import Aborted
 
 
 class FirstRecord(NamedTuple):
@@ -56,37 +60,46 @@ _AT_ONCE: Final = 20 * _PLACES
 """For which questions are made before the first of them is asked."""
 _REQUESTS: Final = 16
 """Sent together: a broker answers them one after the other."""
-_NOW: Final = FetchOptions(max_wait_ms=0, max_bytes=1 << 20, reads_committed=False, min_bytes=0)
+_RESPONSE_BYTES: Final = 1 << 20
 
 
-async def first_records(
-    pool: OffsetsLinks, leader: int, topics: TopicMap, places: Iterable[PartitionOffset], *, timeout_s: float
+async def read_first_records(
+    client: KafkaClient, topics: TopicMap, places: Iterable[PartitionOffset]
 ) -> Found:
-    """Of each place; those that could not be read now are absent. AdapterError."""
-    link, left, found = pool.link(leader, Lane.BULK, timeout_s=timeout_s), list(places), Found()
-    for start in range(0, len(left), _AT_ONCE):
-        found |= await _some_records(link, topics, left[start : start + _AT_ONCE])
+    """Return the first record at each offset, and omit the partitions that cannot be read now.
+
+    Raises AdapterError if a leader does not respond, or if a quota prevents reading anything.
+    """
+    left, found = list(places), Found()
+    try:
+        for start in range(0, len(left), _AT_ONCE):
+            await _read_into(found, client, topics, left[start : start + _AT_ONCE])
+    except ThrottledError:
+        if not found:
+            raise
     return found
 
 
-async def _some_records(link: Link, topics: TopicMap, places: Sequence[PartitionOffset]) -> Found:
+async def _read_into(
+    found: Found, client: KafkaClient, topics: TopicMap, places: Sequence[PartitionOffset]
+) -> None:
     questions = [
-        _Question(FetchedTopic(name, topic.id), {place: place.offset for place in some})
+        _Question(topic, {place: place.offset for place in some})
         for name, wanted in _by_topic(places).items()
         if (topic := topics.get(name)) is not None
         for some in _apart(wanted)
     ]
-    found: Found = {}
     while questions:
         now, questions = questions[:_REQUESTS], questions[_REQUESTS:]
-        for told, again in await asyncio.gather(*(_ask(link, question) for question in now)):
-            found |= told
-            questions += again
-    return found
+        results = await asyncio.gather(*(_ask(client, one, found) for one in now), return_exceptions=True)
+        for result in results:
+            if isinstance(result, BaseException):
+                raise result
+            questions += result
 
 
 class _Question(NamedTuple):
-    topic: FetchedTopic
+    topic: Topic
     offsets: Mapping[PartitionOffset, int]
     """From where on to read for each place; no partition twice."""
     reads_committed: bool = False
@@ -112,47 +125,47 @@ def _apart(places: Sequence[PartitionOffset]) -> Iterable[Sequence[PartitionOffs
         yield from (some[start : start + _PLACES] for start in range(0, len(some), _PLACES))
 
 
-async def _ask(link: Link, question: _Question) -> tuple[Found, list[_Question]]:
-    """What was told, and what is to be asked again."""
+async def _ask(client: KafkaClient, question: _Question, found: Found) -> list[_Question]:
+    """Add the results of one fetch to `found`, and return the fetches that must follow."""
     topic, offsets, committed, ahead = question
-    size = _AHEAD_BYTES if ahead else _BYTES
-    asks = [PartitionFetch(place.partition, offset, size) for place, offset in offsets.items()]
-    answer = await fetch(link, topic, asks, _NOW._replace(reads_committed=committed))
-    by_partition = {place.partition: place for place in offsets}
-    found: Found = {}
+    reader = PartitionReader(client, topic, read_committed=committed, max_throttle_s=BRIEF_THROTTLE_S)
+    wanted = {place.partition: offset for place, offset in offsets.items()}
+    results = await reader.fetch_many(wanted, _AHEAD_BYTES if ahead else _BYTES, _RESPONSE_BYTES)
     again: list[_Question] = []
     over: dict[PartitionOffset, int] = {}
-    for part in answer.parts:
-        place = by_partition[part.partition]
-        if part.error == ErrorCode.TOPIC_AUTHORIZATION_FAILED:
+    for place in offsets:
+        part = results[place.partition]
+        if isinstance(part, AuthorizationError):
             found[place] = FirstRecord(place.offset, None, None)
-        if part.error:
+        if isinstance(part, RequestError) and not isinstance(part, ThrottledError):
             continue
-        batches = walk(answer.data, part.start, part.end)
-        next_offset = batches[-1].last_offset + 1 if batches else offsets[place]
-        aborted = Aborted(part.aborted if committed else ())
-        seen = [batch for batch in batches if not aborted.hides(batch)]
+        if isinstance(part, AdapterError):
+            raise part
         try:
-            record = _first_of(answer.data, seen, place.offset)
+            record = _first_of(part.data, part.visible, place.offset)
         except (ProtocolError, NotSupported):
-            found[place] = FirstRecord(place.offset, None, part.last_stable)
+            found[place] = FirstRecord(place.offset, None, part.header.last_stable)
             continue
-        if record is not None and not committed and _has_ended(seen, record[0], part.last_stable):
+        if (
+            record is not None
+            and not committed
+            and _has_ended(part.visible, record[0], part.header.last_stable)
+        ):
             over[place] = offsets[place]
         elif record is not None:
-            found[place] = FirstRecord(*record, part.last_stable)
-        elif next_offset >= part.high_watermark:
-            found[place] = FirstRecord(part.high_watermark, None, part.last_stable)
-        elif committed and next_offset >= part.last_stable:
-            again.append(_Question(topic, {place: part.last_stable}))
+            found[place] = FirstRecord(*record, part.header.last_stable)
+        elif part.next_offset >= part.header.high_watermark:
+            found[place] = FirstRecord(part.header.high_watermark, None, part.header.last_stable)
+        elif committed and part.next_offset >= part.header.last_stable:
+            again.append(_Question(topic, {place: part.header.last_stable}))
         elif ahead == _MOST_AHEAD:
-            found[place] = FirstRecord(next_offset, None, part.last_stable)
-        elif batches or len(offsets) > 1:
-            passed = ahead + 1 if committed and batches else ahead
-            again.append(_Question(topic, {place: next_offset}, committed, passed))
+            found[place] = FirstRecord(part.next_offset, None, part.header.last_stable)
+        elif part.batches or len(offsets) > 1:
+            passed = ahead + 1 if committed and part.batches else ahead
+            again.append(_Question(topic, {place: part.next_offset}, committed, passed))
     if over:
         again.append(_Question(topic, over, reads_committed=True))
-    return found, again
+    return again
 
 
 def _has_ended(batches: Iterable[RecordBatch], offset: int, stable: int) -> bool:
@@ -183,3 +196,6 @@ def _offsets_and_times(data: bytes, batch: RecordBatch) -> Iterator[tuple[int, i
     body = memoryview(data)[body_at : batch.end]
     plain = data[batch.start : body_at] + (decompress(batch.codec, body) if batch.codec else body)
     return ((record.offset, record.timestamp) for record in plain_records(plain, batch))
+
+
+__getattr__ = old_names_of(__name__)

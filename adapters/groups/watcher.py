@@ -8,6 +8,7 @@ from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from contextlib import suppress
 from typing import Final
 
+from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.requests.offsets.wire import MOST_PARTITIONS
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
@@ -33,9 +34,8 @@ from ktui.adapters.groups.reading import AT_ONCE, GroupTold, batches, read_group
 from ktui.adapters.groups.requests.group_offsets import CommittedOffsets
 from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.adapters.groups.rounds import LATE_ROUND_S, LEAST_ROUND_S, Rounds
-from ktui.adapters.groups.unread import first_records
+from ktui.adapters.groups.unread import read_first_records
 from ktui.adapters.groups.view import NOTHING, GroupsView, Wanted
-from ktui.adapters.rates.sampling.offsets_line import OffsetsLinks
 
 LIST_S: Final = 10.0
 GROUPS_S: Final = 5.0
@@ -57,7 +57,7 @@ class GroupWatch:
 
     def __init__(
         self,
-        pool: OffsetsLinks,
+        pool: LinkPool,
         snapshot: Callable[[], ClusterSnapshot],
         on_view: Callable[[GroupsView], None] = lambda view: None,
         read_habits: ReadHabits | None = None,
@@ -370,7 +370,7 @@ class GroupWatch:
         parts = (await by_leaders(topics, (place[:2] for place in places))).get(leader, {})
         here = await places_in(parts, places)
         if here:
-            found = await first_records(self._pool, leader, topics, here, timeout_s=ANSWER_S)
+            found = await read_first_records(KafkaClient(self._pool, timeout_s=ANSWER_S), topics, here)
             await self._book.write(self._book.records_in_steps(names, found))
 
     async def _find(self, broker: int, readers: ReadersSoFar) -> None:

@@ -3,18 +3,20 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from pathlib import Path
 from typing import Any
 
 import pytest
-from confluent_kafka import Producer
+from confluent_kafka import Consumer, Producer, TopicPartition
 
 from ktui.adapters.changes.operations.set_quota import SetQuota
 from ktui.adapters.changes.registry import BY_NAME
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.real import WITHIN_S, Real
-from tests.support.clients.independent import wait_until
+from tests.support.clients.dead_letters import connect_headers
+from tests.support.clients.independent import wait_until, while_it_passes
+from tests.support.tails import Pen
 
 pytestmark = pytest.mark.integration
 
@@ -89,3 +91,32 @@ def test_a_producer_above_its_rate_is_slowed_down(real: Real) -> None:
     real.done("quota", "set", "--client", "hasty", "--producer-rate", "10k")
     wait_until(is_slowed_down, WITHIN_S, "the broker tells the producer that it waits for its quota")
     real.client.delete("held")
+
+
+@pytest.mark.matrix
+@pytest.mark.parametrize("size", [100, 200_000], ids=["within-quota", "over-quota"])
+def test_readers_work_or_name_the_fetch_quota(real: Real, new_topic: Callable[..., str], size: int) -> None:
+    """A broker never serves a batch that is larger than ten seconds of the quota."""
+    topic = new_topic(3, 1)
+    pen, group = Pen(real.cluster.bootstrap_servers, topic), f"{topic}-readers"
+    for partition in range(3):
+        pen.write(
+            b"k", b"x" * size, connect_headers("orders", 0, 0, "DataException", "bad"), partition=partition
+        )
+    pen.flush()
+    consumer = Consumer({"bootstrap.servers": real.cluster.bootstrap_servers, "group.id": group})
+    offsets = [TopicPartition(topic, partition, 0) for partition in range(3)]
+    while_it_passes(lambda: consumer.commit(offsets=offsets, asynchronous=False))
+    consumer.close()
+    real.done("quota", "set", "--client-defaults", "--consumer-rate", "1000")
+    for success, words in (
+        ("DataException", ("dlq", "causes", topic)),
+        ("will not read", ("group", "reset", group, "--skip-record", "--topic", f"{topic}:0")),
+        (group, ("group", "why", group, "--for", "0")),
+    ):
+        ran = real.ktui(*words)
+        output = " ".join((ran.stdout + ran.stderr).split())
+        assert ran.returncode in (0, 1), output
+        assert "Traceback" not in output
+        assert "unexpected" not in output
+        assert (success if size == 100 else "over its quota") in output, output

@@ -11,6 +11,7 @@ from typing import Final
 
 import pytest
 
+from ktui.adapters.records.partitioning.partitioners import partition_of
 from ktui.adapters.sandbox.cluster import Sandbox
 from tests.integration.test_produce import read_topic
 from tests.integration.test_tail_command import begin, run
@@ -62,6 +63,31 @@ def test_a_key_a_trace_and_all_records(cluster: Sandbox, steps: list[str]) -> No
     slip = run(cluster, first, f"{gap}x", "--key", "c42")
     assert (slip.returncode, slip.stdout) == (1, "")
     assert f"There is no topic {gap}x" in slip.stderr
+
+
+def test_no_gap_is_named_for_a_misplaced_key_or_behind_an_open_transaction(
+    cluster: Sandbox, steps: list[str]
+) -> None:
+    first, gap, _ = steps
+    pen = Pen(cluster.bootstrap_servers, gap)
+    pen.write(b"c42", b"misplaced", partition=(partition_of("murmur2", b"c42", 4) + 1) % 4)
+    for number in range(1_000):  # Keeps it out of the samples.
+        pen.write(b"later-%d" % number, b"x")
+    pen.flush()
+    assert "Found in all 2 topics." in run(cluster, first, gap, "--key", "c42").stderr
+
+    other = Pen(cluster.bootstrap_servers, gap, **{"transactional.id": gap})
+    other.producer.init_transactions(SERVER_PATIENCE_S)
+    other.producer.begin_transaction()
+    try:
+        other.write(None, b"open", partition=0)
+        other.flush()
+        pen.write(None, b"wanted", partition=0)
+        pen.flush()
+        summary = json.loads(run(cluster, first, gap, "--where", "wanted", "--json").stderr)
+    finally:
+        other.producer.abort_transaction(SERVER_PATIENCE_S)
+    assert (summary["no_match_in"], summary["held_back"], summary["complete"]) == ([first], 2, False)
 
 
 @pytest.mark.matrix

@@ -10,8 +10,9 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.dead_letters.choice import Choice, Outgoing, SendBack, outgoing
+from ktui.adapters.changes.dead_letters.trial import TrialWatch
 from ktui.adapters.changes.dead_letters.writer import BatchWriter
-from ktui.adapters.changes.extras import UNKNOWN, WITHIN_S, best_effort
+from ktui.adapters.changes.extras import WITHIN_S, best_effort
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.topic_checks import counted, topic_there
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, UnknownOutcome
@@ -23,7 +24,6 @@ from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
 
 _MOST_IN_BATCH: Final = 500
 _BATCHES_A_SECOND: Final = 4
-_LOOK_S: Final = 0.25
 GOES_ON: Final = "The same command goes on with the rest."
 
 
@@ -71,7 +71,7 @@ class Sending:
                 if isinstance(made, str):
                     self.left[made] += 1
                 else:
-                    await self._take(made, log)
+                    await self._take(made)
         await self._flush()
         self.notes += [f"{counted(count, 'dead letter')} stayed: {why}." for why, count in self.left.items()]
         if self._tally.sent < self.due and (faults := log.fault_sentences()):
@@ -93,13 +93,13 @@ class Sending:
         look = partial(ending_of, self._context.admin, batch)
         return await self._context.patience.until(look, lambda ending: ending is not Ending.OPEN)
 
-    async def _take(self, made: Outgoing, log: TopicLog) -> None:
+    async def _take(self, made: Outgoing) -> None:
         cause = made.letter.cause
         is_worth_trying = self._choice.causes[cause] > 1 or self.due == 1
         if self._change.wait_s and is_worth_trying and cause not in self._tried:
             self._tried.add(cause)
             await self._flush()
-            await self._try_first(made, log)
+            await self._try_first(made)
             return
         if self._waiting_bytes + made.size > self._most_bytes:
             await self._flush()
@@ -108,9 +108,9 @@ class Sending:
         if len(self._waiting) >= batch_length(self._change.rate):
             await self._flush()
 
-    async def _try_first(self, made: Outgoing, log: TopicLog) -> None:
+    async def _try_first(self, made: Outgoing) -> None:
         """Send one letter, and read what comes into the topic of dead letters for a while."""
-        ends = {partition: span.stop for partition, span in (await log.spans()).items()}
+        watch = await TrialWatch.start(self._context, self._change.topic, self._choice.topic_id)
         self._waiting.append(made)
         written = await self._flush()
         if written is None:
@@ -119,31 +119,10 @@ class Sending:
         self._context.waiting(
             f"Sent the first of cause {made.letter.cause.id}; waiting {wait_s} s for it to fail again."
         )
-        until = time.monotonic() + wait_s
-        while not self._tally.stop.is_set():
-            await asyncio.sleep(_LOOK_S)
-            is_last = time.monotonic() >= until
-            new = await best_effort(self._new_letters(ends), within_s=self._context.timeout_s)
-            if new is not UNKNOWN and any(_is_return(letter, made, written) for letter in new):
-                self._tally.came_back.append(made.letter.cause)
-                return
-            if is_last and new is UNKNOWN:
-                raise NoResponseError(
-                    f"Whether the first one came back is not known: {log.name} could not be read."
-                )
-            if is_last:
-                self.notes += [f"It has not come back within {wait_s} s."] if self.due == 1 else []
-                return
-
-    async def _new_letters(self, ends: dict[int, int]) -> list[Letter]:
-        """Those from these offsets on, which are moved behind them."""
-        log = await TopicLog.of(self._context.admin, self._change.topic)
-        spans = {one: range(ends[one], span.stop) for one, span in (await log.spans()).items() if one in ends}
-        letters = [letter_of(record) async for record in log.records(spans)]
-        if log.faults.keys() & ends.keys():
-            raise NoResponseError(" ".join(log.fault_sentences()))
-        ends.update({partition: span.stop for partition, span in spans.items()})
-        return letters
+        if await watch.sees(lambda letter: _is_return(letter, made, written), wait_s, self._tally.stop):
+            self._tally.came_back.append(made.letter.cause)
+        elif self.due == 1 and not self._tally.stop.is_set():
+            self.notes.append(f"It has not come back within {wait_s} s.")
 
     async def _flush(self) -> Written | None:
         """Send what waits, as soon as the rate allows; None: nothing was sent."""

@@ -6,7 +6,6 @@ import asyncio
 import contextlib
 from collections.abc import Callable, Mapping
 from datetime import tzinfo
-from functools import partial
 from typing import Final
 
 from ktui import old_names_of
@@ -14,17 +13,16 @@ from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
 from ktui.adapters.changes.groups.coordinators import part_text
 from ktui.adapters.client.client import all_values
-from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
-from ktui.adapters.client.requests.fetch import FetchedTopic
+from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import TopicDescription, TopicPartition
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import NotSupported, RequestError
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.keys import has_schema_prefix
-from ktui.adapters.records.reading.next_record import next_record
+from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record
 from ktui.adapters.typed.moments import written
 
@@ -32,15 +30,18 @@ _MOST_READ: Final = 50
 _MOST_ASKED: Final = 10
 """Partitions of a topic: one producer writes to all of them."""
 _LONGEST_KEY: Final = 40
+_FETCH_BYTES: Final = 1 << 16
+_MAX_READS: Final = 50
+"""The search for the next record ends after this many responses that hold only aborted records."""
 
 
 async def unread_record(
     admin: AdminClient, topic: TopicDescription, index: int, offset: int, end: int
 ) -> Record | None:
     """None: nothing is there to read now. AdapterError."""
-    fetched = FetchedTopic(topic.name, topic.id)
-    ask = partial(next_record, topic=fetched, partition=index, offset=offset, end=end)
-    return await admin.at_broker(_leader(topic, index), ask, Lane.BULK)
+    reader = PartitionReader(admin.client, topic, read_committed=True)
+    stream = RecordStream(reader, index, range(offset, end), fetch_bytes=_FETCH_BYTES)
+    return next(iter(await stream.first(1, max_reads=_MAX_READS)), None)
 
 
 def _leader(topic: TopicDescription, index: int) -> int:

@@ -15,6 +15,7 @@ from ktui.adapters.client.connections.blocking.guard import BlockingGuard, Permi
 from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.link import Lane, VersionRange
 from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     ConnectFailed,
@@ -93,6 +94,8 @@ class LaneConnection:
         self._connection: Connection | None = None
         self._asked: asyncio.Future[bytes] | None = None
         """The newest bulk request."""
+        self._muted_until = 0.0
+        """Loop time until which the broker reads nothing from this connection."""
         self._last_used = 0.0
         self._idle_timer: asyncio.TimerHandle | None = None
 
@@ -159,6 +162,8 @@ class LaneConnection:
         connection = await self._ready(call.deadline, is_urgent=call.is_urgent)
         _check_version(connection, call)
         started = asyncio.get_running_loop().time()
+        if started < self._muted_until:
+            raise ThrottledError(self._muted_until - started)  # It would time out, and hide the reason.
         request = RawRequest(
             call.api_key,
             call.version,
@@ -179,6 +184,8 @@ class LaneConnection:
             self._last_used = asyncio.get_running_loop().time()
             if not is_answered and not self._has_abandoned_request:
                 self.close()
+        if self._lane is Lane.FETCH:  # A Fetch response begins with its throttle time.
+            self._muted_until = self._last_used + int.from_bytes(answer[:4], signed=True) / 1000
         self._traffic.requests += 1
         self._traffic.bytes_sent += len(call.body) + _REQUEST_FRAME_BYTES
         self._traffic.bytes_received += len(answer) + _ANSWER_FRAME_BYTES
@@ -244,7 +251,7 @@ class LaneConnection:
         if self._lane is Lane.ADMIN:
             connection.require_changes()
         self._traffic.connections += 1
-        self._connection = connection
+        self._connection, self._muted_until = connection, 0.0
         self._last_used = loop.time()
         self._idle_timer = loop.call_later(self._idle_s, self._close_when_idle)
         return connection

@@ -29,6 +29,8 @@ class Lane(StrEnum):
     """End offsets of many partitions, every second."""
     TAIL = "tail"
     """Fetches that wait for records. Answers are a `bytearray`, which has all that is used of `bytes` here."""
+    FETCH = "fetch"
+    """Fetches that return at once. A broker mutes the connection of a client that is over its fetch quota."""
     GROUPS = "groups"
     """What group coordinators answer."""
     LOG = "log"

@@ -8,7 +8,7 @@ from typing import Final
 from ktui.adapters.client.protocol.error_code_list import PERMISSION, RETRIABLE, ErrorCode
 from ktui.adapters.common.errors import AuthorizationError, NotSupported, RequestError
 
-__all__ = ["ErrorCode", "check", "is_retriable", "name_of", "refusal", "sentence_of"]
+__all__ = ["ErrorCode", "ThrottledError", "check", "is_retriable", "name_of", "refusal", "sentence_of"]
 
 _SENTENCES: Final[Mapping[int, str]] = {
     ErrorCode.UNKNOWN_SERVER_ERROR: "the server met an error that it did not expect; its log says more",
@@ -55,6 +55,20 @@ _SENTENCES: Final[Mapping[int, str]] = {
 
 _NOT_TAKEN: Final = frozenset({ErrorCode.UNSUPPORTED_VERSION, ErrorCode.INVALID_REQUEST})
 """What servers answer that are not Apache Kafka and lack a request that they said they know."""
+
+
+class ThrottledError(RequestError):
+    """A fetch was not served because the client is over its quota."""
+
+    is_retriable = False  # Only `PartitionReader` retries it, because it waits out the throttle time first.
+
+    def __init__(self, throttle_s: float) -> None:
+        code = ErrorCode.THROTTLING_QUOTA_EXCEEDED
+        message = (
+            "the broker is throttling fetches because this client is over its quota (see `ktui quota list`)"
+        )
+        super().__init__(code, code.name, message)
+        self.throttle_s = throttle_s
 
 
 def name_of(code: int) -> str:

@@ -10,19 +10,21 @@ from operator import attrgetter
 from typing import Any, Final, NamedTuple
 
 from ktui import old_names_of
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.requests.describe_producers import describe_producers
-from ktui.adapters.client.requests.fetch import FetchedTopic
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, RequestError
 from ktui.adapters.common.steps import StepPace, Steps, in_steps
 from ktui.adapters.groups.causes.facts import OpenTransaction, PartFacts
-from ktui.adapters.groups.causes.unread_records import Next, next_record, next_since
+from ktui.adapters.groups.causes.unread_records import Next, read_next, read_next_since
 from ktui.adapters.transactions.diagnosis import PartitionProducer, diagnose
 from ktui.adapters.transactions.verdict import TransactionStatus
 
@@ -124,13 +126,13 @@ class PartitionInspector:
             return part
         leader = column(topic.table, Column.LEADER)[part.index]
         try:
-            found = await self._next_record(FetchedTopic(topic.name, topic.id), leader, part)
+            found = await self._next_record(topic, part)
         except AdapterError as error:
             unknown[f"records of {part.topic}"] = str(error)
             return part
         part = replace(part, unread=found.record, busy_key=found.busy_key, retention_s=retention_s)
         if part.committed is None and found.record is not None:
-            return await self._begun(FetchedTopic(topic.name, topic.id), leader, part, unknown)
+            return await self._begun(topic, part, unknown)
         if found.record is not None or part.stable is None or part.end is None:
             return await self._with_size(leader, part, unknown)
         if part.stable == part.end:
@@ -147,9 +149,7 @@ class PartitionInspector:
             unknown[f"open transaction on {part.topic}-{part.index}"] = str(error)
             return part
 
-    async def _begun(
-        self, topic: FetchedTopic, leader: int, part: PartFacts, unknown: dict[str, str]
-    ) -> PartFacts:
+    async def _begun(self, topic: Topic, part: PartFacts, unknown: dict[str, str]) -> PartFacts:
         """With the first record that its member gets whatever auto.offset.reset says: that came since it began."""
         first, since = part.unread, self._begun_at
         assert first is not None
@@ -160,9 +160,11 @@ class PartitionInspector:
             return replace(part, begins_at=first.offset)
         known = self._since.get(part.key)
         if known is None or known[0] != since:
-            link = self._pool.link(leader, Lane.BULK, timeout_s=self._timeout_s)
             try:
-                known = since, await next_since(link, topic, part.index, since)
+                known = (
+                    since,
+                    await read_next_since(self._reader(topic, read_committed=True), part.index, since),
+                )
             except AdapterError as error:
                 unknown[f"records of {part.topic}"] = str(error)
                 return nothing
@@ -172,16 +174,19 @@ class PartitionInspector:
         self._since[part.key] = known
         return replace(nothing, unread=came, begins_at=came.offset, may_have_begun_before=True)
 
-    async def _next_record(self, topic: FetchedTopic, leader: int, part: PartFacts) -> Next:
+    def _reader(self, topic: Topic, *, read_committed: bool) -> PartitionReader:
+        return PartitionReader(
+            KafkaClient(self._pool, timeout_s=self._timeout_s), topic, read_committed=read_committed
+        )
+
+    async def _next_record(self, topic: Topic, part: PartFacts) -> Next:
         assert part.stable is not None
         place = _Held(max(part.committed or 0, part.start or 0), part.stable)
         known = self._next.get(part.key)
         if known is not None and (known[0] == place or (known[0][0] == place[0] and known[1].record)):
             return known[1]
-        link = self._pool.link(leader, Lane.BULK, timeout_s=self._timeout_s)
-        found = await next_record(
-            link, topic, part.index, place.committed, reads_committed=place.committed <= place.stable
-        )
+        reader = self._reader(topic, read_committed=place.committed <= place.stable)
+        found = await read_next(reader, part.index, place.committed)
         self._next[part.key], self._read_at[part.key] = (place, found), time.monotonic()
         return found
 

@@ -3,19 +3,14 @@
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
-from itertools import islice
+from collections.abc import Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.batches.compiled_reader import Raw, chunks_of
-from ktui.adapters.client.batches.walk import walk
-from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, needs_read
-from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchOptions, PartitionFetch
-from ktui.adapters.client.requests.list_offsets import list_offsets
-from ktui.adapters.common.errors import RequestError
+from ktui import old_names_of
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.groups.causes.facts import BusyKey, Unread
-from ktui.adapters.records.reading.scan import Aborted
+from ktui.adapters.records.reading.record_stream import END_OF_LOG, RecordStream
 
 _BYTES: Final = 1 << 15
 _MOST_FETCHES: Final = 5
@@ -31,46 +26,23 @@ class Next(NamedTuple):
     busy_key: BusyKey | None = None
 
 
-async def next_record(
-    link: Link, topic: FetchedTopic, partition: int, offset: int, *, reads_committed: bool
-) -> Next:
-    """From this offset on. AdapterError; the partition alone is asked for, so that its answer is never empty."""
-    for _ in range(_MOST_FETCHES):
-        terms = FetchOptions(0, _BYTES, reads_committed)
-        answer = await fetch(link, topic, [PartitionFetch(partition, offset, _BYTES)], terms)
-        (part,) = answer.parts
-        if part.error:
-            raise needs_read(topic.name, part.error)
-        batches = walk(answer.data, part.start, part.end)
-        if not batches:
-            break
-        found = list(islice(_records(answer.data, part, offset, reads_committed=reads_committed), _SAMPLE))
-        if found:
-            at = found[0].timestamp
-            first = Unread(found[0].offset, None if at is None or at < 0 else at / 1000, found[0].key)
-            return Next(first, _busiest([record.key for record in found]))
-        offset = batches[-1].last_offset + 1
-    return Next(None)
+async def read_next(reader: PartitionReader, partition: int, offset: int) -> Next:
+    """Return the first record at or after an offset. Raises AdapterError."""
+    stream = RecordStream(reader, partition, range(offset, END_OF_LOG), fetch_bytes=_BYTES)
+    found = await stream.first(_SAMPLE, max_reads=_MOST_FETCHES)
+    if not found:
+        return Next(None)
+    at = found[0].timestamp
+    first = Unread(found[0].offset, None if at < 0 else at / 1000, found[0].key)
+    return Next(first, _busiest([record.key for record in found]))
 
 
-async def next_since(link: Link, topic: FetchedTopic, partition: int, since: float) -> Next:
-    """The first one as young as that. AdapterError."""
-    told = await list_offsets(link, {topic.name: [partition]}, round(since * 1000))
-    offset = told[topic.name][partition]
-    if isinstance(offset, RequestError):
+async def read_next_since(reader: PartitionReader, partition: int, since: float) -> Next:
+    """Return the first record with this timestamp, in seconds, or a later one. Raises AdapterError."""
+    offset = (await reader.list_offsets([partition], round(since * 1000)))[partition]
+    if isinstance(offset, AdapterError):
         raise offset
-    return (
-        Next(None) if offset < 0 else await next_record(link, topic, partition, offset, reads_committed=True)
-    )
-
-
-def _records(data: bytes, part: FetchedPartition, offset: int, *, reads_committed: bool) -> Iterator[Raw]:
-    aborted = Aborted(part.aborted if reads_committed else ())
-    for batch in walk(data, part.start, part.end):
-        if aborted.hides(batch) or batch.last_offset < offset:
-            continue
-        for chunk in chunks_of(data, batch):
-            yield from (record for record in chunk if record.offset >= offset)
+    return Next(None) if offset < 0 else await read_next(reader, partition, offset)
 
 
 def _busiest(keys: Sequence[bytes | None]) -> BusyKey | None:
@@ -79,3 +51,6 @@ def _busiest(keys: Sequence[bytes | None]) -> BusyKey | None:
         return None
     ((key, count),) = known.most_common(1)
     return BusyKey(key, count / len(keys))
+
+
+__getattr__ = old_names_of(__name__)

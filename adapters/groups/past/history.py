@@ -11,6 +11,7 @@ from itertools import pairwise
 from statistics import median
 from typing import Final, NamedTuple
 
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.types import TopicPartition
 from ktui.adapters.cluster.topics import TopicMap
@@ -21,7 +22,7 @@ from ktui.adapters.groups.past.commits import Commits
 from ktui.adapters.groups.past.log_reading import read_past
 from ktui.adapters.groups.past.model import GroupPast
 from ktui.adapters.groups.past.past_ends import PastEnds
-from ktui.adapters.groups.unread import first_records
+from ktui.adapters.groups.unread import read_first_records
 from ktui.frozen import frozen
 
 MOST_POINTS: Final = 60
@@ -342,16 +343,16 @@ class NextRecords:
         leaders = by_leader(self._topics, by_part)
         await asyncio.gather(
             *(
-                self._read(
-                    leader, [p for name, some in parts.items() for i in some for p in by_part[name, i]]
-                )
-                for leader, parts in leaders.items()
+                self._read([p for name, some in parts.items() for i in some for p in by_part[name, i]])
+                for parts in leaders.values()
             )
         )
 
-    async def _read(self, leader: int, places: Iterable[PartitionOffset]) -> None:
+    async def _read(self, places: Iterable[PartitionOffset]) -> None:
         try:
-            found = await first_records(self._pool, leader, self._topics, places, timeout_s=_ANSWER_S)
+            found = await read_first_records(
+                KafkaClient(self._pool, timeout_s=_ANSWER_S), self._topics, places
+            )
         except AdapterError:
             return
         self._found |= {place: record.offset for place, record in found.items()}

@@ -4,24 +4,22 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.batches.walk import RecordBatch, walk
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.batches.walk import RecordBatch
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
-from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, needs_read
-from ktui.adapters.client.requests.fetch_wire import FetchOptions, PartitionFetch
-from ktui.adapters.client.types import OffsetSpec
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError, RequestError
+from ktui.adapters.client.leaders import unknown_topic
+from ktui.adapters.client.protocol.error_codes import ThrottledError
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.common.errors import AdapterError, AuthorizationError
 from ktui.adapters.common.steps import in_steps
 from ktui.adapters.groups.past.folding import fold
 from ktui.adapters.groups.past.log_scan import LogScan
 from ktui.adapters.groups.past.model import GroupPast
 from ktui.adapters.groups.past.partition_of import partition_of
 from ktui.adapters.records.decoding.internal_records import CONSUMER_OFFSETS
-from ktui.adapters.records.reading.lookup import Lookup
 
 _PIECE: Final = 1 << 20
 """Bytes that are asked for at once."""
@@ -55,7 +53,7 @@ async def read_past(
     """
     try:
         place = await _find(pool, group)
-        reading = _Reading(pool, group, place, limits)
+        reading = _Reading(group, place, limits)
         await reading.run()
         return await reading.told(topics or {})
     except AdapterError as error:
@@ -64,46 +62,27 @@ async def read_past(
 
 
 class _Place(NamedTuple):
-    topic: FetchedTopic
+    reader: PartitionReader
     partition: int
-    leader: int
     start: int
     end: int
 
 
 async def _find(pool: BrokerPool, group: str) -> _Place:
-    lookup = Lookup(pool, CONSUMER_OFFSETS, timeout_s=_ANSWER_S)
-    topic = await lookup.find()
-    if topic is None or not topic.partitions:
-        raise RequestError(
-            ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-            "UNKNOWN_TOPIC_OR_PARTITION",
-            f"there is no topic {CONSUMER_OFFSETS}, or this principal may not Describe it",
-        )
-    index = partition_of(group, len(topic.partitions))
-    leader = next(part.leader for part in topic.partitions if part.index == index)
-    if leader < 0:
-        raise NoResponseError(f"partition {index} of {CONSUMER_OFFSETS} has no leader now")
-    start, end = await asyncio.gather(
-        lookup.offsets({index: leader}, OffsetSpec.EARLIEST),
-        lookup.offsets({index: leader}, OffsetSpec.LATEST),
+    reader = await PartitionReader.open(
+        KafkaClient(pool, timeout_s=_ANSWER_S), CONSUMER_OFFSETS, read_committed=False
     )
-    return _Place(
-        FetchedTopic(CONSUMER_OFFSETS, topic.id), index, leader, _offset(start[index]), _offset(end[index])
-    )
-
-
-def _offset(told: int | AdapterError) -> int:
-    if isinstance(told, AdapterError):
-        raise told
-    return told
+    if not reader.partitions:
+        raise unknown_topic(CONSUMER_OFFSETS)
+    index = partition_of(group, len(reader.partitions))
+    offsets = (await reader.range_of(index)).offsets
+    return _Place(reader, index, offsets.start, offsets.stop)
 
 
 class _Reading:
     """Stretches of offsets, each as long as one answer holds about, the newest first."""
 
-    def __init__(self, pool: BrokerPool, group: str, place: _Place, limits: ReadLimits) -> None:
-        self._link: Link = pool.link(place.leader, Lane.TAIL, timeout_s=_ANSWER_S)
+    def __init__(self, group: str, place: _Place, limits: ReadLimits) -> None:
         self._group = group
         self._place = place
         self._limits = limits
@@ -132,6 +111,9 @@ class _Reading:
             except TimeoutError:
                 self._reason = f"only a part of the log was read, as {self._limits.most_s:g} s were over"
                 return
+            except ThrottledError as error:
+                self._reason = str(error)
+                return
             if pieces is None:
                 continue
             for data, batches in reversed(pieces):
@@ -141,7 +123,7 @@ class _Reading:
 
     async def _stretch(
         self, first: int, end: int, wanted: int
-    ) -> list[tuple[bytes, list[RecordBatch]]] | None:
+    ) -> list[tuple[bytes, Sequence[RecordBatch]]] | None:
         """The answers that hold what lies between two offsets; None: that is far more than is wanted at once."""
         pieces = []
         while first < end:
@@ -157,16 +139,10 @@ class _Reading:
             first = after
         return pieces
 
-    async def _fetch(self, first: int, most_bytes: int) -> tuple[bytes, list[RecordBatch]]:
-        place, most = self._place, min(most_bytes, _PIECE)
-        ask = PartitionFetch(place.partition, first, most)
-        answer = await fetch(self._link, place.topic, [ask], FetchOptions(0, most, reads_committed=False))
-        self._bytes += len(answer.data)
-        for part in answer.parts:
-            if part.error:
-                raise needs_read(CONSUMER_OFFSETS, part.error)
-            return answer.data, walk(answer.data, part.start, part.end)
-        return b"", []
+    async def _fetch(self, first: int, most_bytes: int) -> tuple[bytes, Sequence[RecordBatch]]:
+        fetched = await self._place.reader.fetch(self._place.partition, first, min(most_bytes, _PIECE))
+        self._bytes += len(fetched.data)
+        return fetched.data, fetched.batches
 
     async def told(self, topics: Mapping[bytes, str]) -> GroupPast:
         """What was read."""

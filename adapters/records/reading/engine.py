@@ -23,7 +23,7 @@ from ktui.adapters.records.reading.handing_on import hand_on
 from ktui.adapters.records.reading.lookup import Lookup, TopicNow
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.placing import place, put_in_range
-from ktui.adapters.records.reading.reaching import reach_back
+from ktui.adapters.records.reading.reaching import count_back
 from ktui.adapters.records.reading.reader import ANSWER_S, BrokerReader
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.sampling import Sampling
@@ -110,7 +110,7 @@ class Engine:
             if run.stopped is None:
                 await place(run, self._lookup)
                 await put_in_range(run, self._lookup)
-                await reach_back(run, self._pool, self._lookup)
+                await count_back(run, self._pool)
             if run.stopped is None and self._must_learn():
                 await self._learn()
             run.choose()

@@ -1,4 +1,4 @@
-"""The last few records of a topic, for a glance: a bounded number of small fetches over connections that exist."""
+"""The last few records of a topic, for a glance: a bounded number of small fetches."""
 
 from __future__ import annotations
 
@@ -9,15 +9,14 @@ from heapq import nlargest
 from operator import attrgetter
 from typing import Final, TypeVar
 
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.requests.fetch import FetchedTopic
+from ktui.adapters.client.reader import BRIEF_THROTTLE_S, PartitionReader
 from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.cluster.partitions import led_by
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.errors import AdapterError, NoResponseError
-from ktui.adapters.records.reading.lookup import Lookup
-from ktui.adapters.records.reading.next_record import fetched_records
+from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record
 from ktui.frozen import frozen
 
@@ -42,9 +41,10 @@ class Newest:
 
 async def newest_records(pool: BrokerPool, topic: Topic, before: Newest | None = None) -> Newest:
     """Nothing is fetched where the ends are as `before`. AdapterError where no partition can be read."""
-    lookup = Lookup(pool, topic.name, timeout_s=_ANSWER_S)
-    leaders = {index: leader for leader, indexes in led_by(topic.table) for index in indexes}
-    told = _known(await lookup.offsets(leaders, OffsetSpec.LATEST, reads_committed=True))
+    client = KafkaClient(pool, timeout_s=_ANSWER_S)
+    reader = PartitionReader(client, topic, read_committed=True, max_throttle_s=BRIEF_THROTTLE_S)
+    led = (index for _, indexes in led_by(topic.table) for index in indexes)
+    told = _known(await reader.list_offsets(led, OffsetSpec.LATEST))
     used = nlargest(MOST_PARTITIONS, (index for index, end in told.items() if end), key=told.__getitem__)
     ends = {index: told[index] for index in used}
     unknown = topic.partition_count - sum(not end for end in told.values())
@@ -52,13 +52,11 @@ async def newest_records(pool: BrokerPool, topic: Topic, before: Newest | None =
         return Newest(left_out=unknown)
     if before is not None and (before.ends, before.left_out) == (ends, unknown - len(ends)):
         return before
-    starts = _known(await lookup.offsets({index: leaders[index] for index in used}, OffsetSpec.EARLIEST))
-    named = FetchedTopic(topic.name, topic.id)
+    starts = _known(await reader.list_offsets(used, OffsetSpec.EARLIEST))
 
     async def last_of(index: int) -> Sequence[Record] | AdapterError:
         try:
-            link = pool.link(leaders[index], Lane.BULK, timeout_s=_ANSWER_S)
-            return await _last(link, named, index, starts[index], ends[index])
+            return await _last(reader, index, starts[index], ends[index])
         except AdapterError as error:
             return error
 
@@ -68,7 +66,7 @@ async def newest_records(pool: BrokerPool, topic: Topic, before: Newest | None =
     return Newest(tuple(newest), unknown - len(read), {index: ends[index] for index in read})
 
 
-async def _last(link: Link, topic: FetchedTopic, partition: int, start: int, end: int) -> Sequence[Record]:
+async def _last(reader: PartitionReader, partition: int, start: int, end: int) -> Sequence[Record]:
     """A transaction's marker takes an offset too. Of large records only the very last ones are read."""
     records: Sequence[Record] = ()
     reached = start
@@ -76,10 +74,9 @@ async def _last(link: Link, topic: FetchedTopic, partition: int, start: int, end
         if reached < end:
             first = max(reached, end - back)
             kept = records if first == reached else ()
-            more, reached = await fetched_records(
-                link, topic, partition, first, end, most_bytes=_BYTES, reads_committed=True
-            )
-            records = (*kept, *more)
+            stream = RecordStream(reader, partition, range(first, end), fetch_bytes=_BYTES)
+            records = (*kept, *await stream.read())
+            reached = end if stream.is_done else stream.position
     return records
 
 

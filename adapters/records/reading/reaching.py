@@ -6,13 +6,13 @@ import asyncio
 from collections.abc import Sequence
 from typing import Final
 
+from ktui import old_names_of
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.requests.fetch import FetchedTopic
 from ktui.adapters.common.errors import AdapterError
-from ktui.adapters.records.reading.around import Around
-from ktui.adapters.records.reading.lookup import Lookup
+from ktui.adapters.records.reading.around import NearbyRecords
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.run import TailContext
+from ktui.adapters.records.tail_spec import Isolation
 from ktui.adapters.records.tail_start import Back
 
 MOST: Final = 1_000
@@ -23,7 +23,7 @@ _PROBED: Final = 3
 _AT_ONCE: Final = 4
 
 
-async def reach_back(run: TailContext, pool: BrokerPool, lookup: Lookup) -> None:
+async def count_back(run: TailContext, pool: BrokerPool) -> None:
     """Move the beginning of partitions that were placed by a number of offsets back to that number of records."""
     start, generation = run.spec.start, run.generation
     cursors = [cursor for cursor in run.cursors.values() if cursor.reaches_back]
@@ -32,13 +32,14 @@ async def reach_back(run: TailContext, pool: BrokerPool, lookup: Lookup) -> None
     cursors = [cursor for cursor in cursors if run.filter.takes_partition(cursor.partition)]
     if not isinstance(start, Back) or not 0 < start.count <= MOST or not 0 < len(cursors) <= _MOST_PARTITIONS:
         return
-    topic = FetchedTopic(run.spec.topic, run.topic_id)
+    reader = run.reader(pool, read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
 
     async def first(cursor: PartitionCursor, count: int, farthest: int) -> int | None:
         """The offset of the record that is this many before the end; None: it is not known."""
-        look = Around(pool, lookup, topic, cursor.partition, run.spec.isolation)
         try:
-            records = await look.before(cursor.leader, farthest, cursor.end or 0, count)
+            records = await NearbyRecords(reader, cursor.partition).last(
+                range(farthest, cursor.end or 0), count
+            )
         except AdapterError:
             return None  # Whoever reads the partition meets it too, and says so.
         return records[0].offset if records else None
@@ -58,3 +59,6 @@ async def reach_back(run: TailContext, pool: BrokerPool, lookup: Lookup) -> None
 
 def _in_turn(cursors: Sequence[PartitionCursor]) -> list[Sequence[PartitionCursor]]:
     return [cursors[at : at + _AT_ONCE] for at in range(0, len(cursors), _AT_ONCE)]
+
+
+__getattr__ = old_names_of(__name__)

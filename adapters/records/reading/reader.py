@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Sequence
 from typing import Final
 
+from ktui.adapters.client.batches.aborted import Aborted
 from ktui.adapters.client.batches.walk import walk
 from ktui.adapters.client.connections.frame_reader import give_back
 from ktui.adapters.client.connections.link import Link
@@ -23,7 +24,7 @@ from ktui.adapters.common.errors import AdapterError, NotSupported, WrongCluster
 from ktui.adapters.common.steps import StepPace
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.run import TailContext
-from ktui.adapters.records.reading.scan import Aborted, ScanJob, scan
+from ktui.adapters.records.reading.scan import ScanJob, scan
 from ktui.adapters.records.reading.unread import NO_TIME
 from ktui.adapters.records.tail_spec import Isolation
 from ktui.adapters.typed.expressions import TakesTooLong

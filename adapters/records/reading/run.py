@@ -9,6 +9,11 @@ from dataclasses import replace
 from typing import Final
 
 from ktui.adapters.client.batches.walk import RecordBatch
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.reader import BRIEF_THROTTLE_S, PartitionReader
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.filters.filter import Filter
 from ktui.adapters.records.partitioning.learner import Learner
@@ -169,6 +174,17 @@ class TailContext:
         self.topic_id = self.learner = self.why_distrusted = None
         self.cursors.clear()
         self.judge()
+
+    def reader(self, pool: BrokerPool, *, read_committed: bool) -> PartitionReader:
+        """Return a reader for optional reads beside the tail. It starts from the leaders that the tail knows."""
+        partitions = tuple(
+            Partition(index, cursor.leader, cursor.leader_epoch, (), (), (), -1)
+            for index, cursor in sorted(self.cursors.items())
+        )
+        topic = TopicDescription(self.spec.topic, self.topic_id, False, partitions)
+        return PartitionReader(
+            KafkaClient(pool), topic, read_committed=read_committed, max_throttle_s=BRIEF_THROTTLE_S
+        )
 
     def choose(self) -> None:
         """Which partitions are read now."""

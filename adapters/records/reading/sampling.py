@@ -7,11 +7,9 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from ktui.adapters.client.batches.compiled_reader import body_of, chunks_of, first_keys, has_keys_by_schema
-from ktui.adapters.client.batches.walk import RecordBatch, walk
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.batches.walk import RecordBatch
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.requests.fetch import FetchedTopic, fetch
-from ktui.adapters.client.requests.fetch_wire import FetchOptions, PartitionFetch
+from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.records.partitioning.learner import Learner
 from ktui.adapters.records.reading.run import TailContext
@@ -29,7 +27,6 @@ _CHEAP: Final = 0.01
 """The part of the topic's bytes that samples may cost; beyond it they end early where evidence is strong."""
 _STRONG: Final = 100
 """Keys that make it so."""
-_ANSWER_S: Final = 10.0
 
 
 @frozen
@@ -37,7 +34,6 @@ class _End:
     """One end of a partition."""
 
     partition: int
-    leader: int
     offset: int
     is_tail: bool
 
@@ -47,7 +43,8 @@ class Sampling:
 
     def __init__(self, run: TailContext, pool: BrokerPool, learner: Learner) -> None:
         self._run = run
-        self._pool = pool
+        self._reader = run.reader(pool, read_committed=False)
+        self._is_throttled = False
         self._learner = learner
         self._bytes = 0
         self._records = 0
@@ -58,7 +55,7 @@ class Sampling:
         ends = list(self._ends())
         for start in range(0, len(ends), _AT_ONCE):
             await asyncio.gather(*map(self._take, ends[start : start + _AT_ONCE]))
-            if self._is_dear() and self._learner.keys >= _STRONG:
+            if self._is_throttled or (self._is_dear() and self._learner.keys >= _STRONG):
                 return
 
     def _ends(self) -> Iterator[_End]:
@@ -69,9 +66,9 @@ class Sampling:
         cursors = [cursor for _, cursor in sorted(self._run.cursors.items()) if cursor.leader >= 0]
         for first, last in zip(cursors, reversed(cursors), strict=True):
             if first.log_start is not None and (first.end or 0) > first.log_start:
-                yield _End(first.partition, first.leader, first.log_start, is_tail=False)
+                yield _End(first.partition, first.log_start, is_tail=False)
             if last.log_start is not None and last.end is not None and last.end > last.log_start + _BACK:
-                yield _End(last.partition, last.leader, last.end - _BACK, is_tail=True)
+                yield _End(last.partition, last.end - _BACK, is_tail=True)
 
     def _is_dear(self) -> bool:
         """Whether the samples cost more than their part of what the whole topic is likely to hold."""
@@ -83,16 +80,13 @@ class Sampling:
 
     async def _take(self, end: _End) -> None:
         run = self._run
-        link = self._pool.link(end.leader, Lane.BULK, timeout_s=_ANSWER_S)
-        terms = FetchOptions(0, _BYTES, reads_committed=False)
         try:
-            topic = FetchedTopic(run.spec.topic, run.topic_id)
-            answer = await fetch(link, topic, [PartitionFetch(end.partition, end.offset, _BYTES)], terms)
-            run.count_bytes(len(answer.data))
-            self._bytes += len(answer.data)
-            for part in answer.parts:
-                self._hear(end, answer.data, walk(answer.data, part.start, part.end))
+            fetched = await self._reader.fetch(end.partition, end.offset, _BYTES)
+            run.count_bytes(len(fetched.data))
+            self._bytes += len(fetched.data)
+            self._hear(end, fetched.data, fetched.batches)
         except AdapterError as error:
+            self._is_throttled |= isinstance(error, ThrottledError)
             run.note(f"No samples of partition {end.partition}: {error}.")
 
     def _hear(self, end: _End, data: bytes, batches: Sequence[RecordBatch]) -> None:

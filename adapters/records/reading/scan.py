@@ -10,6 +10,8 @@ from collections.abc import Generator, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Final, NamedTuple, Protocol
 
+from ktui import old_names_of
+from ktui.adapters.client.batches.aborted import Aborted
 from ktui.adapters.client.batches.compiled_reader import (
     Raw,
     body_of,
@@ -54,25 +56,6 @@ class ScanStep(NamedTuple):
     """A batch that cannot be read, in one sentence; its records are neither seen nor matched."""
     missing: NotYet | None = None
     """What the next step needs; whoever takes the steps waits for it."""
-
-
-class Aborted:
-    """Which transactional batches belong to aborted transactions; asked for each batch in order.
-
-    As `PartitionRecords` of the Java consumer: a transaction is aborted from its first offset to its control batch.
-    """
-
-    def __init__(self, listed: Sequence[tuple[int, int]]) -> None:
-        self._waiting = sorted(listed, key=lambda one: one[1], reverse=True)
-        self._active: set[int] = set()
-
-    def hides(self, batch: RecordBatch) -> bool:
-        while self._waiting and self._waiting[-1][1] <= batch.last_offset:
-            self._active.add(self._waiting.pop()[0])
-        if batch.is_control:
-            self._active.discard(batch.producer_id)
-            return True
-        return batch.is_transactional and batch.producer_id in self._active
 
 
 @dataclass(slots=True)
@@ -271,3 +254,6 @@ def _timestamp_type(batch: RecordBatch) -> TimestampType:
     if batch.magic == 0:
         return TimestampType.NONE
     return TimestampType.LOG_APPEND if batch.has_log_append_time else TimestampType.CREATE
+
+
+__getattr__ = old_names_of(__name__)

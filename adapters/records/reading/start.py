@@ -10,14 +10,16 @@ from dataclasses import replace
 from typing import TYPE_CHECKING, Final, Protocol
 
 from ktui.adapters.authentication.client_properties import read_rack
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.pool import BrokerPool
-from ktui.adapters.client.requests.fetch import FetchedTopic
+from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.common.decoded_text import RecordPart
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.records.filters.by_schema import Texts
 from ktui.adapters.records.filters.filter import Filter
-from ktui.adapters.records.reading.around import Around
+from ktui.adapters.records.reading.around import NearbyRecords
 from ktui.adapters.records.reading.engine import Engine
 from ktui.adapters.records.reading.lookup import Lookup
 from ktui.adapters.records.reading.record_buffer import Handover, Keeper
@@ -25,7 +27,7 @@ from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.unread import NO_JSON, Fields, Keys, Values, keys_as_bytes
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.running_tail import OnView
-from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_spec import Isolation, TailSpec
 from ktui.adapters.records.tail_start import Start
 from ktui.adapters.records.tail_view import TailSnapshot
 from ktui.adapters.typed.expressions import TakesTooLong
@@ -226,9 +228,12 @@ def look_around(
     """`RunningTail.around`, from any thread. `at`: partition and offset; `span`: this many before and after."""
 
     async def look() -> tuple[Record, ...]:
-        pool, topic = cluster.pool, FetchedTopic(run.spec.topic, run.topic_id)
-        around = Around(pool, lookup_of(pool, cluster, run.spec.topic), topic, at[0], run.spec.isolation)
-        return await around.look(at[1], before=span[0], after=span[1])
+        client = KafkaClient(cluster.pool, timeout_s=cluster.target.timeout_s)
+        topic = await client.describe_topic(run.spec.topic)
+        if topic is None or (run.topic_id and topic.id not in (None, run.topic_id)):
+            raise refusal(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "the topic was deleted")
+        reader = PartitionReader(client, topic, read_committed=run.spec.isolation is Isolation.READ_COMMITTED)
+        return await NearbyRecords(reader, at[0]).around(at[1], before=span[0], after=span[1])
 
     if loop.is_closed():
         failed: Future[tuple[Record, ...]] = Future()

@@ -131,7 +131,8 @@ class LittleLetters:
 
     def list_offsets(self, request: Any) -> Mapping[str, Any]:
         def told(name: str, part: Any) -> Mapping[str, int]:
-            offset = 0 if part.timestamp == -2 else self._stable((name, part.partition_index))
+            end = self._stable if request.isolation_level else self._end_of
+            offset = 0 if part.timestamp == -2 else end((name, part.partition_index))
             return {"partition_index": part.partition_index, "offset": offset}
 
         topics = request.topics

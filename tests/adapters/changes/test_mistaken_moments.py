@@ -65,11 +65,11 @@ async def test_a_time_is_refused_where_an_offset_is_expected(
 async def test_records_without_a_time_are_not_taken_for_older(
     stage: Stage, monkeypatch: pytest.MonkeyPatch, change: Change, at: int
 ) -> None:
-    async def next_record(link: Any, topic: Any, partition: int, offset: int, end: int) -> Record | None:
+    async def unread_record(admin: Any, topic: Any, partition: int, offset: int, end: int) -> Record | None:
         return Record(topic.name, partition, offset, at, TimestampType.CREATE, None, b"v")
 
     LittleCluster(stage.admin, has_times=False)
-    monkeypatch.setattr(partition_reads, "next_record", next_record)
+    monkeypatch.setattr(partition_reads, "unread_record", unread_record)
     if at >= 0:
         await stage.plan(change)
         return

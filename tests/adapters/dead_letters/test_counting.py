@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import tracemalloc
 from pathlib import Path
 
 import pytest
 
+from ktui.adapters.changes.broker_admin import BrokerAdmin
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.dead_letters import causes as module
 from ktui.adapters.dead_letters.causes import CauseCounter, Causes, writer_of
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_letters import DLQ, NOW_MS, LittleLetters, with_letters
+from tests.support.clusters.fake_cluster import ZSTD, FakeCluster
 
 NOWHERE = Path("/nonexistent")
 
@@ -61,7 +64,33 @@ async def test_a_partition_without_a_leader_is_not_taken_for_empty(little: Littl
     little.admin.put(DLQ, ((1,), (2,)), topic_id=little.admin.topics[DLQ].id, leaderless=(1,))
     found = await step(CauseCounter(DLQ), little)
     assert (found.records, found.partitions, found.is_complete) == (5, 1, False)
-    assert found.faults == (f"Partition 1 of {DLQ} could not be read to the end: {DLQ}-1 has no leader now.",)
+    assert found.faults == (f"Partition 1 of {DLQ} could not be read to the end: {DLQ}-1 has no leader.",)
+
+
+async def test_an_open_transaction_makes_the_count_incomplete_until_it_ends(little: LittleLetters) -> None:
+    stored, counter = little.logs[DLQ, 0][0], CauseCounter(DLQ)
+    stored.state = "open"
+    found = await step(counter, little)
+    assert (found.records, found.is_complete) == (0, False)
+    assert "an open transaction holds back 5 offsets" in found.faults[0]
+    stored.state = "committed"
+    found = await step(counter, little)
+    assert (found.records, found.is_complete) == (5, True)
+
+
+async def test_memory_does_not_grow_with_the_compressed_batches_of_all_partitions() -> None:
+    """Each of the 24 partitions has one batch that decompresses to 4 MB."""
+    cluster = FakeCluster()
+    for log in cluster.create(DLQ, 24):
+        log.append([(None, bytes(40_000))] * 100, codec=ZSTD)
+    tracemalloc.start()
+    try:
+        found = await CauseCounter(DLQ).step(BrokerAdmin(cluster.pool), NOWHERE, "a")
+        _, peak = tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+    assert (found.records, found.is_complete) == (2_400, True)
+    assert peak < 56 << 20
 
 
 async def test_a_damaged_batch_is_told_also_in_later_steps(little: LittleLetters) -> None:

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import pytest
 
-from ktui.adapters.client.requests.fetch_wire import FetchedPartition
 from ktui.adapters.dead_letters.letter import letter_of
 from ktui.adapters.dead_letters.logs import TopicLog
 from ktui.adapters.dead_letters.originals import GONE, Originals
@@ -13,16 +12,13 @@ from tests.adapters.changes.little_letters import DLQ, with_letters
 
 
 @pytest.mark.parametrize(
-    ("end", "why"), [(100, "the original could not be read (a transaction is still open)"), (0, GONE)]
+    ("is_open", "why"),
+    [(True, "the original could not be read (a transaction is still open)"), (False, GONE)],
 )
-async def test_an_original_behind_an_open_transaction_is_not_gone(
-    end: int, why: str, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    admin = with_letters(FakeAdmin(), 1).admin
-    (record,) = await (await TopicLog.of(admin, DLQ)).newest(1)
-
-    async def nothing(log: TopicLog, partition: int, offset: int, size: int) -> object:
-        return b"", FetchedPartition(partition, 0, end, 0, 0, (), -1, 0, 0)
-
-    monkeypatch.setattr(TopicLog, "fetched", nothing)
-    assert await Originals(admin).of(letter_of(record)) == why
+async def test_an_original_behind_an_open_transaction_is_not_gone(is_open: bool, why: str) -> None:
+    little = with_letters(FakeAdmin(), 1)
+    (record,) = await (await TopicLog.of(little.admin, DLQ)).newest(1)
+    if is_open:
+        little.put(("orders", 0), b"k0", b"v0")
+        little.logs["orders", 0][0].state = "open"
+    assert await Originals(little.admin).of(letter_of(record)) == why

@@ -1,16 +1,20 @@
 from __future__ import annotations
 
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
-from ktui.adapters.client.connections.link import Lane, VersionRange
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.requests.fetch_wire import API_KEY
+from ktui.adapters.client.retries import NO_RETRY
 from ktui.adapters.cluster.partitions import Partition, table_of
 from ktui.adapters.cluster.topics import Topic, TopicMap
+from ktui.adapters.common.addresses import Address
 from ktui.adapters.groups.model import PartitionOffset
-from ktui.adapters.groups.unread import first_records
+from ktui.adapters.groups.unread import read_first_records
 from tests.adapters.client.connections.scripted_link import Sent, response
 from tests.adapters.records.reading.made_batches import Made, batch, legacy
 
@@ -29,8 +33,10 @@ class Leader:
         self.aborted: list[dict[str, int]] | None = None
         """Told to who reads committed records; None: nothing is known of transactions."""
 
-    def link(self, node: object, lane: Lane, *, timeout_s: float) -> Leader:
-        return self
+    @property
+    def client(self) -> KafkaClient:
+        pool = SimpleNamespace(link=lambda *_, **__: self, address_of=lambda _: Address("127.0.0.1", 1))
+        return KafkaClient(pool, retry=NO_RETRY)
 
     async def versions(self) -> dict[int, VersionRange]:
         return {API_KEY: VersionRange(4, VERSION)}
@@ -65,12 +71,14 @@ def one(first: int, *times: int, size: int = 10, **given: int) -> bytes:
     return batch(records, **given)
 
 
-TOPICS = TopicMap.of([Topic("t", None, False, table_of([Partition(0, 1, 1, (1,), (1,), (), -1)]))])
+TOPICS = TopicMap.of(
+    [Topic("t", None, False, table_of([Partition(n, 1, 1, (1,), (1,), (), -1) for n in range(3)]))]
+)
 
 
 async def times(leader: Leader, *places: tuple[int, int]) -> dict[tuple[int, int], int | None]:
     asked = [PartitionOffset("t", *place) for place in places]
-    told = await first_records(leader, 1, TOPICS, asked, timeout_s=1)
+    told = await read_first_records(leader.client, TOPICS, asked)
     return {(place.partition, place.offset): record.written_ms for place, record in told.items()}
 
 
@@ -127,7 +135,7 @@ async def test_a_transaction_without_end_is_passed_over_a_part_at_a_time() -> No
     leader.aborted = [{"producer_id": -1, "first_offset": 0}]
     place, asked = PartitionOffset("t", 0, 0), 0
     for _ in range(5):
-        (record,) = (await first_records(leader, 1, TOPICS, [place], timeout_s=1)).values()
+        (record,) = (await read_first_records(leader.client, TOPICS, [place])).values()
         assert len(leader.asked) - asked <= 20
         asked, place = len(leader.asked), place._replace(offset=record.offset)
         if record.written_ms is not None:

@@ -9,23 +9,26 @@ from datetime import timedelta
 from typing import Any, Final, NamedTuple
 from uuid import UUID
 
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.connections.link import Lane, VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import OffsetSpec
+from ktui.adapters.cluster.partitions import Partition, table_of
+from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectionBroke
 from tests.adapters.client.connections.scripted_link import Sent, response
-from tests.adapters.records.reading.made_batches import Headers, Made, batch
+from tests.adapters.records.reading.made_batches import Made, batch
 
 NOW_MS: Final = 1_798_000_000_000
 BROKERS: Final = (1, 2)
 ZSTD: Final = 4
 _TRANSACTIONAL: Final = 0x10
 _CONTROL: Final = 0x20
-_PRODUCER: Final = 7
+PRODUCER_ID: Final = 7
 _VERSIONS: Final[Mapping[int, VersionRange]] = {
     ApiKey.METADATA: VersionRange(12, 12),
     ApiKey.LIST_OFFSETS: VersionRange(7, 7),
@@ -51,7 +54,7 @@ class FakePartition:
 
     @property
     def high_watermark(self) -> int:
-        return self.batches[-1].offsets.stop if self.batches else 0
+        return self.batches[-1].offsets.stop if self.batches else self.log_start
 
     @property
     def last_stable(self) -> int:
@@ -60,18 +63,20 @@ class FakePartition:
     def append(
         self,
         records: Iterable[tuple[bytes | None, bytes | None]],
-        headers: Headers | None = None,
         *,
         codec: int = 0,
         attributes: int = 0,
+        producer_id: int = -1,
         timestamp: int | None = None,
     ) -> None:
         """Append one batch of keys and values."""
         made = [
-            Made(offset, timestamp or NOW_MS + offset, key, value, headers or [])
+            Made(offset, timestamp or NOW_MS + offset, key, value, [])
             for offset, (key, value) in enumerate(records, self.high_watermark)
         ]
-        data = batch(made, codec=codec, attributes=attributes, producer_id=_PRODUCER if attributes else -1)
+        data = batch(
+            made, codec=codec, attributes=attributes, producer_id=PRODUCER_ID if attributes else producer_id
+        )
         self.batches.append(StoredBatch(range(made[0].offset, made[-1].offset + 1), data))
 
     def begin_transaction(self, key: bytes | None = None, value: bytes | None = b"uncommitted") -> None:
@@ -94,12 +99,16 @@ class FakeCluster:
         self.topics: dict[str, list[FakePartition]] = {}
         self.topic_ids: dict[str, bytes] = {}
         self.pool: BrokerPool = _FakePool(self)
+        self.client = KafkaClient(self.pool)
         self.target = ConnectionConfig((_address(1),))
         self.throttled_until = 0.0
         """Until this loop time, Fetch returns the remaining throttle time and no partitions."""
+        self.throttled_fetches = 0
         self.on_next_fetch: Callable[[], None] | None = None
         self.silent: set[int] = set()
         """Brokers that never respond to Fetch."""
+        self.unreachable: set[int] = set()
+        """Brokers whose connection breaks on every request."""
         self.denied: set[str] = set()
         """Topics without the Read permission."""
         self.fetches: list[Any] = []
@@ -108,6 +117,14 @@ class FakeCluster:
         self.topics[name] = [FakePartition() for _ in range(partitions)]
         self.topic_ids[name] = (max(map(int.from_bytes, self.topic_ids.values()), default=1) + 1).to_bytes(16)
         return self.topics[name]
+
+    def topic(self, name: str) -> Topic:
+        """Return the topic as a cluster snapshot would hold it now."""
+        rows = [
+            Partition(index, log.leader, log.leader_epoch, BROKERS, BROKERS, (), -1)
+            for index, log in enumerate(self.topics[name])
+        ]
+        return Topic(name, self.topic_ids[name], False, table_of(rows))
 
     def throttle(self, seconds: float) -> None:
         self.throttled_until = asyncio.get_running_loop().time() + seconds
@@ -119,6 +136,8 @@ class FakeCluster:
 
     async def respond(self, broker: int, api: int, request: Any, timeout_s: float) -> Mapping[str, Any]:
         await asyncio.sleep(0)
+        if broker in self.unreachable:
+            raise ConnectionBroke(f"broker {broker} closed the connection")
         if api == ApiKey.METADATA:
             return self._metadata(request)
         if api == ApiKey.LIST_OFFSETS:
@@ -166,6 +185,7 @@ class FakeCluster:
 
     async def _fetch(self, broker: int, request: Any) -> Mapping[str, Any]:
         if (throttle_s := self.throttled_until - asyncio.get_running_loop().time()) > 0:
+            self.throttled_fetches += 1
             return {"throttle_time": timedelta(milliseconds=int(throttle_s * 1000) + 1)}
         (topic,) = request.topics
         name = next((name for name, id in self.topic_ids.items() if id == topic.topic_id.bytes), None)
@@ -195,7 +215,7 @@ class FakeCluster:
             "last_stable_offset": log.last_stable,
             "log_start_offset": log.log_start,
             "aborted_transactions": [
-                {"producer_id": _PRODUCER, "first_offset": one.start} for one in aborted
+                {"producer_id": PRODUCER_ID, "first_offset": one.start} for one in aborted
             ],
             "records": _limit(batches, wanted.partition_max_bytes),
         }

@@ -26,6 +26,7 @@ from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import (
     ConfigError,
     ConnectionBroke,
+    NoResponseError,
     NothingToDo,
     RequestError,
     UnknownOutcome,
@@ -34,7 +35,7 @@ from ktui.adapters.common.masking import MaskRule
 from ktui.adapters.dead_letters.journal import Journal
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster
-from tests.adapters.changes.little_letters import DLQ, LittleLetters, with_letters
+from tests.adapters.changes.little_letters import DLQ, LittleLetters, Stored, with_letters
 from tests.support.clients.dead_letters import Headers, connect_headers, quarkus_headers, streams_headers
 from tests.support.virtual_time import run_virtual
 from tests.tui.builders import topic
@@ -306,6 +307,42 @@ def test_a_cause_whose_first_letter_fails_again_stays_and_the_others_go(stage: S
     assert outcome.state is OutcomeState.INCOMPLETE
     assert "failed again, so the rest were skipped" in outcome.sentence
     assert stage.seen == [b"v0", b"v6", b"v7"]
+
+
+def open_transaction(stage: Stage) -> Stored:
+    """Append another producer's uncommitted record to the dead-letter topic."""
+    stage.little.put((DLQ, 0), b"k", b"uncommitted")
+    stored = stage.little.logs[DLQ, 0][-1]
+    stored.state = "open"
+    return stored
+
+
+def test_records_behind_an_open_transaction_are_not_reported_as_absent(stage: Stage) -> None:
+    stage.little.logs[DLQ, 0][0].state = "open"
+    with pytest.raises(NoResponseError, match="an open transaction holds back 6 offsets"):
+        stage.plan()
+
+
+def test_a_run_that_ends_at_an_open_transaction_is_incomplete(stage: Stage) -> None:
+    stage.little.logs[DLQ, 0][4].state = "open"
+    outcome = stage.send(without_transactions=True)
+    assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, ALL[:4])
+    assert "an open transaction holds back 2 offsets" in outcome.sentence
+
+
+@pytest.mark.parametrize(
+    ("lasts_s", "reason"), [(600, "is unknown: an open transaction"), (6, "failed again, so")]
+)
+def test_a_trial_behind_an_open_transaction_does_not_pass(stage: Stage, lasts_s: int, reason: str) -> None:
+    def fail_again(progress: ChangeProgress) -> None:
+        if progress.sentence == "Sent back 1 of 6.":
+            stored = open_transaction(stage)
+            asyncio.get_running_loop().call_later(lasts_s, setattr, stored, "state", "committed")
+            stage.little.fail(0)
+
+    outcome = stage.apply(stage.plan(wait_s=5), fail_again)
+    assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, [b"v0"])
+    assert reason in outcome.sentence
 
 
 def test_what_cannot_be_sent_stays_and_the_plan_says_why(stage: Stage) -> None:

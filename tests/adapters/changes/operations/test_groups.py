@@ -139,11 +139,11 @@ async def test_only_some_partitions_and_topics_without_offsets(stage: Stage) -> 
 async def test_the_records_that_would_be_read_next_are_told(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def next_record(link: Any, topic: Any, partition: int, offset: int, end: int) -> Record | None:
+    async def unread_record(admin: Any, topic: Any, partition: int, offset: int, end: int) -> Record | None:
         at = 1_000 * (offset + 1)
         return Record(topic.name, partition, offset + 1, at, TimestampType.CREATE, b"c42", None)
 
-    monkeypatch.setattr(partition_reads, "next_record", next_record)
+    monkeypatch.setattr(partition_reads, "unread_record", unread_record)
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.OFFSET, 5, only=(("orders", (0,)),)))
     assert plan.facts == ("orders 0   3 → 5   lag 5 afterwards   next: 1970-01-01 00:00:06 UTC, key c42",)
     stage.operator = Operator(stage.admin, ConnectionConfig(mask_rules=(MaskRule("*", part=RecordPart.KEY),)))

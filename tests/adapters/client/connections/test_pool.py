@@ -11,8 +11,10 @@ import pytest
 
 from ktui.adapters.authentication.certificate_times import Lifetime
 from ktui.adapters.client.connections import backoff
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Lane, Link, VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdvertisedNameFailed,
@@ -22,7 +24,14 @@ from ktui.adapters.common.errors import (
     NoResponseError,
     NotSupported,
 )
-from tests.adapters.client.connections.stub import CREATE_TOPICS, DESCRIBE_QUORUM, METADATA, Stub, running
+from tests.adapters.client.connections.stub import (
+    CREATE_TOPICS,
+    DESCRIBE_QUORUM,
+    METADATA,
+    VERSIONS,
+    Stub,
+    running,
+)
 from tests.support.patience import PATIENCE_S
 
 NAMELESS = Address("broker1.invalid", 9092)
@@ -308,6 +317,20 @@ async def test_a_lane_in_use_is_not_idle() -> None:
     async with pool_of(stub, idle_s=0.02) as pool:
         with pytest.raises(ConnectionBroke, match="no answer within"):
             await ask(pool.link(stub.address, Lane.READ, timeout_s=0.2))
+
+
+async def test_nothing_is_sent_on_a_connection_that_a_fetch_quota_has_muted() -> None:
+    throttled = (60_000).to_bytes(4)
+    stub = Stub(
+        answers={ApiKey.FETCH: throttled, METADATA: b"yes"}, versions={**VERSIONS, ApiKey.FETCH: (4, 12)}
+    )
+    async with pool_of(stub) as pool:
+        link = pool.link(stub.address, Lane.FETCH, timeout_s=5)
+        assert await ask(link, ApiKey.FETCH) == throttled
+        with pytest.raises(ThrottledError):
+            await ask(link, ApiKey.FETCH)
+        assert pool.traffic()[Lane.FETCH].requests == 1
+        assert await ask(pool.link(stub.address, Lane.BULK, timeout_s=5)) == b"yes"
 
 
 async def test_traffic_is_counted_by_lane() -> None:

@@ -45,11 +45,11 @@ def answers(monkeypatch: pytest.MonkeyPatch, *told: Kept | Exception) -> list[An
             raise answer
         return dict.fromkeys(topics, answer)
 
-    async def next_record(*_: object, **__: object) -> Next:
+    async def read_next(*_: object, **__: object) -> Next:
         return Next(Unread(10, 0.0, None))
 
     monkeypatch.setattr(module, "kept_by", kept_by)
-    monkeypatch.setattr(module, "next_record", next_record)
+    monkeypatch.setattr(module, "read_next", read_next)
     return left
 
 
@@ -94,12 +94,12 @@ async def test_the_verdict_on_a_transaction_is_refreshed_while_it_stays_open(
         in_the_future = time.time() + 3_600
         return OpenTransaction(7, 10, in_the_future, verdict=TransactionVerdict(pending.pop(0)))
 
-    async def next_record(*_: object, **__: object) -> Next:
+    async def read_next(*_: object, **__: object) -> Next:
         return Next(None)
 
     answers(monkeypatch, Kept())
     monkeypatch.setattr(module, "holder_of", holder_of)
-    monkeypatch.setattr(module, "next_record", next_record)
+    monkeypatch.setattr(module, "read_next", read_next)
     closer = PartitionInspector(Pool(), timeout_s=5)  # type: ignore[arg-type]
     for status, held_s in zip(statuses, (0.0, 20.0), strict=True):
         (part,), _ = await closer.look(snapshot(), [replace(PART, stable=10)], None)

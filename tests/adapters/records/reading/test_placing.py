@@ -8,19 +8,18 @@ import pytest
 
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.protocol.error_codes import refusal
-from ktui.adapters.client.requests.fetch_wire import FetchedPartition, FetchResponse
 from ktui.adapters.client.types import OffsetSpec
-from ktui.adapters.records.reading import next_record
 from ktui.adapters.records.reading.engine import how_it_ended
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.placing import place
-from ktui.adapters.records.reading.reaching import reach_back
+from ktui.adapters.records.reading.reaching import count_back
 from ktui.adapters.records.reading.record_buffer import Keeper
 from ktui.adapters.records.reading.run import TailContext
+from ktui.adapters.records.reading.start import lookup_of
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Back, Since
 from ktui.adapters.records.tail_view import StopReason
-from tests.adapters.records.reading.made_batches import Made, batch
+from tests.support.clusters.fake_cluster import FakeCluster
 
 
 class OldTopic:
@@ -75,45 +74,18 @@ async def test_it_is_told_where_no_record_has_a_time_to_begin_at(
         assert "begin at an offset instead" in notes[0]
 
 
-TRANSACTIONS = [
-    one
-    for offset in range(0, 60, 2)
-    for one in (
-        batch([Made(offset, 1, b"k", b"v", [])], attributes=0x10, producer_id=7),
-        batch([Made(offset + 1, 1, b"k", b"v", [])], attributes=0x30, producer_id=7),
-    )
-]
-"""Of one record each, with an offset for the end of each."""
-
-
-class Links:
-    def link(self, *_: Any, **__: Any) -> None:
-        return None
-
-
 @pytest.mark.parametrize(("count", "first"), [(1, 58), (10, 40), (100, 0)])
-async def test_so_many_records_back_where_each_is_a_transaction(
-    monkeypatch: pytest.MonkeyPatch, count: int, first: int
-) -> None:
-    async def fetch(_: Any, __: Any, asks: Any, ___: Any) -> FetchResponse:
-        data = b"".join(TRANSACTIONS[asks[0].offset :])
-        return FetchResponse(data, 0, 0, (FetchedPartition(0, 0, 60, 60, 0, (), -1, 0, len(data)),))
-
-    monkeypatch.setattr(next_record, "fetch", fetch)
+async def test_so_many_records_back_where_each_is_a_transaction(count: int, first: int) -> None:
+    cluster = FakeCluster()
+    (log,) = cluster.create("t")
+    for _ in range(30):
+        log.begin_transaction()
+        log.end_transaction(commit=True)
     run = TailContext(TailSpec("t", start=Back(count)), Keeper(1 << 20, None))
-    run.cursors[0] = PartitionCursor(0, leader=1)
-    lookup: Any = Ends(earliest=0, latest=60)
-    await place(run, lookup)
-    await reach_back(run, Links(), lookup)  # type: ignore[arg-type]
+    run.topic_id, run.cursors[0] = cluster.topic_ids["t"], PartitionCursor(0, leader=1)
+    await place(run, lookup_of(cluster.pool, cluster, "t"))
+    await count_back(run, cluster.pool)
     assert run.cursors[0].position == first
-
-
-class Ends:
-    def __init__(self, *, earliest: int, latest: int) -> None:
-        self._ends = {OffsetSpec.EARLIEST: earliest, OffsetSpec.LATEST: latest}
-
-    async def offsets(self, leaders: dict[int, int], at: OffsetSpec, **_: Any) -> dict[int, int]:
-        return dict.fromkeys(leaders, self._ends[at])
 
 
 def test_what_could_not_be_read_is_not_said_to_be_read() -> None:

@@ -5,10 +5,11 @@ from typing import Any
 
 import pytest
 
+from ktui.adapters.client.batches.aborted import Aborted
 from ktui.adapters.client.batches.walk import walk
 from ktui.adapters.records.filters.filter import EVERYTHING, Filter
 from ktui.adapters.records.filters.filter_text import parse_filter
-from ktui.adapters.records.reading.scan import Aborted, ScanJob, scan
+from ktui.adapters.records.reading.scan import ScanJob, scan
 from ktui.adapters.records.record import Record, TimestampType
 from tests.adapters.records.reading.made_batches import Made, batch, legacy, some_records
 

@@ -1,0 +1,79 @@
+"""Watches a dead-letter topic for the return of a record that was sent back as a trial."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Callable
+from threading import Event
+from typing import Final
+
+from ktui.adapters.changes.extras import WITHIN_S
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.topic_checks import topic_there
+from ktui.adapters.common.errors import AdapterError, NoResponseError
+from ktui.adapters.dead_letters.letter import Letter, letter_of
+from ktui.adapters.dead_letters.logs import TopicLog
+
+_POLL_S: Final = 0.25
+
+
+class TrialWatch:
+    """Reads what arrives after `start`. A trial passes only if everything that arrived in time was read."""
+
+    def __init__(self, context: ApplyContext, log: TopicLog, positions: dict[int, int]) -> None:
+        self._context = context
+        self._log = log
+        self._positions = positions
+
+    @classmethod
+    async def start(cls, context: ApplyContext, topic: str, topic_id: bytes | None) -> TrialWatch:
+        """Note where the topic ends now. Raises AdapterError."""
+        log = TopicLog(context.admin, await topic_there(context.admin, topic, topic_id))
+        return cls(context, log, {partition: span.stop for partition, span in (await log.spans()).items()})
+
+    async def sees(self, is_return: Callable[[Letter], bool], wait_s: float, stop: Event) -> bool:
+        """Return whether the record arrives within `wait_s`. Raises NoResponseError if that is unknown."""
+        deadline = time.monotonic() + wait_s
+        due: dict[int, int] | None = (
+            None  # The high watermarks at the deadline, where a transaction was open.
+        )
+        while not stop.is_set():
+            await asyncio.sleep(_POLL_S)
+            overdue_s = time.monotonic() - deadline
+            try:
+                if await asyncio.wait_for(self._poll(is_return), self._context.timeout_s):
+                    return True
+            except (AdapterError, TimeoutError) as error:
+                if overdue_s >= 0:
+                    raise _unknown(str(error) or f"{self._log.name} could not be read in time.") from None
+            if overdue_s < 0:
+                continue
+            if due is None:
+                due = {partition: offsets.stop for partition, offsets in self._log.held_back.items()}
+            if all(self._positions.get(partition, end) >= end for partition, end in due.items()):
+                return False
+            if overdue_s >= min(WITHIN_S, self._context.timeout_s):  # A healthy transaction has ended by now.
+                raise _unknown(f"an open transaction holds back the newest records of {self._log.name}.")
+        return False
+
+    async def _poll(self, is_return: Callable[[Letter], bool]) -> bool:
+        """Read the new records, and return whether the trial record is among them."""
+        log, positions = self._log, self._positions
+        log.faults.clear()
+        spans = {
+            one: range(positions[one], span.stop)
+            for one, span in (await log.spans()).items()
+            if one in positions
+        }
+        async for record in log.records(spans):
+            if is_return(letter_of(record)):
+                return True
+        if log.faults.keys() & positions.keys():
+            raise NoResponseError(" ".join(log.fault_sentences()))
+        positions.update({partition: span.stop for partition, span in spans.items()})
+        return False
+
+
+def _unknown(reason: str) -> NoResponseError:
+    return NoResponseError(f"Whether the first record failed again is unknown: {reason}")

@@ -1,0 +1,26 @@
+"""Recognizing the batches of aborted transactions."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from ktui.adapters.client.batches.walk import RecordBatch
+
+
+class Aborted:
+    """Which transactional batches belong to aborted transactions; asked for each batch in order.
+
+    As `PartitionRecords` of the Java consumer: a transaction is aborted from its first offset to its control batch.
+    """
+
+    def __init__(self, listed: Sequence[tuple[int, int]]) -> None:
+        self._waiting = sorted(listed, key=lambda one: one[1], reverse=True)
+        self._active: set[int] = set()
+
+    def hides(self, batch: RecordBatch) -> bool:
+        while self._waiting and self._waiting[-1][1] <= batch.last_offset:
+            self._active.add(self._waiting.pop()[0])
+        if batch.is_control:
+            self._active.discard(batch.producer_id)
+            return True
+        return batch.is_transactional and batch.producer_id in self._active

@@ -1,0 +1,217 @@
+"""`PartitionReader`: the one way to fetch records outside the tail and the metadata log."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Final, NamedTuple
+
+from ktui.adapters.client.batches.aborted import Aborted
+from ktui.adapters.client.batches.walk import RecordBatch, walk
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
+from ktui.adapters.client.leaders import LeaderMap, unknown_topic
+from ktui.adapters.client.protocol.error_codes import ErrorCode, ThrottledError
+from ktui.adapters.client.requests.fetch import FetchedTopic, fetch, needs_read
+from ktui.adapters.client.requests.fetch_wire import (
+    FetchedPartition,
+    FetchOptions,
+    FetchResponse,
+    PartitionFetch,
+)
+from ktui.adapters.client.retries import RetryPolicy
+from ktui.adapters.client.types import OffsetRange, OffsetSpec, TopicDescription, TopicPartition
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.common.errors import AdapterError, ProtocolError, RequestError
+
+MAX_THROTTLE_S: Final = 3.0
+"""How long one fetch waits for a quota by default."""
+BRIEF_THROTTLE_S: Final = 1.0
+"""The same for reads that are optional or are repeated anyway."""
+
+
+class OffsetOutOfRangeError(RequestError):
+    """The offset was deleted, or lies beyond the end of the log."""
+
+    is_retriable = False
+
+    def __init__(self, topic: str, partition: int, offset: int) -> None:
+        code = ErrorCode.OFFSET_OUT_OF_RANGE
+        super().__init__(code, code.name, f"offset {offset:,} is out of range for {topic}-{partition}")
+
+
+class ReadableRange(NamedTuple):
+    """The offsets of a partition that a reader can fetch now, and those that an open transaction holds back."""
+
+    offsets: range
+    held_back: range
+
+
+class RecordSet(NamedTuple):
+    """One partition's share of a Fetch response. Its batches stay compressed until the caller decodes them."""
+
+    offset: int
+    """The offset that was requested. The first batch may begin before it."""
+    data: bytes
+    """The whole response, which `batches` point into."""
+    batches: Sequence[RecordBatch]
+    visible: Sequence[RecordBatch]
+    """`batches` without transaction markers and, when reading committed records, without aborted transactions."""
+    header: FetchedPartition
+    readable_end: int
+    """The last stable offset when reading committed records, and otherwise the high watermark."""
+
+    @property
+    def next_offset(self) -> int:
+        """The offset for the next fetch."""
+        return self.batches[-1].last_offset + 1 if self.batches else self.offset
+
+    @property
+    def is_held_back(self) -> bool:
+        """Whether there are more records, but an open transaction blocks them."""
+        return self.readable_end <= self.next_offset < self.header.high_watermark
+
+
+class PartitionReader:
+    """Fetches from the partitions of one topic, and never from a later topic with the same name.
+
+    It waits out throttling for up to `max_throttle_s` per fetch, and then reports ThrottledError. It follows a
+    leader that moves. A leader that does not respond is an error, unless the partition has a new one by then.
+    An empty `RecordSet` therefore always comes from a broker that served the fetch.
+    """
+
+    def __init__(
+        self,
+        client: KafkaClient,
+        topic: TopicDescription | Topic,
+        *,
+        read_committed: bool,
+        max_throttle_s: float = MAX_THROTTLE_S,
+        retry: RetryPolicy | None = None,
+    ) -> None:
+        """`retry` overrides the client's policy for fetches."""
+        self.topic = FetchedTopic(topic.name, topic.id)
+        self.partitions = range(topic.partition_count if isinstance(topic, Topic) else len(topic.partitions))
+        self._client = client
+        self._leaders = LeaderMap([topic])
+        self._read_committed = read_committed
+        self._max_throttle_s = max_throttle_s
+        self._retry = retry
+
+    @classmethod
+    async def open(cls, client: KafkaClient, name: str, *, read_committed: bool) -> PartitionReader:
+        """Look the topic up and return a reader for it. Raises AdapterError, also if it does not exist."""
+        topic = await client.describe_topic(name)
+        if topic is None:
+            raise unknown_topic(name)
+        return cls(client, topic, read_committed=read_committed)
+
+    async def list_offsets(
+        self, partitions: Iterable[int], at: OffsetSpec | int
+    ) -> dict[int, int | AdapterError]:
+        """Return an offset or an error for each partition. LATEST is the end of what this reader can fetch."""
+        read_committed = self._read_committed and at == OffsetSpec.LATEST
+        results = await self._client.list_offsets(
+            self._keys(partitions), at, self._leaders, read_committed=read_committed
+        )
+        return {partition: result for (_, partition), result in results.items()}
+
+    async def ranges(
+        self, partitions: Iterable[int] | None = None
+    ) -> dict[int, ReadableRange | AdapterError]:
+        """Return the readable offsets or an error for each of these partitions, or for all of them."""
+        keys = self._keys(self.partitions if partitions is None else partitions)
+        logs = {key[1]: log for key, log in (await self._client.offset_ranges(keys, self._leaders)).items()}
+        # The last stable offsets come second, so that a record produced in between does not look held back.
+        known = [partition for partition, log in logs.items() if isinstance(log, OffsetRange)]
+        stable = await self.list_offsets(known, OffsetSpec.LATEST) if self._read_committed else {}
+        return {partition: _readable(log, stable.get(partition)) for partition, log in logs.items()}
+
+    async def range_of(self, partition: int) -> ReadableRange:
+        """Return the readable offsets of one partition. Raises AdapterError."""
+        result = (await self.ranges([partition]))[partition]
+        if isinstance(result, AdapterError):
+            raise result
+        return result
+
+    async def fetch(self, partition: int, offset: int, max_bytes: int) -> RecordSet:
+        """Fetch from one partition. The first batch comes whole, however large it is. Raises AdapterError."""
+        result = (await self.fetch_many({partition: offset}, max_bytes, max_bytes))[partition]
+        if isinstance(result, AdapterError):
+            raise result
+        return result
+
+    async def fetch_many(
+        self, offsets: Mapping[int, int], partition_bytes: int, total_bytes: int
+    ) -> dict[int, RecordSet | AdapterError]:
+        """Fetch from several partitions, with one request per leader.
+
+        Only the first partition of a request may exceed the limits (KIP-74), so the others can come back empty.
+        """
+        options = FetchOptions(0, total_bytes, self._read_committed)
+
+        async def send(
+            link: Link, led: Mapping[str, Sequence[int]]
+        ) -> dict[TopicPartition, RecordSet | AdapterError]:
+            wanted = [PartitionFetch(one, offsets[one], partition_bytes) for one in led[self.topic.name]]
+            response = await self._fetch_within_quota(link, wanted, options)
+            return {
+                (self.topic.name, part.partition): self._record_set(
+                    response.data, part, offsets[part.partition]
+                )
+                for part in response.parts
+                if part.partition in offsets
+            }
+
+        results = await self._client.on_leaders(
+            ApiKey.FETCH, self._keys(offsets), send, self._leaders, retry=self._retry
+        )
+        return {partition: result for (_, partition), result in results.items()}
+
+    async def _fetch_within_quota(
+        self, link: Link, wanted: Sequence[PartitionFetch], options: FetchOptions
+    ) -> FetchResponse:
+        """Repeat a fetch while it is throttled: a broker then responds with a throttle time and no partitions."""
+        loop = asyncio.get_running_loop()
+        deadline = loop.time() + self._max_throttle_s
+        while True:
+            try:
+                response = await fetch(link, self.topic, wanted, options)
+            except ThrottledError as error:  # The connection is still muted after an earlier fetch.
+                throttle_s = error.throttle_s
+            else:
+                if response.parts or response.throttle_ms <= 0:
+                    return response
+                throttle_s = response.throttle_ms / 1000
+            if loop.time() + throttle_s > deadline:
+                raise ThrottledError(throttle_s)
+            await asyncio.sleep(throttle_s)
+
+    def _record_set(self, data: bytes, part: FetchedPartition, offset: int) -> RecordSet | AdapterError:
+        if part.error == ErrorCode.OFFSET_OUT_OF_RANGE:
+            return OffsetOutOfRangeError(self.topic.name, part.partition, offset)
+        if part.error:
+            return needs_read(self.topic.name, part.error)
+        try:
+            batches = walk(data, part.start, part.end)
+        except ProtocolError as error:
+            return error
+        aborted = Aborted(part.aborted if self._read_committed else ())
+        visible = [batch for batch in batches if not aborted.hides(batch)]
+        end = part.last_stable if self._read_committed and part.last_stable >= 0 else part.high_watermark
+        return RecordSet(offset, data, batches, visible, part, end)
+
+    def _keys(self, partitions: Iterable[int]) -> list[TopicPartition]:
+        return [(self.topic.name, partition) for partition in partitions]
+
+
+def _readable(
+    log: OffsetRange | AdapterError, stable: int | AdapterError | None
+) -> ReadableRange | AdapterError:
+    if isinstance(log, AdapterError):
+        return log
+    if isinstance(stable, AdapterError):
+        return stable
+    end = log.end if stable is None else max(log.first, stable)
+    return ReadableRange(range(log.first, end), range(end, log.end))

@@ -1,0 +1,135 @@
+"""The released one-off readers, on top of `PartitionReader`."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping, Sequence
+
+from ktui.adapters.client.client import KafkaClient
+from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.leaders import unknown_topic
+from ktui.adapters.client.reader import PartitionReader
+from ktui.adapters.client.requests.fetch import FetchedTopic
+from ktui.adapters.client.retries import NO_RETRY
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.addresses import Address
+from ktui.adapters.groups.causes.unread_records import Next, read_next, read_next_since
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.unread import Found, read_first_records
+from ktui.adapters.rates.sampling.offsets_line import OffsetsLinks
+from ktui.adapters.records.reading.around import NearbyRecords
+from ktui.adapters.records.reading.lookup import Lookup
+from ktui.adapters.records.reading.reaching import count_back
+from ktui.adapters.records.reading.record_stream import RecordStream
+from ktui.adapters.records.reading.run import TailContext
+from ktui.adapters.records.record import Record
+from ktui.adapters.records.tail_spec import Isolation
+
+
+class _SingleLinkPool:
+    """Sends every request over the link that the caller has chosen."""
+
+    def __init__(self, link: Link) -> None:
+        self._link = link
+
+    def link(self, node: int | Address, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link:
+        return self._link
+
+    def bootstrap_link(self, lane: Lane, *, timeout_s: float, is_urgent: bool = False) -> Link:
+        return self._link
+
+    def address_of(self, node: int | Address) -> Address:
+        return Address("", 0)  # The client only checks that there is one.
+
+    def learn(self, brokers: Mapping[int, Address]) -> None:
+        pass
+
+
+def _client(link: Link) -> KafkaClient:
+    return KafkaClient(_SingleLinkPool(link), retry=NO_RETRY)
+
+
+def _reader(link: Link, topic: FetchedTopic, partition: int, *, read_committed: bool) -> PartitionReader:
+    partitions = tuple(Partition(index, 0, -1, (), (), (), -1) for index in range(partition + 1))
+    described = TopicDescription(topic.name, topic.id, False, partitions)
+    return PartitionReader(_client(link), described, read_committed=read_committed)
+
+
+async def next_record(
+    link: Link, topic: FetchedTopic, partition: int, offset: int, end: int
+) -> Record | None:
+    """Return the first committed record in a range, or None. Raises AdapterError."""
+    reader = _reader(link, topic, partition, read_committed=True)
+    stream = RecordStream(reader, partition, range(offset, end), fetch_bytes=1 << 16)
+    return next(iter(await stream.first(1, max_reads=50)), None)
+
+
+async def fetched_records(
+    link: Link,
+    topic: FetchedTopic,
+    partition: int,
+    first: int,
+    end: int,
+    *,
+    most_bytes: int,
+    reads_committed: bool,
+) -> tuple[Sequence[Record], int]:
+    """Return the first records of a range, and the offset to continue from. Raises AdapterError."""
+    reader = _reader(link, topic, partition, read_committed=reads_committed)
+    stream = RecordStream(reader, partition, range(first, end), fetch_bytes=most_bytes)
+    records = await stream.read()
+    return records, end if stream.is_done else stream.position
+
+
+async def next_unread(
+    link: Link, topic: FetchedTopic, partition: int, offset: int, *, reads_committed: bool
+) -> Next:
+    """Return the record that a group at this offset gets next. Raises AdapterError."""
+    return await read_next(_reader(link, topic, partition, read_committed=reads_committed), partition, offset)
+
+
+async def next_since(link: Link, topic: FetchedTopic, partition: int, since: float) -> Next:
+    """Return the first committed record with this timestamp or a later one. Raises AdapterError."""
+    return await read_next_since(_reader(link, topic, partition, read_committed=True), partition, since)
+
+
+async def first_records(
+    pool: OffsetsLinks, leader: int, topics: TopicMap, places: Iterable[PartitionOffset], *, timeout_s: float
+) -> Found:
+    """Return the first record at each offset of this leader's partitions. Raises AdapterError."""
+    return await read_first_records(
+        _client(pool.link(leader, Lane.FETCH, timeout_s=timeout_s)), topics, places
+    )
+
+
+async def reach_back(run: TailContext, pool: BrokerPool, lookup: Lookup) -> None:
+    """Move the start of a tail back by a number of records."""
+    del lookup
+    await count_back(run, pool)
+
+
+class Around:
+    """The neighbours of a record. Its methods raise AdapterError."""
+
+    def __init__(
+        self, pool: BrokerPool, lookup: Lookup, topic: FetchedTopic, partition: int, isolation: Isolation
+    ) -> None:
+        self._pool, self._lookup, self._topic, self._partition = pool, lookup, topic, partition
+        self._read_committed = isolation is Isolation.READ_COMMITTED
+
+    async def look(self, offset: int, *, before: int, after: int) -> tuple[Record, ...]:
+        """Return the record at the offset, if there is one, between its neighbours."""
+        found = await self._lookup.find()
+        if found is None:
+            raise unknown_topic(self._topic.name)
+        topic = TopicDescription(self._topic.name, self._topic.id, False, found.partitions)
+        reader = PartitionReader(KafkaClient(self._pool), topic, read_committed=self._read_committed)
+        return await NearbyRecords(reader, self._partition).around(offset, before=before, after=after)
+
+    async def before(self, leader: int, earliest: int, end: int, count: int) -> list[Record]:
+        """Return the last `count` records below an offset."""
+        link = self._pool.link(leader, Lane.FETCH, timeout_s=10.0)
+        reader = _reader(link, self._topic, self._partition, read_committed=self._read_committed)
+        return await NearbyRecords(reader, self._partition).last(range(earliest, end), count)

@@ -1,0 +1,130 @@
+"""Decodes what a `PartitionReader` fetches into records, a bounded amount at a time."""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterator
+from typing import Final
+
+from ktui.adapters.client.batches.walk import RecordBatch
+from ktui.adapters.client.reader import PartitionReader, RecordSet
+from ktui.adapters.common.errors import NoResponseError, ProtocolError
+from ktui.adapters.records.filters.filter import EVERYTHING, Filter
+from ktui.adapters.records.reading.scan import ScanJob, scan
+from ktui.adapters.records.record import Record
+
+END_OF_LOG: Final = 1 << 62
+"""The end of a range that reaches as far as the partition does."""
+DECODED_BYTES: Final = 8 << 20
+
+
+class Everything:
+    """A `ScanFilter` that accepts every record."""
+
+    @property
+    def filter(self) -> Filter:
+        return EVERYTHING
+
+    def looks(self, records: int) -> int:
+        return 0
+
+    def hear(self, partition: int, key: bytes | None) -> None:
+        return
+
+
+class RecordStream:
+    """The records in an offset range of one partition, in order.
+
+    Between reads it holds one compressed response and nothing decoded, so many streams can be open at once.
+    """
+
+    def __init__(
+        self,
+        reader: PartitionReader,
+        partition: int,
+        offsets: range,
+        *,
+        fetch_bytes: int,
+        decoded_bytes: int = DECODED_BYTES,
+    ) -> None:
+        """`fetch_bytes` limits a response, and `decoded_bytes` the memory of the records that one read returns."""
+        self.position = offsets.start
+        """The next offset to read."""
+        self.stop = offsets.stop
+        self.damage: dict[int, str] = {}
+        """Why a batch could not be decoded and was skipped, by its first offset."""
+        self._reader = reader
+        self._partition = partition
+        self._fetch_bytes = fetch_bytes
+        self._decoded_bytes = decoded_bytes
+        self._fetched: RecordSet | None = None
+        self._pending: deque[RecordBatch] = deque()
+
+    @property
+    def is_done(self) -> bool:
+        """Whether it has reached the end of the range, the end of the log, or an open transaction."""
+        fetched = self._fetched
+        is_drained = fetched is not None and not self._pending and self.position >= fetched.readable_end
+        return is_drained or self.position >= self.stop
+
+    @property
+    def is_held_back(self) -> bool:
+        """Whether an open transaction has ended it before the end of the range."""
+        fetched = self._fetched
+        return self.is_done and self.position < self.stop and fetched is not None and fetched.is_held_back
+
+    async def read(self, max_records: int = END_OF_LOG) -> list[Record]:
+        """Return the next records, after at most one fetch. Raises AdapterError.
+
+        The list can be empty before the end: a response may hold only transaction markers or aborted records.
+        """
+        if self.is_done:
+            return []
+        if self._fetched is None or not self._pending:
+            self._fetched = await self._fetch()
+            self._pending = deque(self._fetched.visible)
+        records: list[Record] = []
+        room = self._decoded_bytes
+        # Stopping at half of the room avoids cutting most batches, which would have to be decompressed twice.
+        while self._pending and 2 * room > self._decoded_bytes:
+            for record in self._decode(self._fetched.data, self._pending[0]):
+                records.append(record)
+                room -= record.kept_bytes()
+                if room <= 0 or len(records) >= max_records:
+                    self.position = record.offset + 1
+                    return records
+            self._advance(self._pending.popleft().last_offset + 1)
+        if not self._pending:
+            self._advance(self._fetched.next_offset)
+        return records
+
+    async def first(self, count: int, *, max_reads: int) -> list[Record]:
+        """Return up to `count` records from the first read that has any. Raises AdapterError.
+
+        An undecodable batch before them is an error, because it hides the record that really comes next.
+        """
+        for _ in range(max_reads):
+            records = await self.read(count)
+            for offset, reason in self.damage.items():
+                if not records or offset < records[0].offset:
+                    raise ProtocolError(reason)
+            if records or self.is_done:
+                return records
+        return []
+
+    async def _fetch(self) -> RecordSet:
+        fetched = await self._reader.fetch(self._partition, self.position, self._fetch_bytes)
+        if fetched.next_offset <= self.position < fetched.readable_end:
+            where = f"{self._reader.topic.name}-{self._partition}"
+            raise NoResponseError(f"the broker returned no records for offset {self.position:,} of {where}")
+        return fetched
+
+    def _decode(self, data: bytes, batch: RecordBatch) -> Iterator[Record]:
+        job = ScanJob(self._reader.topic.name, self._partition, data, [batch], self.position, self.stop, None)
+        for step in scan(job, Everything()):
+            if step.damage is not None:
+                self.damage[batch.base_offset] = step.damage
+            yield from step.matched
+
+    def _advance(self, offset: int) -> None:
+        self.position = min(self.stop, max(self.position, offset))

@@ -1,0 +1,332 @@
+"""Every piece of code that fetches records, against the same faults of one fake cluster.
+
+A new reader needs a function in `READERS`. The tests run on virtual time, so throttles and timeouts cost nothing.
+"""
+
+from __future__ import annotations
+
+import json
+import struct
+import tracemalloc
+from collections.abc import Awaitable, Callable
+from pathlib import Path
+from typing import Any, Final, NamedTuple
+
+import pytest
+
+from ktui.adapters.changes.broker_admin import BrokerAdmin
+from ktui.adapters.changes.groups.partition_reads import record_to_skip
+from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.connectors.failed_record import failed_record
+from ktui.adapters.connectors.model import Connector
+from ktui.adapters.connectors.status_log import states_since
+from ktui.adapters.dead_letters.causes import CauseCounter
+from ktui.adapters.dead_letters.journal import Batch, Ending, Written, ending_of
+from ktui.adapters.dead_letters.letter import letter_of
+from ktui.adapters.dead_letters.originals import Originals
+from ktui.adapters.groups.causes.closer import PartitionInspector
+from ktui.adapters.groups.causes.facts import PartFacts
+from ktui.adapters.groups.model import PartitionOffset
+from ktui.adapters.groups.past.log_reading import read_past
+from ktui.adapters.groups.unread import read_first_records
+from ktui.adapters.records.again.neighbours import whole
+from ktui.adapters.records.filters.filter_text import parse_filter
+from ktui.adapters.records.partitioning.learner import Learner
+from ktui.adapters.records.reading.newest import newest_records
+from ktui.adapters.records.reading.partition_cursor import PartitionCursor
+from ktui.adapters.records.reading.placing import place
+from ktui.adapters.records.reading.reaching import count_back
+from ktui.adapters.records.reading.record_buffer import Handover
+from ktui.adapters.records.reading.run import TailContext
+from ktui.adapters.records.reading.sampling import Sampling
+from ktui.adapters.records.reading.start import handed_over, lookup_of
+from ktui.adapters.records.record import Record, TimestampType
+from ktui.adapters.records.search.start import searched
+from ktui.adapters.records.tail_spec import TailSpec
+from ktui.adapters.records.tail_start import Back, Earliest
+from tests.support.clients.dead_letters import connect_headers
+from tests.support.clusters.fake_cluster import BROKERS, NOW_MS, PRODUCER_ID, ZSTD, FakeCluster, FakePartition
+from tests.support.records import record
+from tests.support.virtual_time import run_virtual
+
+TOPIC: Final = "connect-status"
+OFFSETS_TOPIC: Final = "__consumer_offsets"
+KEY: Final = b"status-connector-sink"
+VALUE: Final = json.dumps({"state": "FAILED", "worker_id": "worker"}).encode()
+SINK: Final = Connector("sink", "sink", "FAILED", "worker", topics=(TOPIC,), group="connect-sink")
+COMMIT_KEY: Final = struct.pack(">hh7sh6si", 1, 7, b"billing", 6, b"orders", 0)
+COMMIT_VALUE: Final = struct.pack(">hqihq", 3, 42, -1, 0, NOW_MS)
+FOUND: Final = "found"
+
+
+class Wanted(NamedTuple):
+    """A cluster, and the offset of the record with `KEY` in it."""
+
+    cluster: FakeCluster
+    offset: int
+
+    @property
+    def log(self) -> FakePartition:
+        return self.cluster.topics[TOPIC][0]
+
+    @property
+    def admin(self) -> BrokerAdmin:
+        return BrokerAdmin(self.cluster.pool, timeout_s=5)
+
+    @property
+    def snapshot(self) -> ClusterSnapshot:
+        return ClusterSnapshot(
+            topics=TopicMap.of([self.cluster.topic(TOPIC)]), is_loaded=True, brokers_loaded=True
+        )
+
+
+Reader = Callable[[Wanted], Awaitable[str | None]]
+"""Returns FOUND, or the reason that it gives users, or None if it has neither. It may also raise AdapterError."""
+READERS: dict[str, Reader] = {}
+
+
+def reader(function: Reader) -> Reader:
+    READERS[function.__name__] = function
+    return function
+
+
+@reader
+async def dead_letter_causes(wanted: Wanted) -> str | None:
+    causes = await CauseCounter(TOPIC).step(wanted.admin, Path("/nonexistent"), "fake")
+    is_counted = any(cause.first_ms == NOW_MS + wanted.offset for cause in causes.causes)
+    return FOUND if is_counted else " ".join(causes.faults) or None
+
+
+@reader
+async def dead_letter_original(wanted: Wanted) -> str | None:
+    headers = tuple(connect_headers(TOPIC, 0, wanted.offset, "DataException", "bad"))
+    found = await Originals(wanted.admin).of(
+        letter_of(record(headers=headers)._replace(timestamp=2 * NOW_MS))
+    )
+    return found if isinstance(found, str) else FOUND if found.key == KEY else None
+
+
+@reader
+async def send_back_journal(wanted: Wanted) -> str | None:
+    ending = await ending_of(wanted.admin, Batch((), Written(TOPIC, 0, wanted.offset, PRODUCER_ID)))
+    return {Ending.COMMITTED: FOUND, Ending.OPEN: "open transaction"}.get(ending)
+
+
+@reader
+async def group_why(wanted: Wanted) -> str | None:
+    log, inspector = wanted.log, PartitionInspector(wanted.cluster.pool, timeout_s=5)
+    facts = PartFacts(
+        TOPIC, 0, committed=log.log_start, start=0, end=log.high_watermark, stable=log.last_stable
+    )
+    (part,), unknown = await inspector.look(wanted.snapshot, [facts], None)
+    return (
+        FOUND if part.unread and part.unread.key == KEY else " ".join(map(" ".join, unknown.items())) or None
+    )
+
+
+@reader
+async def group_history(wanted: Wanted) -> str | None:
+    past = await read_past(wanted.cluster.pool, "billing")
+    return FOUND if ("orders", 0) in past.commits else past.reason
+
+
+@reader
+async def time_lag(wanted: Wanted) -> str | None:
+    where = PartitionOffset(TOPIC, 0, wanted.offset)
+    found = (await read_first_records(wanted.cluster.client, wanted.snapshot.topics, [where])).get(where)
+    return FOUND if found and found.written_ms == NOW_MS + wanted.offset else None
+
+
+@reader
+async def skip_record(wanted: Wanted) -> str | None:
+    topic = await wanted.admin.topic(TOPIC)
+    assert topic is not None
+    found = await record_to_skip(wanted.admin, "billing", topic, 0, wanted.offset, wanted.log.high_watermark)
+    return FOUND if found.key == KEY else None
+
+
+@reader
+async def connector_failed_record(wanted: Wanted) -> str | None:
+    found = await failed_record(wanted.cluster.pool, wanted.snapshot, SINK, "Unknown magic byte")
+    return FOUND if found and found.is_exact and found.place.offset == wanted.offset else None
+
+
+@reader
+async def connector_status_log(wanted: Wanted) -> str | None:
+    found = await states_since(wanted.cluster.pool, wanted.snapshot.topics, [SINK])
+    return FOUND if found.get(("sink", None)) == (NOW_MS + wanted.offset) / 1000 else None
+
+
+@reader
+async def newest(wanted: Wanted) -> str | None:
+    found = await newest_records(wanted.cluster.pool, wanted.cluster.topic(TOPIC))
+    return FOUND if found.records and found.records[0].offset >= wanted.offset else None
+
+
+@reader
+async def around(wanted: Wanted) -> str | None:
+    at = wanted.offset
+    cut = Record(TOPIC, 0, at, NOW_MS + at, TimestampType.CREATE, KEY, VALUE[:1], cut=len(VALUE) - 1)
+    return FOUND if (await whole(wanted.cluster, cut)).value == VALUE else None
+
+
+async def placed(wanted: Wanted, spec: TailSpec) -> TailContext:
+    run, cluster = TailContext(spec, Handover()), wanted.cluster
+    run.topic_id, run.cursors[0] = cluster.topic_ids[TOPIC], PartitionCursor(0, leader=wanted.log.leader)
+    await place(run, lookup_of(cluster.pool, cluster, TOPIC))
+    return run
+
+
+@reader
+async def key_sampling(wanted: Wanted) -> str | None:
+    run, learner = await placed(wanted, TailSpec(TOPIC, Earliest())), Learner(1)
+    await Sampling(run, wanted.cluster.pool, learner).take()
+    return FOUND if learner.samples else " ".join(run.view().notes) or None
+
+
+@reader
+async def last_records(wanted: Wanted) -> str | None:
+    """The last offset is a transaction marker, so the last record is one offset further back."""
+    run = await placed(wanted, TailSpec(TOPIC, Back(1)))
+    await count_back(run, wanted.cluster.pool)
+    return FOUND if run.cursors[0].behind == 2 else None
+
+
+async def streamed(start: Callable[..., Any], wanted: Wanted) -> str | None:
+    spec = TailSpec(TOPIC, Earliest(), parse_filter("value*=FAILED", 0), follows=False)
+    async with start(wanted.cluster, spec) as (running, records):
+        keys = [one.key async for some in records for one in some]
+    return FOUND if keys == [KEY] else " ".join((*running.view.notes, running.view.sentence))
+
+
+@reader
+async def tail(wanted: Wanted) -> str | None:
+    return await streamed(handed_over, wanted)
+
+
+@reader
+async def search(wanted: Wanted) -> str | None:
+    return await streamed(searched, wanted)
+
+
+STREAMING: Final = {"tail", "search"}
+"""They wait for a quota as long as it takes."""
+OPTIONAL: Final = {"connector_status_log", "last_records"}
+"""They refine what is shown, and leave it unrefined after any failure."""
+READ_UNCOMMITTED: Final = {
+    "group_history",
+    "time_lag",
+    "connector_failed_record",
+    "connector_status_log",
+    "around",
+}
+"""They see past an open transaction on purpose."""
+NOTHING_STABLE: Final = {"newest", "key_sampling", "last_records"}
+"""They look only below the last stable offset, and make no claim about the rest."""
+every_reader = pytest.mark.parametrize("name", READERS)
+
+
+def cluster_with_record(*, behind_open_transaction: bool = False, padding: int = 0) -> Wanted:
+    """Write the wanted record in a committed transaction, followed by this many compressible records."""
+    cluster = FakeCluster()
+    for topic, first in ((TOPIC, (KEY, VALUE)), (OFFSETS_TOPIC, (COMMIT_KEY, COMMIT_VALUE))):
+        (log,) = cluster.create(topic)
+        if behind_open_transaction:
+            log.begin_transaction(None, b"\0")
+            log.append([first], producer_id=PRODUCER_ID)
+        elif padding:
+            log.append([first], producer_id=PRODUCER_ID, codec=ZSTD)
+            for _ in range(padding // 100):
+                log.append([(None, bytes(20_000))] * 100, codec=ZSTD)
+        else:
+            log.begin_transaction(*first)
+            log.end_transaction(commit=True)
+    return Wanted(cluster, int(behind_open_transaction))
+
+
+def outcome(
+    name: str, wanted: Wanted, monkeypatch: pytest.MonkeyPatch, *, throttle_s: float = 0.0
+) -> str | None:
+    async def run() -> str | None:
+        wanted.cluster.throttle(throttle_s)
+        try:
+            return await READERS[name](wanted)
+        except AdapterError as error:
+            return str(error)
+
+    return run_virtual(run(), monkeypatch)
+
+
+@every_reader
+def test_a_brief_throttle_is_waited_out(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    wanted = cluster_with_record()
+    assert outcome(name, wanted, monkeypatch, throttle_s=0.5) == FOUND
+    assert wanted.cluster.throttled_fetches == 1
+
+
+@every_reader
+def test_a_long_throttle_names_the_quota(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    wanted = cluster_with_record()
+    result = outcome(name, wanted, monkeypatch, throttle_s=60)
+    if name in STREAMING:
+        assert (result, wanted.cluster.throttled_fetches) == (FOUND, 1)
+    elif name in OPTIONAL:
+        assert result is None
+    else:
+        assert "over its quota" in str(result)
+
+
+@every_reader
+def test_a_moved_leader_is_followed(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    wanted = cluster_with_record()
+    wanted.cluster.on_next_fetch = wanted.cluster.move_leaders
+    assert outcome(name, wanted, monkeypatch) == FOUND
+    assert wanted.log.leader == 2
+
+
+@every_reader
+def test_a_silent_broker_is_reported(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    wanted = cluster_with_record()
+    wanted.cluster.silent = set(BROKERS)
+    result = outcome(name, wanted, monkeypatch)
+    assert result is None if name in OPTIONAL else "broker 1 did not respond" in str(result)
+
+
+@every_reader
+def test_the_successor_of_a_silent_broker_is_read(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    wanted = cluster_with_record()
+    wanted.cluster.silent, wanted.cluster.on_next_fetch = {1}, wanted.cluster.move_leaders
+    assert outcome(name, wanted, monkeypatch) == FOUND
+
+
+@every_reader
+def test_a_record_behind_an_open_transaction_is_not_called_absent(
+    name: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    result = outcome(name, cluster_with_record(behind_open_transaction=True), monkeypatch)
+    if name in READ_UNCOMMITTED:
+        assert result == FOUND
+    elif name in NOTHING_STABLE:
+        assert result is None
+    else:
+        assert "open transaction" in str(result) or "a transaction is still open" in str(result)
+
+
+@every_reader
+def test_compressed_batches_are_not_all_decoded_at_once(name: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Forty megabytes in batches of two, which fit into the smallest fetch."""
+    wanted = cluster_with_record(padding=2_000)
+    wanted.log.begin_transaction(None, b"\0")
+    wanted.log.end_transaction(commit=True)
+    outcome(name, cluster_with_record(), monkeypatch)  # Loads what is imported on first use.
+    tracemalloc.start()
+    try:
+        result = outcome(name, wanted, monkeypatch)
+        _, peak = tracemalloc.get_traced_memory()
+    finally:
+        tracemalloc.stop()
+    # The status log is read backwards, and that gives up after 8 MiB.
+    assert result == (None if name == "connector_status_log" else FOUND)
+    assert peak < 24 << 20

@@ -1,0 +1,84 @@
+"""`PartitionReader` and `RecordStream`, beyond the faults that `test_every_reader.py` covers."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
+from ktui.adapters.common.errors import AuthorizationError, ProtocolError, RequestError
+from ktui.adapters.records.reading.record_stream import END_OF_LOG, RecordStream
+from tests.support.clusters.fake_cluster import ZSTD, FakeCluster
+
+
+@pytest.fixture
+def cluster() -> FakeCluster:
+    cluster = FakeCluster()
+    cluster.create("t", 2)[1].leader = 2
+    return cluster
+
+
+def reader_of(cluster: FakeCluster, *, read_committed: bool = True) -> PartitionReader:
+    return PartitionReader(cluster.client, cluster.topic("t"), read_committed=read_committed)
+
+
+async def reads(stream: RecordStream) -> list[list[int]]:
+    found = []
+    while not stream.is_done:
+        found.append([record.offset for record in await stream.read()])
+    return found
+
+
+@pytest.mark.parametrize(("read_committed", "offsets"), [(True, [2]), (False, [0, 2, 3, 4])])
+async def test_aborted_and_open_transactions(
+    cluster: FakeCluster, read_committed: bool, offsets: list[int]
+) -> None:
+    log, reader = cluster.topics["t"][0], reader_of(cluster, read_committed=read_committed)
+    log.begin_transaction()
+    log.end_transaction(commit=False)
+    log.append([(None, b"before")])
+    log.begin_transaction()
+    log.append([(None, b"behind")])
+    stream = RecordStream(reader, 0, range(END_OF_LOG), fetch_bytes=1 << 16)
+    assert (await reads(stream), stream.is_held_back) == ([offsets], read_committed)
+    end = 3 if read_committed else 5
+    assert await reader.range_of(0) == (range(end), range(end, 5))
+
+
+async def test_a_batch_larger_than_the_memory_limit_is_decoded_in_parts(cluster: FakeCluster) -> None:
+    cluster.topics["t"][0].append([(None, bytes(10_000))] * 8, codec=ZSTD)
+    stream = RecordStream(reader_of(cluster), 0, range(1, 8), fetch_bytes=1 << 16, decoded_bytes=30_000)
+    assert await reads(stream) == [[1, 2, 3], [4, 5, 6], [7]]
+    assert len(cluster.fetches) == 1
+
+
+async def test_each_partition_gets_a_result_from_its_own_leader(cluster: FakeCluster) -> None:
+    cluster.topics["t"][0].log_start = 5
+    cluster.topics["t"][1].append([(None, b"v")])
+    results = await reader_of(cluster).fetch_many({0: 4, 1: 0}, 100, 100)
+    assert isinstance(results[0], OffsetOutOfRangeError)
+    assert str(results[0]) == "offset 4 is out of range for t-0"
+    assert isinstance(results[1], RecordSet)
+    assert (results[1].next_offset, len(cluster.fetches)) == (1, 2)
+
+
+async def test_a_recreated_topic_is_not_read(cluster: FakeCluster) -> None:
+    reader = reader_of(cluster)
+    cluster.create("t")[0].append([(None, b"of another topic")])
+    with pytest.raises(RequestError, match="deleted and created again"):
+        await reader.fetch(0, 0, 100)
+
+
+async def test_a_missing_permission_is_named_and_not_retried(cluster: FakeCluster) -> None:
+    cluster.denied.add("t")
+    with pytest.raises(AuthorizationError, match="Read on topic t"):
+        await reader_of(cluster).fetch(0, 0, 100)
+    assert len(cluster.fetches) == 1
+
+
+async def test_the_record_after_a_corrupt_batch_is_not_taken_for_the_next_one(cluster: FakeCluster) -> None:
+    log = cluster.topics["t"][0]
+    log.append([(None, b"a")])
+    log.append([(None, b"b")])
+    log.batches[0] = log.batches[0]._replace(data=log.batches[0].data[:-2] + b"??")
+    with pytest.raises(ProtocolError, match="offset 0 is damaged"):
+        await RecordStream(reader_of(cluster), 0, range(2), fetch_bytes=1 << 16).first(1, max_reads=5)
