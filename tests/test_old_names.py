@@ -93,3 +93,14 @@ except ModuleNotFoundError as error:
 
 def test_names_of_today_do_not_load_the_old_ones() -> None:
     assert run("import sys, ktui.tui.cli.root; print('ktui.old_names' in sys.modules)") == "False\n"
+
+
+def test_a_star_import_gives_the_released_names() -> None:
+    program = """
+from ktui.adapters.connections.link import *
+from ktui.adapters.requests.list_offsets import *
+from ktui.adapters.common.errors import *
+from ktui.adapters.kafka import *
+print(Lane.READ, At.LATEST.name, list_offsets.__name__, Refused is RequestError)
+"""
+    assert run(program) == "read LATEST list_offsets True\n"

@@ -59,7 +59,7 @@ SendToLeader: TypeAlias = Callable[
 ]
 """The same for the partitions that one broker leads, which are given as indexes by topic."""
 
-_NO_SUCH_TOPIC: Final = frozenset(
+NO_SUCH_TOPIC: Final = frozenset(
     {ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID, ErrorCode.INVALID_TOPIC_EXCEPTION}
 )
 _REFRESH_S: Final = 2.0
@@ -128,7 +128,7 @@ class KafkaClient:
                 rows = tuple(partitions_in(topic.table))
                 results[topic.name] = TopicDescription(topic.name, topic.id, topic.is_internal, rows)
         for name, code in response.topic_errors.items():
-            if code and code not in _NO_SUCH_TOPIC and name in results:
+            if code and code not in NO_SUCH_TOPIC and name in results:
                 results[name] = refusal(code, needs=f"Describe on topic {name}")
         return results
 

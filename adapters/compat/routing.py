@@ -1,4 +1,4 @@
-"""Released functions whose routing has moved into `KafkaClient`."""
+"""Released names whose routing has moved into `KafkaClient`."""
 
 from __future__ import annotations
 
@@ -15,9 +15,19 @@ from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.requests.last_write import max_timestamps
 from ktui.adapters.client.retries import COORDINATOR_MOVED
 from ktui.adapters.client.types import OffsetSpec, TopicPartition
+from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.common.errors import RequestError
+from ktui.frozen import frozen
 
 T = TypeVar("T")
+
+
+@frozen
+class TopicNow:
+    """The fields of a `TopicDescription` that the tail uses."""
+
+    id: bytes | None
+    partitions: tuple[Partition, ...]
 
 
 async def at_coordinator(

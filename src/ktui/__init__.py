@@ -27,7 +27,7 @@ def old_names_of(module: str) -> Callable[[str], object]:
 
     def find(name: str) -> object:
         # Every `from module import name` looks up `__path__`, which must not load the table.
-        if name.startswith("__"):
+        if name.startswith("__") and name != "__all__":
             raise AttributeError(f"module {module!r} has no attribute {name!r}")
         from ktui.old_names import renamed
 

@@ -21,6 +21,8 @@ def tables() -> dict[str, Names]:
 
 def renamed(module: str, name: str) -> object:
     """What a released version called by this name, also for a module that is still there without it."""
+    if name == "__all__":
+        return exported(module)
     old = f"{module.removeprefix('ktui.')}.{name}"
     now = tables()["names"].get(old, name)
     if successor := tables()["gone"].get(old):
@@ -31,6 +33,17 @@ def renamed(module: str, name: str) -> object:
     if place is None or name.startswith("__"):
         raise AttributeError(f"module {module!r} has no attribute {name!r}")
     return getattr(import_module(f"ktui.{place}"), now.rpartition(".")[2])
+
+
+def exported(module: str) -> list[str]:
+    """Return the names for `from module import *`: the public ones of its current place, and its old ones."""
+    old = module.removeprefix("ktui.")
+    names = set(vars(import_module(f"ktui.{tables()['modules'].get(old, old)}")))
+    for key in (*tables()["names"], *tables()["gone"]):
+        place, _, name = key.rpartition(".")
+        if place == old:
+            names.add(name)
+    return sorted(name for name in names if not name.startswith("_"))
 
 
 class OldModule(ModuleType):

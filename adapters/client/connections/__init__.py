@@ -1,14 +1,13 @@
-"""Connections to brokers and controllers: resolve, dial, log in, send a request, read its answer.
+"""Connections to brokers and controllers: resolve, connect, authenticate, send a request and read its response.
 
-aiokafka's connection class is the transport; only `lean_aiokafka.py` imports it. `frame_reader.py` assembles each
-answer once, because allocating memory was most of the cost of large answers. `pool.py` gives a `Link` to a
-node on a lane. A broker serves one request of a connection at a time, so a question that may hang has a
-lane of its own, with its own time-out and connection.
+`pool.py` provides a `Link` to a node on a lane. A broker serves one request per connection at a time, so requests that
+can be slow have lanes of their own, each with its own connection. `identity.py` verifies the cluster ID of each new
+connection before the pool uses it.
 
 Some requests block a ZooKeeper-mode broker's request handler until ZooKeeper is back. `lane.py` passes all of
 them through the guard in `blocking/`.
 
-`identity.py` verifies the cluster id of each new connection before the pool hands it out.
-
-Versions are negotiated for each connection. `codec.py` sends any request that kio knows.
+aiokafka's connection class is the transport, and only `lean_aiokafka.py` imports it. `frame_reader.py` assembles each
+response in one buffer, because allocation was most of the cost of large responses. API versions are negotiated per
+connection, and `codec.py` can send any request that kio knows.
 """

@@ -1,5 +1,6 @@
-"""One Kafka request in each module: typed, with a refusal as an error.
+"""One Kafka request per module: a function that sends it over a `Link` and returns a typed response.
 
-Requests about groups and access rules are in `groups/requests` and `acls/requests`. Two answers are large,
-are asked for all the time, and have decoders of their own: `metadata/` and `offsets/`.
+These functions do not route or retry; `KafkaClient` does. An error code becomes a `RequestError`. Group and ACL
+requests are in `groups/requests` and `acls/requests`. Metadata and ListOffsets responses are large and frequent, so
+they have hand-written decoders in `metadata/` and `offsets/`.
 """

@@ -11,7 +11,8 @@ from typing import Any, Final, NamedTuple
 
 from ktui import old_names_of
 from ktui.adapters.client.client import KafkaClient
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.requests.describe_producers import describe_producers
@@ -67,8 +68,7 @@ class PartitionInspector:
     """Asks only for what has changed since the last look."""
 
     def __init__(self, pool: BrokerPool, *, timeout_s: float) -> None:
-        self._pool = pool
-        self._timeout_s = timeout_s
+        self._client = KafkaClient(pool, timeout_s=timeout_s)
         self._committed: dict[TopicPartition, int | None] = {}
         self._next: dict[TopicPartition, tuple[_Held, Next]] = {}
         self._read_at: dict[TopicPartition, float] = {}
@@ -175,9 +175,7 @@ class PartitionInspector:
         return replace(nothing, unread=came, begins_at=came.offset, may_have_begun_before=True)
 
     def _reader(self, topic: Topic, *, read_committed: bool) -> PartitionReader:
-        return PartitionReader(
-            KafkaClient(self._pool, timeout_s=self._timeout_s), topic, read_committed=read_committed
-        )
+        return PartitionReader(self._client, topic, read_committed=read_committed)
 
     async def _next_record(self, topic: Topic, part: PartFacts) -> Next:
         assert part.stable is not None
@@ -198,8 +196,8 @@ class PartitionInspector:
         if known is not None and time.monotonic() - known.checked_at < _VERDICT_S:
             return known
         up = [broker.id for broker in snapshot.brokers if broker.state is BrokerState.UP]
-        links = {broker: self._pool.link(broker, Lane.BULK, timeout_s=self._timeout_s) for broker in up}
-        link = self._pool.link(leader, Lane.BULK, timeout_s=self._timeout_s)
+        links = {broker: self._client.link(ApiKey.LIST_TRANSACTIONS, broker) for broker in up}
+        link = self._client.link(ApiKey.DESCRIBE_PRODUCERS, leader)
         found = await holder_of(link, links, part.topic, part.index)
         now = time.monotonic()
         self._holders[part.key] = _Holder(part.stable, now if known is None else known.seen_at, found, now)
@@ -214,7 +212,7 @@ class PartitionInspector:
         is_due = topics - self._kept_of or age_s >= (FRESH_S if self._not_kept else _KEPT_S)
         if topics and is_due and broker is not None:
             self._kept_at, self._kept_of, self._not_kept = time.monotonic(), topics, {}
-            link = self._pool.link(broker, Lane.BULK, timeout_s=self._timeout_s)
+            link = self._client.link(ApiKey.DESCRIBE_CONFIGS, broker)
             try:
                 told = await kept_by(link, sorted(topics))
             except AdapterError as error:
@@ -235,7 +233,7 @@ class PartitionInspector:
             return part
         asked_at, size = self._sizes.get(part.key, (-FRESH_S, None))
         if time.monotonic() - asked_at >= FRESH_S:
-            link = self._pool.link(leader, Lane.BULK, timeout_s=self._timeout_s)
+            link = self._client.link(ApiKey.DESCRIBE_LOG_DIRS, leader)
             try:
                 size = await size_of(link, *part.key)
             except AdapterError as error:

@@ -9,6 +9,7 @@ from typing import Final
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.common.errors import (
     AdapterError,
     AuthorizationError,
@@ -20,7 +21,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.records.partitioning.learner import Learner
 from ktui.adapters.records.reading.budget import keep_memory
 from ktui.adapters.records.reading.handing_on import hand_on
-from ktui.adapters.records.reading.lookup import Lookup, TopicNow
+from ktui.adapters.records.reading.lookup import Lookup
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.placing import place, put_in_range
 from ktui.adapters.records.reading.reaching import count_back
@@ -173,7 +174,7 @@ class Engine:
         else:
             run.fail(no_such_topic(run.spec.topic))
 
-    def _take(self, found: TopicNow) -> None:
+    def _take(self, found: TopicDescription) -> None:
         run = self.state
         if run.cursors and run.topic_id is not None and found.id not in (None, run.topic_id):
             run.finish(

@@ -6,32 +6,19 @@ import asyncio
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
 
+from ktui import old_names_of
+from ktui.adapters.client.client import NO_SUCH_TOPIC
 from ktui.adapters.client.connections.link import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol import error_codes
-from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.requests.list_offsets import list_offsets
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
-from ktui.adapters.client.types import OffsetSpec
-from ktui.adapters.cluster.partitions import Partition, partitions
+from ktui.adapters.client.types import OffsetSpec, TopicDescription
+from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, RequestError, WrongCluster
 from ktui.adapters.common.steps import in_steps
-from ktui.frozen import frozen
-
-GONE = frozenset(
-    {ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID, ErrorCode.INVALID_TOPIC_EXCEPTION}
-)
-"""Codes that say that there is no such topic."""
-
-
-@frozen
-class TopicNow:
-    """As a broker tells it."""
-
-    id: bytes | None
-    partitions: tuple[Partition, ...]
 
 
 class Lookup:
@@ -45,7 +32,7 @@ class Lookup:
         self._timeout_s = timeout_s
         self._expected = expect_cluster_id
 
-    async def find(self) -> TopicNow | None:
+    async def find(self) -> TopicDescription | None:
         """None: there is no such topic, or this principal may not see it. AdapterError."""
         link = self._pool.bootstrap_link(Lane.READ, timeout_s=self._timeout_s, is_urgent=True)
         raw = await fetch_metadata(link, [self._topic])
@@ -57,11 +44,15 @@ class Lookup:
             )
         self._pool.learn({broker.id: Address(broker.host, broker.port) for broker in brokers})
         code = answer.topic_errors.get(self._topic, 0)
-        if code in GONE:
+        if code in NO_SUCH_TOPIC:
             return None
         error_codes.check(code, needs=f"Describe on topic {self._topic}")
         state = next((topic for topic in answer.topics if topic.name == self._topic), None)
-        return None if state is None else TopicNow(state.id, tuple(partitions(state.table)))
+        return (
+            None
+            if state is None
+            else TopicDescription(state.name, state.id, state.is_internal, tuple(partitions(state.table)))
+        )
 
     async def offsets(
         self,
@@ -91,3 +82,6 @@ class Lookup:
             return dict.fromkeys(wanted, error)
         found: Mapping[int, int | RequestError] = told.get(self._topic, {})
         return dict(found)
+
+
+__getattr__ = old_names_of(__name__)

@@ -8,7 +8,8 @@ from dataclasses import replace
 from itertools import cycle
 from typing import Final
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.client import NO_SUCH_TOPIC, KafkaClient
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
@@ -17,7 +18,6 @@ from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
 from ktui.adapters.common.steps import in_steps
 from ktui.adapters.records.reading.engine import Engine, how_it_ended
 from ktui.adapters.records.reading.handing_on import hand_on
-from ktui.adapters.records.reading.lookup import GONE
 from ktui.adapters.records.reading.reader import ANSWER_S
 from ktui.adapters.records.reading.start import TailedCluster, fitting, lookup_of, registry_for
 from ktui.adapters.records.running_tail import OnView
@@ -65,12 +65,11 @@ class Search:
 
     async def _find(self) -> list[str]:
         text = self.state.spec.topic
-        link = self._pools[0].bootstrap_link(
-            Lane.READ, timeout_s=self._cluster.target.timeout_s, is_urgent=True
-        )
-        raw = await fetch_metadata(link, None if is_pattern(text) else words_of(text))
+        client = KafkaClient(self._pools[0], timeout_s=self._cluster.target.timeout_s, is_urgent=True)
+        names = None if is_pattern(text) else words_of(text)
+        raw = await client.on_any_broker(ApiKey.METADATA, lambda link: fetch_metadata(link, names))
         answer = await in_steps(MetadataDecoder().named(raw))
-        troubled = (name for name, code in answer.topic_errors.items() if code not in GONE)
+        troubled = (name for name, code in answer.topic_errors.items() if code not in NO_SUCH_TOPIC)
         try:
             return topics_of(text, {*(topic.name for topic in answer.topics), *troubled})
         except NoSuchTopics as error:

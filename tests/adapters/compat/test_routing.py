@@ -56,3 +56,8 @@ async def test_last_writes() -> None:
     assert await module.last_writes_ms(link=link, led={"a": [0], "b": [0], "c": [0]}) == {"a": 5, "b": None}
     with pytest.raises(AuthorizationError):
         await module.last_write_ms(link=link, topic="c", indexes=[0])
+
+
+def test_topic_now() -> None:
+    topic = released("records.reading.lookup").TopicNow(b"id", ())
+    assert (topic.id, topic.partitions) == (b"id", ())

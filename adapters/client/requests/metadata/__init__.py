@@ -1,5 +1,5 @@
-"""Metadata (3): `request.py` asks in a way that cannot create a topic, `decoder.py` reads the answer.
+"""Metadata (3): `request.py` builds a request that cannot create a topic, and `decoder.py` decodes the response.
 
-Fast and odd, tested against kio: columns are cut out of the answer's bytes, and a topic whose bytes are as
-before is not decoded.
+The decoder is written for speed and tested against kio. It slices columns out of the response's bytes, and skips any
+topic whose bytes have not changed since the previous response.
 """

@@ -1,5 +1,5 @@
-"""ListOffsets (2) for many partitions: `wire.py` writes requests, `table.py` reads answers into columns.
+"""ListOffsets (2) for sampling many partitions: `wire.py` encodes requests, `table.py` decodes responses into columns.
 
-Fast and odd, tested against kio: an answer to a repeated request is compared with the last one, and only
-offsets are read.
+The decoder is written for speed and tested against kio. `template.py` compares the response to a repeated request
+with the previous one, and reads only the offsets.
 """

@@ -7,11 +7,11 @@ from typing import Any, Final
 
 import pytest
 
+from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.partitions import Partition
 from ktui.adapters.records.reading import engine as engine_module
 from ktui.adapters.records.reading.around import Around
 from ktui.adapters.records.reading.engine import Engine
-from ktui.adapters.records.reading.lookup import TopicNow
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.record_buffer import Keeper
 from ktui.adapters.records.reading.run import TailContext
@@ -27,8 +27,10 @@ def engine() -> Engine:
     return Engine(TailContext(TailSpec("t"), Keeper(1 << 20, None)), UNASKED, UNASKED)
 
 
-def topic(number: bytes | None, *, partitions: int = 1, epoch: int = 0) -> TopicNow:
-    return TopicNow(number, tuple(Partition(n, 1, epoch, (1,), (1,), (), -1) for n in range(partitions)))
+def topic(number: bytes | None, *, partitions: int = 1, epoch: int = 0) -> TopicDescription:
+    return TopicDescription(
+        "t", number, False, tuple(Partition(n, 1, epoch, (1,), (1,), (), -1) for n in range(partitions))
+    )
 
 
 def test_a_topic_that_was_made_again_is_read_when_the_tail_begins_again() -> None:
