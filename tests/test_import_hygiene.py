@@ -10,6 +10,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.support.network.strangers import closed_port
+
 ROOT = Path(__file__).resolve().parents[1]
 TERMINAL = ("textual", "rich", "plotext")
 KAFKA = ("aiokafka", "kazoo", "kio")
@@ -26,6 +28,12 @@ os._exit = lambda code: exec({REPORT!r}, {{}}) or sys.exit(code)
 from ktui.tui.cli import main
 main()
 """
+RUN_KTUI_TO_ITS_END = RUN_KTUI_TO_ITS_HELP.replace("sys.exit(code)", "sys.exit(0)")
+UNUSED_BY_ONE_SHOT_COMMANDS = (
+    "adapters.timeline", "adapters.live.picture", "adapters.rates.view", "adapters.rates.sampling", "adapters.records",
+    "adapters.changes.spec", "adapters.changes.operator", "adapters.changes.operations", "adapters.common.masking",
+    "adapters.authentication.client_properties", "tui.actions", "tui.kinds", "tui.views.groups",
+)  # fmt: skip
 HELP_MODULES = 120
 
 
@@ -130,6 +138,34 @@ def test_one_picture_loads_nothing_of_rates_and_changes() -> None:
     _, loaded = loaded_by(f"import ktui.adapters.live.one_round, ktui.tui.cli.cluster.status; {REPORT}")
     for part in ("changes.operator", "rates.sampling", "records"):
         assert not {name for name in loaded if name.startswith(f"ktui.adapters.{part}")}, part
+
+
+@pytest.mark.parametrize(
+    ("command", "also_unused"),
+    [
+        ("topic list", ("adapters.groups", "adapters.connectors", "adapters.live.problems")),
+        ("topic describe orders", ("adapters.groups", "adapters.connectors", "adapters.live.problems")),
+        ("group list", ("adapters.groups.book", "adapters.connectors", "adapters.live.problems")),
+        ("status", ("adapters.groups.book", "adapters.rates")),
+    ],
+)
+def test_a_one_shot_command_loads_only_what_it_uses(command: str, also_unused: tuple[str, ...]) -> None:
+    # The refused connection ends the command early, so the modules that print a status are imported here.
+    printers = "from ktui.tui.cli.cluster import status_json, status_text, status_wrong\n"
+    program = printers * (command == "status") + RUN_KTUI_TO_ITS_END
+    _, loaded = loaded_by(program, *command.split(), "-b", closed_port())
+    assert "ktui.adapters.live.snapshot_reducer" in loaded
+    unused = tuple(f"ktui.{name}." for name in (*UNUSED_BY_ONE_SHOT_COMMANDS, *also_unused))
+    assert {name for name in loaded if f"{name}.".startswith(unused)} == set()
+    assert loaded.isdisjoint(("textual", "plotext", "kazoo", "kio"))
+
+
+def test_the_requests_of_one_shot_commands_do_not_load_kio() -> None:
+    _, loaded = loaded_by(
+        "from ktui.adapters.client.connections.codec import ApiKey, codec_of\n"
+        f"codec_of(ApiKey.DESCRIBE_CONFIGS, 4), codec_of(ApiKey.DESCRIBE_TOPIC_PARTITIONS, 0)\n{REPORT}"
+    )
+    assert "kio" not in loaded
 
 
 def test_records_are_read_without_the_rest_of_aiokafka() -> None:

@@ -1,4 +1,7 @@
-"""`ktui status` on 200,000 partitions, healthy and with one of 30 brokers gone, beside a listing and plain settings."""
+"""`ktui status` on 200,000 partitions, healthy and with one of 30 brokers gone, beside a listing and plain settings.
+
+The made-up brokers either accept connections, or refuse them: `status` then also works out a total outage.
+"""
 
 from __future__ import annotations
 
@@ -11,6 +14,7 @@ from typing import Any, Final
 
 import pytest
 
+from tests.benchmarks.targets import judge
 from tests.support.clients.independent import Librdkafka, time_listing, wait_until
 from tests.support.clients.plain_settings import time_settings
 from tests.support.clusters.big_cluster import FIRST_MADE_UP, BigCluster
@@ -21,12 +25,17 @@ pytestmark = [pytest.mark.bench, pytest.mark.timeout(1200)]
 
 TOPICS: Final = 10_000
 RATIO: Final = 1.5
-RUNS: Final = 7
+RUNS: Final = 5
+
+
+@pytest.fixture(scope="module", params=["refusing", "reachable"])
+def brokers(request: pytest.FixtureRequest) -> str:
+    return str(request.param)
 
 
 @pytest.fixture(scope="module")
-def big() -> Iterator[BigCluster]:
-    with BigCluster(TOPICS, 20) as cluster:
+def big(brokers: str) -> Iterator[BigCluster]:
+    with BigCluster(TOPICS, 20, are_reachable=brokers == "reachable") as cluster:
         client = Librdkafka(cluster.bootstrap_servers)
         wait_until(
             lambda: len(client.look(60).partitions) == cluster.partitions, 120, "all partitions are told"
@@ -34,20 +43,25 @@ def big() -> Iterator[BigCluster]:
         yield cluster
 
 
-def test_a_healthy_cluster(big: BigCluster, report: Report) -> None:
-    _compare(big, report, "healthy", big.topic_names)
+def test_a_healthy_cluster(big: BigCluster, brokers: str, report: Report) -> None:
+    name = f"30 {brokers} brokers"
+    ratio = _compare(big, report, name, big.topic_names)
+    judge(report, f"status, {name}, beside the listing alone", ratio, target=1.3, limit=1.7)
 
 
-def test_a_broker_is_gone(big: BigCluster, report: Report) -> None:
+def test_a_broker_is_gone(big: BigCluster, brokers: str, report: Report) -> None:
     assert big.made_up is not None
     big.made_up.silent.add(FIRST_MADE_UP)
     wait_until(lambda: _status(big)["counts"]["under_replicated"], 120, "its partitions are under-replicated")
     affected = sorted({problem["topic"] for problem in _status(big)["problems"]})
-    _compare(big, report, "a broker gone", affected)
+    name = f"one of 30 {brokers} brokers fenced"
+    ratio = _compare(big, report, name, affected)
+    judge(report, f"status, {name}, beside the listing alone", ratio, target=2.0, limit=3.6)
 
 
-def _compare(big: BigCluster, report: Report, name: str, topics: list[str]) -> None:
-    """Each run has its own peers beside it: machines change their speed."""
+def _compare(big: BigCluster, report: Report, name: str, topics: list[str]) -> float:
+    """Return the ratio to the listing alone. Each run has its own peers beside it: machines change their speed."""
+    _status(big)  # compiles the bytecode
     ratios, taken, of_listing = [], [], []
     for _ in range(RUNS):
         listing = time_listing(big.bootstrap_servers).seconds
@@ -59,8 +73,8 @@ def _compare(big: BigCluster, report: Report, name: str, topics: list[str]) -> N
         of_listing.append(taken[-1] / listing)
     report(f"status, {name}", f"{statistics.median(taken):.2f} s")
     report(f"status, {name}, beside listing and settings", f"{statistics.median(ratios):.2f}", f"< {RATIO}")
-    report(f"status, {name}, beside the listing alone", f"{statistics.median(of_listing):.2f}")
     assert statistics.median(ratios) < RATIO
+    return statistics.median(of_listing)
 
 
 def _status(big: BigCluster) -> dict[str, Any]:
@@ -70,4 +84,6 @@ def _status(big: BigCluster) -> dict[str, Any]:
 
 def _run(big: BigCluster, *options: str) -> bytes:
     command = ktui("status", "-b", big.bootstrap_servers, *options)
-    return subprocess.run(command, capture_output=True, check=False, timeout=120).stdout
+    done = subprocess.run(command, capture_output=True, check=False, timeout=120)
+    assert done.returncode in (0, 1), done.stderr  # 2 means that the cluster was not read completely
+    return done.stdout

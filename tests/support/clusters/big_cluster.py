@@ -28,7 +28,12 @@ from ktui.adapters.sandbox.nodes.serving import accepts, brokers_known_to
 from ktui.adapters.sandbox.spec import HOST, Mode, Role, SandboxSpec
 from ktui.adapters.sandbox.state import Node, Process, save_state
 from ktui.adapters.sandbox.storage import format_storage, write_configs
-from tests.support.clusters.made_up_brokers import ControllerSocket, MadeUpBrokers, create_topics
+from tests.support.clusters.made_up_brokers import (
+    UNREACHABLE_PORT,
+    ControllerSocket,
+    MadeUpBrokers,
+    create_topics,
+)
 
 FIRST_MADE_UP: Final = 1001
 PARTITIONS_A_STEP: Final = 5_000
@@ -51,8 +56,11 @@ class BigCluster:
         made_up_brokers: int = 30,
         replication_factor: int = 3,
         session_timeout_s: float = 9.0,
+        are_reachable: bool = False,
         say: Callable[[str], None] = lambda _: None,
     ) -> None:
+        """`are_reachable`: the made-up brokers advertise the real broker's address instead of a closed port."""
+        self._are_reachable = are_reachable
         self.topics = topics
         self.partitions = topics * partitions_per_topic
         self._partitions_per_topic = partitions_per_topic
@@ -107,7 +115,8 @@ class BigCluster:
         format_storage(runtime, self._folder, self._state)
         self._start(runtime, self._controller, lambda: accepts(self._controller.port))
         self._say(f"controller serves after {time.monotonic() - start:.1f} s")
-        self.made_up = MadeUpBrokers(self._controller.port, self._state.cluster_id, self._ids)
+        port = self._broker.port if self._are_reachable else UNREACHABLE_PORT
+        self.made_up = MadeUpBrokers(self._controller.port, self._state.cluster_id, self._ids, port)
         self._create_topics()
         self._say(f"{self.partitions:,} partitions after {time.monotonic() - start:.1f} s")
         self._start(runtime, self._broker, lambda: 1 in brokers_known_to(self._broker.port))

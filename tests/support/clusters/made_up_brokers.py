@@ -79,7 +79,11 @@ class ControllerSocket:
 class MadeUpBrokers:
     """Registers brokers at a controller and keeps them unfenced from a thread of its own."""
 
-    def __init__(self, controller_port: int, cluster_id: str, ids: Iterable[int]) -> None:
+    def __init__(
+        self, controller_port: int, cluster_id: str, ids: Iterable[int], port: int = UNREACHABLE_PORT
+    ) -> None:
+        """`port`: the one that they all advertise."""
+        self._port = port
         self._connection = ControllerSocket(controller_port)
         self._epochs = {broker: self._register(broker, cluster_id) for broker in ids}
         self._is_over = threading.Event()
@@ -123,7 +127,7 @@ class MadeUpBrokers:
             incarnation_id=uuid.uuid4(),
             listeners=(
                 registration_request.Listener(
-                    name="PLAINTEXT", host="127.0.0.1", port=u16(UNREACHABLE_PORT), security_protocol=i16(0)
+                    name="PLAINTEXT", host="127.0.0.1", port=u16(self._port), security_protocol=i16(0)
                 ),
             ),
             features=tuple(
