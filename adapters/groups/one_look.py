@@ -5,15 +5,14 @@ from __future__ import annotations
 import asyncio
 import time
 from collections import defaultdict
-from collections.abc import Awaitable, Iterable, Mapping, Sequence
-from typing import Final, TypeVar
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
 from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
-from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import AdapterError, NoResponseError, RequestError
@@ -21,13 +20,11 @@ from ktui.adapters.groups.availability import FAULT, Availability
 from ktui.adapters.groups.book import GroupStore
 from ktui.adapters.groups.ends import Parts, by_leaders, joined, places_in, ranges_of_all
 from ktui.adapters.groups.jobs import JobKind
+from ktui.adapters.groups.listing import GroupLister
 from ktui.adapters.groups.model import GroupDetail, GroupListed
 from ktui.adapters.groups.past.habits import HabitTurns, ReadHabits
 from ktui.adapters.groups.reading import AT_ONCE, batches, read_groups, readers_among
-from ktui.adapters.groups.requests.list_groups import list_groups
 from ktui.adapters.groups.unread import read_first_records
-
-T = TypeVar("T")
 
 PERIOD_S: Final = 5.0
 """Between two looks while a trend is measured, or less."""
@@ -37,8 +34,8 @@ LOOKS: Final = 6
 """At least this many looks make a trend."""
 
 
-class GroupReader:
-    """Asks all coordinators at once; one that does not answer costs only its own groups."""
+class GroupReader(GroupLister):
+    """Also reads the members, offsets and lag of groups."""
 
     def __init__(
         self,
@@ -48,30 +45,12 @@ class GroupReader:
         timeout_s: float,
         read_habits: ReadHabits | None = None,
     ) -> None:
+        super().__init__(pool, snapshot, timeout_s=timeout_s)
         self._pool = pool
-        self._client = KafkaClient(pool, timeout_s=timeout_s, retry=RetryPolicy(timeout_s))
-        self._snapshot = snapshot
         self._timeout_s = timeout_s
         self._read_habits = read_habits
         """Of groups that stand still while they are watched."""
         self._habit_turns = HabitTurns()
-        self._faults: dict[tuple[str, str], Fault] = {}
-
-    @property
-    def faults(self) -> tuple[Fault, ...]:
-        """What could not be read so far."""
-        return tuple(self._faults.values())
-
-    async def list_all(self) -> dict[str, GroupListed]:
-        """By name. Brokers that do not answer and offline partitions of `__consumer_offsets` are in `faults`."""
-        if (fault := Availability(self._snapshot).fault(time.time())) is not None:
-            self._faults[FAULT] = fault
-        brokers = [b.id for b in self._snapshot.brokers if b.state is not BrokerState.MISSING]
-        answers = await asyncio.gather(
-            *(self._asked(JobKind.LIST, broker, self._list(broker)) for broker in brokers)
-        )
-        found = [group for groups in answers if groups is not None for group in groups]
-        return {group.name: group for group in sorted(found, key=lambda group: group.name)}
 
     async def find(self, name: str) -> GroupListed:
         """Raises RequestError if there is no such group, or its coordinator does not answer."""
@@ -178,11 +157,6 @@ class GroupReader:
         )
         await book.write(book.ends_in_steps(book.committed(names), keys, *joined(answers)))
 
-    async def _list(self, broker: int) -> tuple[GroupListed, ...]:
-        return await self._client.on_broker(
-            ApiKey.LIST_GROUPS, broker, lambda link: list_groups(link, broker)
-        )
-
     async def _read(self, broker: int, groups: Sequence[GroupListed], book: GroupStore) -> None:
         told = await self._client.on_broker(
             ApiKey.DESCRIBE_GROUPS, broker, lambda link: read_groups(link, groups, self._snapshot.topics)
@@ -206,16 +180,6 @@ class GroupReader:
         await asyncio.gather(
             *(self._asked(JobKind.RECORDS, leader, ask(parts)) for leader, parts in leaders.items())
         )
-
-    async def _asked(self, kind: JobKind, broker: int, ask: Awaitable[T]) -> T | None:
-        try:
-            answer = await ask
-        except AdapterError as error:
-            fault = Fault(kind, f"broker {broker}", str(error), time.time())
-            self._faults[fault.what, fault.where] = fault
-            return None
-        self._faults.pop((kind, f"broker {broker}"), None)
-        return answer
 
 
 def _is_unsure(detail: GroupDetail | None) -> bool:

@@ -13,7 +13,7 @@ from ktui.adapters.cluster.model import Mode
 from ktui.adapters.polling.internal_topics import InternalTopicsPoller
 from ktui.tui.cli.cluster.doctor import _doctor
 from ktui.tui.cli.cluster.status import _status
-from ktui.tui.cli.groups.reading import list_groups
+from ktui.tui.cli.groups.listing import list_groups
 from ktui.tui.cli.groups.why import why_group
 from tests.adapters.polling.poll_states import state
 from tests.support.clusters.foreign import MISSING, Foreign, refusing

@@ -31,7 +31,7 @@ def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool) -> N
 
     Only groups that you are authorized to describe are listed.
     """
-    from ktui.tui.cli.groups.reading import list_groups
+    from ktui.tui.cli.groups.listing import list_groups
 
     require_address(target)
     run_command(lambda: list_groups(target, with_lag=with_lag, as_json=as_json))

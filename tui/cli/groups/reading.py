@@ -1,11 +1,11 @@
-"""What `ktui group list` and `ktui group describe` ask and print."""
+"""`ktui group describe`."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 
+from ktui import old_names_of
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.cluster.model import Fault
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.availability import FAULT, Availability
 from ktui.adapters.groups.one_look import GroupReader, offline_group
@@ -13,35 +13,12 @@ from ktui.adapters.groups.past.habits import HabitReader
 from ktui.adapters.live.one_round import open_cluster, with_topics
 from ktui.tui.cli.colour import takes_colour
 from ktui.tui.cli.exits import Exit, complain
-from ktui.tui.cli.groups.json import describe_document, list_document
-from ktui.tui.cli.groups.list_text import list_lines
+from ktui.tui.cli.groups.json import describe_document
+from ktui.tui.cli.groups.listing import require_response
 from ktui.tui.cli.groups.text import describe_lines
 from ktui.tui.cli.printing import print_json, print_lines, tell_faults
 from ktui.tui.text.internal_topics import why_no_groups
 from ktui.tui.text.sanitise import safe
-
-
-async def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool) -> int:
-    """Print all groups."""
-    async with open_cluster(target, with_timeline=False) as cluster:
-        snapshot = await cluster.snapshot()
-        reader = GroupReader(
-            cluster.pool, with_topics(snapshot) if with_lag else snapshot, timeout_s=target.timeout_s
-        )
-        groups = list((await reader.list_all()).values())
-        _check(reader.faults, groups)
-        details = await reader.details(groups) if with_lag else None
-        why = None if groups else why_no_groups(await cluster.with_internal_topics(snapshot))
-    if as_json:
-        print_json(list_document(groups, details, reader.faults))
-    else:
-        print_lines(list_lines(groups, details, is_coloured=takes_colour()))
-        tell_faults(reader.faults)
-        if not groups and why is None:
-            complain("There are no groups, or none that this principal may Describe.")
-    if why is not None:
-        complain(f"There are no groups. {why}")
-    return Exit.DONE
 
 
 async def describe_groups(
@@ -58,7 +35,7 @@ async def describe_groups(
         offline = [name for name in asked if name not in known and Availability(snapshot).is_offline(name)]
         if offline and not groups:
             raise NoResponseError("; ".join(map(offline_group, offline)))
-        _check([fault for fault in reader.faults if (fault.what, fault.where) != FAULT], groups)
+        require_response([fault for fault in reader.faults if (fault.what, fault.where) != FAULT], groups)
         details = await reader.details(groups, over_s=over_s)
         settings = {} if as_json else await reader.settings_of(details.values())
         why = None if known else why_no_groups(await cluster.with_internal_topics(snapshot))
@@ -84,7 +61,4 @@ async def describe_groups(
     return Exit.REFUSED if missing or is_hidden else Exit.DONE
 
 
-def _check(faults: Sequence[Fault], groups: Sequence[object]) -> None:
-    """Nothing at all was heard: that is not an empty list."""
-    if not groups and faults:
-        raise NoResponseError("; ".join(f"{fault.where}: {fault.reason}" for fault in faults))
+__getattr__ = old_names_of(__name__)

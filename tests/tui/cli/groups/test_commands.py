@@ -13,8 +13,10 @@ from ktui.adapters.cluster.model import ClusterSnapshot, Fault
 from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.groups.model import GroupDetail, GroupListed
+from ktui.tui.cli.groups import listing
 from ktui.tui.cli.groups import reading as group_reading
-from ktui.tui.cli.groups.reading import describe_groups, list_groups
+from ktui.tui.cli.groups.listing import list_groups
+from ktui.tui.cli.groups.reading import describe_groups
 from tests.tui.builders import NOW
 from tests.tui.made_up_groups import ARCHIVER, BILLING, LOST, detail, listed, part, view
 
@@ -59,6 +61,9 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> None:
 
     monkeypatch.setattr(group_reading, "open_cluster", open_cluster)
     monkeypatch.setattr(group_reading, "GroupReader", Reader)
+    monkeypatch.setattr(listing, "open_cluster", open_cluster)
+    monkeypatch.setattr(listing, "GroupLister", Reader)
+    monkeypatch.setattr("ktui.adapters.groups.one_look.GroupReader", Reader)
 
 
 def document(capsys: pytest.CaptureFixture[str]) -> Any:

@@ -1,0 +1,60 @@
+"""Lists the groups of all coordinators, without reading their members or offsets."""
+
+from __future__ import annotations
+
+import asyncio
+import time
+from collections.abc import Awaitable
+from typing import TypeVar
+
+from ktui.adapters.client.client import KafkaClient, LinkPool
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.retries import RetryPolicy
+from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
+from ktui.adapters.common.errors import AdapterError
+from ktui.adapters.groups.availability import FAULT, Availability
+from ktui.adapters.groups.jobs import JobKind
+from ktui.adapters.groups.model import GroupListed
+from ktui.adapters.groups.requests.list_groups import list_groups
+
+T = TypeVar("T")
+
+
+class GroupLister:
+    """Queries all coordinators at once; one that does not respond costs only its own groups."""
+
+    def __init__(self, pool: LinkPool, snapshot: ClusterSnapshot, *, timeout_s: float) -> None:
+        self._client = KafkaClient(pool, timeout_s=timeout_s, retry=RetryPolicy(timeout_s))
+        self._snapshot = snapshot
+        self._faults: dict[tuple[str, str], Fault] = {}
+
+    @property
+    def faults(self) -> tuple[Fault, ...]:
+        """What could not be read so far."""
+        return tuple(self._faults.values())
+
+    async def list_all(self) -> dict[str, GroupListed]:
+        """By name. Brokers that do not answer and offline partitions of `__consumer_offsets` are in `faults`."""
+        if (fault := Availability(self._snapshot).fault(time.time())) is not None:
+            self._faults[FAULT] = fault
+        brokers = [b.id for b in self._snapshot.brokers if b.state is not BrokerState.MISSING]
+        answers = await asyncio.gather(
+            *(self._asked(JobKind.LIST, broker, self._list(broker)) for broker in brokers)
+        )
+        found = [group for groups in answers if groups is not None for group in groups]
+        return {group.name: group for group in sorted(found, key=lambda group: group.name)}
+
+    async def _list(self, broker: int) -> tuple[GroupListed, ...]:
+        return await self._client.on_broker(
+            ApiKey.LIST_GROUPS, broker, lambda link: list_groups(link, broker)
+        )
+
+    async def _asked(self, kind: JobKind, broker: int, ask: Awaitable[T]) -> T | None:
+        try:
+            answer = await ask
+        except AdapterError as error:
+            fault = Fault(kind, f"broker {broker}", str(error), time.time())
+            self._faults[fault.what, fault.where] = fault
+            return None
+        self._faults.pop((kind, f"broker {broker}"), None)
+        return answer

@@ -1,0 +1,65 @@
+"""`ktui group list`."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+
+from ktui.adapters.client.client import LinkPool
+from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.cluster.model import ClusterSnapshot, Fault
+from ktui.adapters.common.errors import NoResponseError
+from ktui.adapters.groups.listing import GroupLister
+from ktui.adapters.groups.model import GroupDetail, GroupListed
+from ktui.adapters.live.one_round import open_cluster, with_topics
+from ktui.tui.cli.colour import takes_colour
+from ktui.tui.cli.exits import Exit, complain
+from ktui.tui.cli.groups.json import list_document
+from ktui.tui.cli.groups.list_text import list_lines
+from ktui.tui.cli.printing import print_json, print_lines, tell_faults
+from ktui.tui.text.internal_topics import why_no_groups
+
+
+async def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool) -> int:
+    """Print all groups."""
+    async with open_cluster(target, with_timeline=False) as cluster:
+        snapshot = await cluster.snapshot()
+        if with_lag:
+            groups, details, faults = await _list_with_lag(
+                cluster.pool, with_topics(snapshot), target.timeout_s
+            )
+        else:
+            lister = GroupLister(cluster.pool, snapshot, timeout_s=target.timeout_s)
+            groups, details, faults = await _list(lister), None, lister.faults
+        why = None if groups else why_no_groups(await cluster.with_internal_topics(snapshot))
+    if as_json:
+        print_json(list_document(groups, details, faults))
+    else:
+        print_lines(list_lines(groups, details, is_coloured=takes_colour()))
+        tell_faults(faults)
+        if not groups and why is None:
+            complain("There are no groups, or none that this principal may Describe.")
+    if why is not None:
+        complain(f"There are no groups. {why}")
+    return Exit.DONE
+
+
+async def _list(lister: GroupLister) -> list[GroupListed]:
+    groups = list((await lister.list_all()).values())
+    require_response(lister.faults, groups)
+    return groups
+
+
+async def _list_with_lag(
+    pool: LinkPool, snapshot: ClusterSnapshot, timeout_s: float
+) -> tuple[list[GroupListed], Mapping[str, GroupDetail], Sequence[Fault]]:
+    from ktui.adapters.groups.one_look import GroupReader
+
+    reader = GroupReader(pool, snapshot, timeout_s=timeout_s)
+    groups = await _list(reader)
+    return groups, await reader.details(groups), reader.faults
+
+
+def require_response(faults: Sequence[Fault], groups: Sequence[object]) -> None:
+    """Raise NoResponseError if there are only faults, which must not be printed as an empty list."""
+    if not groups and faults:
+        raise NoResponseError("; ".join(f"{fault.where}: {fault.reason}" for fault in faults))
