@@ -44,10 +44,6 @@ async def unread_record(
     return next(iter(await stream.first(1, max_reads=_MAX_READS)), None)
 
 
-def _leader(topic: TopicDescription, index: int) -> int:
-    return next(partition.leader for partition in topic.partitions if partition.index == index)
-
-
 async def unread_words(
     admin: AdminClient,
     topics: Mapping[str, TopicDescription],

@@ -47,7 +47,7 @@ from ktui.adapters.records.search.start import searched
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Back, Earliest
 from tests.support.clients.dead_letters import connect_headers
-from tests.support.clusters.fake_cluster import BROKERS, NOW_MS, PRODUCER_ID, ZSTD, FakeCluster, FakePartition
+from tests.support.clusters.log_cluster import BROKERS, NOW_MS, PRODUCER_ID, ZSTD, FakePartition, LogCluster
 from tests.support.records import record
 from tests.support.virtual_time import run_virtual
 
@@ -64,7 +64,7 @@ FOUND: Final = "found"
 class Wanted(NamedTuple):
     """A cluster, and the offset of the record with `KEY` in it."""
 
-    cluster: FakeCluster
+    cluster: LogCluster
     offset: int
 
     @property
@@ -230,7 +230,7 @@ every_reader = pytest.mark.parametrize("name", READERS)
 
 def cluster_with_record(*, behind_open_transaction: bool = False, padding: int = 0) -> Wanted:
     """Write the wanted record in a committed transaction, followed by this many compressible records."""
-    cluster = FakeCluster()
+    cluster = LogCluster()
     for topic, first in ((TOPIC, (KEY, VALUE)), (OFFSETS_TOPIC, (COMMIT_KEY, COMMIT_VALUE))):
         (log,) = cluster.create(topic)
         if behind_open_transaction:

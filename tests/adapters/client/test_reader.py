@@ -7,17 +7,17 @@ import pytest
 from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
 from ktui.adapters.common.errors import AuthorizationError, ProtocolError, RequestError
 from ktui.adapters.records.reading.record_stream import END_OF_LOG, RecordStream
-from tests.support.clusters.fake_cluster import ZSTD, FakeCluster
+from tests.support.clusters.log_cluster import ZSTD, LogCluster
 
 
 @pytest.fixture
-def cluster() -> FakeCluster:
-    cluster = FakeCluster()
+def cluster() -> LogCluster:
+    cluster = LogCluster()
     cluster.create("t", 2)[1].leader = 2
     return cluster
 
 
-def reader_of(cluster: FakeCluster, *, read_committed: bool = True) -> PartitionReader:
+def reader_of(cluster: LogCluster, *, read_committed: bool = True) -> PartitionReader:
     return PartitionReader(cluster.client, cluster.topic("t"), read_committed=read_committed)
 
 
@@ -30,7 +30,7 @@ async def reads(stream: RecordStream) -> list[list[int]]:
 
 @pytest.mark.parametrize(("read_committed", "offsets"), [(True, [2]), (False, [0, 2, 3, 4])])
 async def test_aborted_and_open_transactions(
-    cluster: FakeCluster, read_committed: bool, offsets: list[int]
+    cluster: LogCluster, read_committed: bool, offsets: list[int]
 ) -> None:
     log, reader = cluster.topics["t"][0], reader_of(cluster, read_committed=read_committed)
     log.begin_transaction()
@@ -44,14 +44,14 @@ async def test_aborted_and_open_transactions(
     assert await reader.range_of(0) == (range(end), range(end, 5))
 
 
-async def test_a_batch_larger_than_the_memory_limit_is_decoded_in_parts(cluster: FakeCluster) -> None:
+async def test_a_batch_larger_than_the_memory_limit_is_decoded_in_parts(cluster: LogCluster) -> None:
     cluster.topics["t"][0].append([(None, bytes(10_000))] * 8, codec=ZSTD)
     stream = RecordStream(reader_of(cluster), 0, range(1, 8), fetch_bytes=1 << 16, decoded_bytes=30_000)
     assert await reads(stream) == [[1, 2, 3], [4, 5, 6], [7]]
     assert len(cluster.fetches) == 1
 
 
-async def test_each_partition_gets_a_result_from_its_own_leader(cluster: FakeCluster) -> None:
+async def test_each_partition_gets_a_result_from_its_own_leader(cluster: LogCluster) -> None:
     cluster.topics["t"][0].log_start = 5
     cluster.topics["t"][1].append([(None, b"v")])
     results = await reader_of(cluster).fetch_many({0: 4, 1: 0}, 100, 100)
@@ -61,21 +61,21 @@ async def test_each_partition_gets_a_result_from_its_own_leader(cluster: FakeClu
     assert (results[1].next_offset, len(cluster.fetches)) == (1, 2)
 
 
-async def test_a_recreated_topic_is_not_read(cluster: FakeCluster) -> None:
+async def test_a_recreated_topic_is_not_read(cluster: LogCluster) -> None:
     reader = reader_of(cluster)
     cluster.create("t")[0].append([(None, b"of another topic")])
     with pytest.raises(RequestError, match="deleted and created again"):
         await reader.fetch(0, 0, 100)
 
 
-async def test_a_missing_permission_is_named_and_not_retried(cluster: FakeCluster) -> None:
+async def test_a_missing_permission_is_named_and_not_retried(cluster: LogCluster) -> None:
     cluster.denied.add("t")
     with pytest.raises(AuthorizationError, match="Read on topic t"):
         await reader_of(cluster).fetch(0, 0, 100)
     assert len(cluster.fetches) == 1
 
 
-async def test_the_record_after_a_corrupt_batch_is_not_taken_for_the_next_one(cluster: FakeCluster) -> None:
+async def test_the_record_after_a_corrupt_batch_is_not_taken_for_the_next_one(cluster: LogCluster) -> None:
     log = cluster.topics["t"][0]
     log.append([(None, b"a")])
     log.append([(None, b"b")])

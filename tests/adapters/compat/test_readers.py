@@ -19,7 +19,7 @@ from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.start import lookup_of
 from ktui.adapters.records.tail_spec import Isolation, TailSpec
 from ktui.adapters.records.tail_start import Back
-from tests.support.clusters.fake_cluster import NOW_MS, FakeCluster
+from tests.support.clusters.log_cluster import NOW_MS, LogCluster
 
 
 def released(module: str) -> Any:
@@ -27,9 +27,9 @@ def released(module: str) -> Any:
 
 
 @pytest.fixture
-def cluster() -> FakeCluster:
+def cluster() -> LogCluster:
     """Partition 1 has an aborted record at offset 0, and committed ones at 2 and 3."""
-    cluster = FakeCluster()
+    cluster = LogCluster()
     log = cluster.create("t", 2)[1]
     log.begin_transaction()
     log.end_transaction(commit=False)
@@ -39,11 +39,11 @@ def cluster() -> FakeCluster:
     return cluster
 
 
-def link_and_topic(cluster: FakeCluster) -> tuple[Link, FetchedTopic]:
+def link_and_topic(cluster: LogCluster) -> tuple[Link, FetchedTopic]:
     return cluster.pool.link(1, Lane.BULK, timeout_s=1), FetchedTopic("t", cluster.topic_ids["t"])
 
 
-async def test_next_record_and_fetched_records(cluster: FakeCluster) -> None:
+async def test_next_record_and_fetched_records(cluster: LogCluster) -> None:
     module, (link, topic) = released("records.reading.next_record"), link_and_topic(cluster)
     assert (await module.next_record(link, topic, partition=1, offset=0, end=5)).key == b"a"
     assert await module.next_record(link, topic, 1, 0, 2) is None
@@ -51,19 +51,19 @@ async def test_next_record_and_fetched_records(cluster: FakeCluster) -> None:
     assert ([record.offset for record in records], after) == ([0, 2, 3], 9)
 
 
-async def test_the_next_record_of_a_group(cluster: FakeCluster) -> None:
+async def test_the_next_record_of_a_group(cluster: LogCluster) -> None:
     module, (link, topic) = released("groups.causes.unread_records"), link_and_topic(cluster)
     assert (await module.next_record(link, topic, 1, 0, reads_committed=True)).record.key == b"a"
     assert (await module.next_since(link, topic, 1, since=(NOW_MS + 3) / 1000)).record.key == b"b"
 
 
-async def test_first_records(cluster: FakeCluster) -> None:
+async def test_first_records(cluster: LogCluster) -> None:
     where, topics = PartitionOffset("t", 1, 0), TopicMap.of([cluster.topic("t")])
     found = await released("groups.unread").first_records(cluster.pool, 1, topics, [where], timeout_s=1)
     assert found[where].offset == 2
 
 
-async def test_around_and_reach_back(cluster: FakeCluster) -> None:
+async def test_around_and_reach_back(cluster: LogCluster) -> None:
     lookup, (_, topic) = lookup_of(cluster.pool, cluster, "t"), link_and_topic(cluster)
     around = released("records.reading.around").Around(
         cluster.pool, lookup, topic, 1, Isolation.READ_COMMITTED
@@ -77,7 +77,7 @@ async def test_around_and_reach_back(cluster: FakeCluster) -> None:
     assert run.cursors[1].position == 2
 
 
-async def test_the_raw_fetch_of_a_topic_log(cluster: FakeCluster) -> None:
+async def test_the_raw_fetch_of_a_topic_log(cluster: LogCluster) -> None:
     log = await released("dead_letters.logs").TopicLog.of(BrokerAdmin(cluster.pool, timeout_s=1), "t")
     data, part = await log.fetched(1, 2, 1)
     assert (data[part.start : part.end], part.high_watermark) == (cluster.topics["t"][1].batches[2].data, 5)

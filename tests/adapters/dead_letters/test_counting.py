@@ -13,7 +13,7 @@ from ktui.adapters.dead_letters import causes as module
 from ktui.adapters.dead_letters.causes import CauseCounter, Causes, writer_of
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_letters import DLQ, NOW_MS, LittleLetters, with_letters
-from tests.support.clusters.fake_cluster import ZSTD, FakeCluster
+from tests.support.clusters.log_cluster import ZSTD, LogCluster
 
 NOWHERE = Path("/nonexistent")
 
@@ -80,7 +80,7 @@ async def test_an_open_transaction_makes_the_count_incomplete_until_it_ends(litt
 
 async def test_memory_does_not_grow_with_the_compressed_batches_of_all_partitions() -> None:
     """Each of the 24 partitions has one batch that decompresses to 4 MB."""
-    cluster = FakeCluster()
+    cluster = LogCluster()
     for log in cluster.create(DLQ, 24):
         log.append([(None, bytes(40_000))] * 100, codec=ZSTD)
     tracemalloc.start()

@@ -6,11 +6,11 @@ import pytest
 
 from ktui.adapters.common.errors import NoResponseError
 from ktui.adapters.records.reading.newest import MOST_PARTITIONS, RECORDS, newest_records
-from tests.support.clusters.fake_cluster import FakeCluster
+from tests.support.clusters.log_cluster import LogCluster
 
 
 async def test_of_many_partitions_few_are_read_and_only_once() -> None:
-    cluster = FakeCluster()
+    cluster = LogCluster()
     for index, log in enumerate(cluster.create("t", 500)[1:], 1):
         log.log_start = 100 * index - 20
         log.append([(None, b"")] * 20)
@@ -22,7 +22,7 @@ async def test_of_many_partitions_few_are_read_and_only_once() -> None:
 
 
 async def test_of_large_records_the_very_last_are_read() -> None:
-    cluster = FakeCluster()
+    cluster = LogCluster()
     (log,) = cluster.create("t")
     for _ in range(100):
         log.append([(None, bytes(20_000))])
@@ -31,7 +31,7 @@ async def test_of_large_records_the_very_last_are_read() -> None:
 
 
 async def test_a_silent_leader_is_not_taken_for_an_empty_partition() -> None:
-    cluster = FakeCluster()
+    cluster = LogCluster()
     cluster.create("t", 2)[1].leader = 2
     cluster.unreachable = {2}
     assert (await newest_records(cluster.pool, cluster.topic("t"))).left_out == 1

@@ -19,7 +19,7 @@ from ktui.adapters.records.reading.start import lookup_of
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Back, Since
 from ktui.adapters.records.tail_view import StopReason
-from tests.support.clusters.fake_cluster import FakeCluster
+from tests.support.clusters.log_cluster import LogCluster
 
 
 class OldTopic:
@@ -76,7 +76,7 @@ async def test_it_is_told_where_no_record_has_a_time_to_begin_at(
 
 @pytest.mark.parametrize(("count", "first"), [(1, 58), (10, 40), (100, 0)])
 async def test_so_many_records_back_where_each_is_a_transaction(count: int, first: int) -> None:
-    cluster = FakeCluster()
+    cluster = LogCluster()
     (log,) = cluster.create("t")
     for _ in range(30):
         log.begin_transaction()

@@ -14,7 +14,7 @@ from ktui.adapters.records.search.start import searched
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_start import Earliest, Latest, Start
 from ktui.adapters.records.tail_view import TailSnapshot
-from tests.support.clusters.fake_cluster import NOW_MS, FakeCluster
+from tests.support.clusters.log_cluster import NOW_MS, LogCluster
 from tests.support.virtual_time import run_virtual
 
 KEY = b"c43"
@@ -23,7 +23,7 @@ EXPECTED = partition_of("murmur2", KEY, PARTITIONS)
 OTHER = (EXPECTED + 1) % PARTITIONS
 
 
-def fill(cluster: FakeCluster, topic: str, prefix: bytes) -> None:
+def fill(cluster: LogCluster, topic: str, prefix: bytes) -> None:
     by_partition = defaultdict(list)
     for key in (b"%s%d" % (prefix, number) for number in range(600)):
         by_partition[partition_of("murmur2", key, PARTITIONS)].append((key, b"x"))
@@ -31,9 +31,9 @@ def fill(cluster: FakeCluster, topic: str, prefix: bytes) -> None:
         cluster.topics[topic][partition].append(records)
 
 
-def two_topics(*, payment_in: int | None) -> FakeCluster:
+def two_topics(*, payment_in: int | None) -> LogCluster:
     """The payment is older than the order, and lies where no sample sees it."""
-    cluster = FakeCluster()
+    cluster = LogCluster()
     cluster.create("orders")[0].append([(KEY, b"ordered")], timestamp=NOW_MS + 200)
     payments = cluster.create("payments", PARTITIONS)
     fill(cluster, "payments", b"a")
@@ -44,7 +44,7 @@ def two_topics(*, payment_in: int | None) -> FakeCluster:
 
 
 def search(
-    cluster: FakeCluster,
+    cluster: LogCluster,
     monkeypatch: pytest.MonkeyPatch,
     *,
     follows: bool = False,

@@ -92,7 +92,7 @@ class FakePartition:
         self.open_from = None
 
 
-class FakeCluster:
+class LogCluster:
     """Two brokers. Implements `TailedCluster`."""
 
     def __init__(self) -> None:
@@ -231,7 +231,7 @@ def _address(broker: int) -> Address:
 
 
 class _FakeLink:
-    def __init__(self, cluster: FakeCluster, broker: int, timeout_s: float) -> None:
+    def __init__(self, cluster: LogCluster, broker: int, timeout_s: float) -> None:
         self.address = _address(broker)
         self._cluster, self._broker, self._timeout_s = cluster, broker, timeout_s
 
@@ -248,7 +248,7 @@ class _FakeLink:
 class _FakePool(BrokerPool):
     """Hands out fake links, so it never opens a connection."""
 
-    def __init__(self, cluster: FakeCluster) -> None:
+    def __init__(self, cluster: LogCluster) -> None:
         super().__init__([_address(1)])
         self._cluster = cluster
         self.learn({broker: _address(broker) for broker in BROKERS})
