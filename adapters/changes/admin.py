@@ -99,7 +99,7 @@ class AdminClient(Protocol):
         """Let `send` use a link to this broker."""
 
     async def topic(self, name: str) -> TopicDescription | None:
-        """None: there is no such topic, or this principal may not see it."""
+        """Return None if the topic does not exist. Raises AuthorizationError without Describe on it."""
 
     async def topics_named(self, names: Sequence[str]) -> Mapping[str, TopicDescription]:
         """Several at once; those that are not there, or may not be seen, are missing."""

@@ -104,14 +104,14 @@ class TopicLog:
         if self._has_failed:
             topic = await _topic_there(self._brokers, self.name)
             if topic.id != self.id:
-                raise _no_topic(f"Somebody has deleted {self.name} meanwhile and made another of that name.")
+                raise _no_topic(f"Topic {self.name} was deleted and recreated while ktui was using it.")
             self._leaders = {each.index: each.leader for each in topic.partitions}
             self._has_failed = False
         try:
             if partition not in self._leaders:
                 raise _no_topic(f"{self.name} has no partition {partition}.")
             if self._leaders[partition] < 0:
-                raise refusal(ErrorCode.LEADER_NOT_AVAILABLE, f"{self.name}-{partition} has no leader now")
+                raise refusal(ErrorCode.LEADER_NOT_AVAILABLE, f"{self.name}-{partition} has no leader")
             return await self._brokers.at_broker(self._leaders[partition], ask, lane)
         except AdapterError:
             self._has_failed = True
@@ -212,7 +212,7 @@ class TopicLog:
         return (
             *unread,
             *self._held_back_sentences(),
-            *(f"Some records of {self.name} could not be read: {why}." for why in self.damage.values()),
+            *(f"Some records in {self.name} could not be read: {why}." for why in self.damage.values()),
         )
 
     def _held_back_sentences(self) -> Iterator[str]:
@@ -227,7 +227,7 @@ class TopicLog:
 async def _topic_there(brokers: Brokers, name: str) -> TopicDescription:
     topic = await brokers.topic(name)
     if topic is None:
-        raise _no_topic(f"There is no topic {name}, or this principal may not see it.")
+        raise _no_topic(f"Topic {name} does not exist.")
     return topic
 
 

@@ -5,14 +5,15 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
+from ktui.adapters.client.reader import ReadableRange
 from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.dead_letters.letter import Letter, known_time
 from ktui.adapters.dead_letters.logs import SMALL_BLOCK, Brokers, TopicLog
 from ktui.adapters.records.reading.record_stream import END_OF_LOG
 from ktui.adapters.records.record import Record
 
-NOT_NAMED: Final = "no header says where the original is"
-GONE: Final = "the original is not in its topic any more"
+NOT_NAMED: Final = "no header identifies the original record"
+GONE: Final = "the original record is no longer in its topic"
 NEWER: Final = (
     "the record at the source offset is newer than the dead letter (the topic may have been recreated)"
 )
@@ -30,6 +31,8 @@ class Originals:
         self._logs: dict[str, tuple[TopicLog, int] | str] = {}
         self._blocks: dict[tuple[str, int], tuple[range, Mapping[int, Record], str]] = {}
         self._bytes: dict[tuple[str, int], int] = {}
+        self._retained: dict[str, dict[int, range]] = {}
+        """The offsets that each partition has, for topics in which an original was missing."""
 
     async def of(self, letter: Letter) -> Record | str:
         """The original, or why there is none. AdapterError where that may be otherwise in a moment."""
@@ -41,7 +44,7 @@ class Originals:
         try:
             found = await self._at(topic, partition, offset)
         except AuthorizationError as error:
-            found = self._logs[topic] = f"the original may not be read ({error})"
+            found = self._logs[topic] = f"you are not authorized to read the original record ({error})"
         if isinstance(found, Record) and _is_younger(found, letter.record):
             # Identical bytes show that only the producer's clock is ahead.
             return found if has_same_bytes(letter, found) else NEWER
@@ -57,19 +60,34 @@ class Originals:
         if isinstance(known, str):
             return known
         log, partitions = known
-        if partition >= partitions:
+        retained = self._retained.get(topic, {}).get(partition)
+        if partition >= partitions or (retained is not None and offset not in retained):
             return GONE
         offsets, records, why_not = self._blocks.get((topic, partition), (range(0), {}, GONE))
         if offset not in offsets:
             block = await log.block(partition, range(offset, END_OF_LOG), SMALL_BLOCK)
             records = {record.offset: record for record in block.records}
-            why_not = GONE if block.damage is None else f"the original could not be read ({block.damage})"
+            why_not = (
+                GONE if block.damage is None else f"the original record could not be read ({block.damage})"
+            )
             if len(self._blocks) >= _MOST_BLOCKS or sum(self._bytes.values()) > _MOST_BYTES:
                 self._blocks.clear()
                 self._bytes.clear()
             self._bytes[topic, partition] = sum(record.kept_bytes() for record in block.records)
             self._blocks[topic, partition] = range(offset, block.next), records, why_not
+            if block.next == offset and topic not in self._retained:
+                # Once retention has deleted the originals, each letter would otherwise cost a fetch.
+                self._retained[topic] = await _retained_offsets(log)
         return records.get(offset, why_not)
+
+
+async def _retained_offsets(log: TopicLog) -> dict[int, range]:
+    """Return each partition's offsets up to its high watermark, leaving out partitions that did not respond."""
+    return {
+        partition: range(one.offsets.start, max(one.offsets.stop, one.held_back.stop))
+        for partition, one in (await log.reader.ranges()).items()
+        if isinstance(one, ReadableRange)
+    }
 
 
 def _is_younger(original: Record, letter: Record) -> bool:

@@ -257,8 +257,10 @@ def _settle_growth(choice: Choice) -> None:
     """Move a target's letters only if one earlier partition count explains all of them."""
     for target in choice.written_to:
         name = target.topic.name
-        growth = choice.growth.get(name) if choice.misplaced[name] else None
-        earlier = growth and growth.confirmed(is_partitioner_certain=target.partitioner is not None)
+        growth = choice.growth.get(name)
+        if growth is None or not choice.misplaced[name]:
+            continue
+        earlier = growth.confirmed(is_partitioner_certain=target.partitioner is not None)
         if earlier is not None:
             choice.targets[name] = replace(target, grown_from=earlier)
             choice.moved[name] += choice.misplaced.pop(name)
@@ -330,7 +332,9 @@ def _loses_mask(masks: Masks, letter: Letter, target: str) -> str | None:
     if not masks.rules:
         return None
     # The dead-letter topic's own masks do not matter for a record that returns to where it already was.
-    topics = (*letter.source_topics, *(() if target == letter.cause.topic else (letter.record.topic,)))
+    topics = list(letter.source_topics)
+    if target != letter.cause.topic:
+        topics.append(letter.record.topic)
     for part in RecordPart:
         kept = {rule.field for rule in masks.rules_of(target, part)}
         for topic in topics:

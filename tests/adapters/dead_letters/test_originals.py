@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.dead_letters.letter import letter_of
 from ktui.adapters.dead_letters.logs import TopicLog
 from ktui.adapters.dead_letters.originals import GONE, Originals
@@ -13,7 +14,7 @@ from tests.adapters.changes.little_letters import DLQ, with_letters
 
 @pytest.mark.parametrize(
     ("is_open", "why"),
-    [(True, "the original could not be read (a transaction is still open)"), (False, GONE)],
+    [(True, "the original record could not be read (a transaction is still open)"), (False, GONE)],
 )
 async def test_an_original_behind_an_open_transaction_is_not_gone(is_open: bool, why: str) -> None:
     little = with_letters(FakeAdmin(), 1)
@@ -21,4 +22,14 @@ async def test_an_original_behind_an_open_transaction_is_not_gone(is_open: bool,
     if is_open:
         little.put(("orders", 0), b"k0", b"v0")
         little.logs["orders", 0][0].state = "open"
-    assert await Originals(little.admin).of(letter_of(record)) == why
+    originals = Originals(little.admin)
+    assert [await originals.of(letter_of(record)) for _ in range(2)] == [why, why]
+
+
+async def test_missing_originals_do_not_cost_a_fetch_each() -> None:
+    little = with_letters(FakeAdmin(), 20)
+    records = await (await TopicLog.of(little.admin, DLQ)).newest(20)
+    little.admin.link.sent.clear()
+    originals = Originals(little.admin)
+    assert {await originals.of(letter_of(record)) for record in records} == {GONE}
+    assert sum(api is ApiKey.FETCH for api, _ in little.admin.link.sent) == 1

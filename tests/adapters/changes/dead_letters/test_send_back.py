@@ -184,7 +184,9 @@ def test_of_a_letter_that_lacks_key_or_value_only_the_original_is_sent(
     stage: Stage, key: bytes | None, value: bytes | None, headers: Headers
 ) -> None:
     stage.little.put((DLQ, 0), key, value, headers)
-    with pytest.raises(RequestError, match="key or value is missing, and the original is not in its topic"):
+    with pytest.raises(
+        RequestError, match="key or value is missing, and the original record is no longer in its topic"
+    ):
         stage.plan(only=(0, 6))
     stage.little.put(("orders", 1), b"key", b"value", [("own", b"1")])
     stage.send(only=(0, 6))
@@ -367,7 +369,7 @@ def test_what_cannot_be_sent_stays_and_the_plan_says_why(stage: Stage) -> None:
         "no header identifies the source topic. Choose a target topic with --to.",
         "larger than 1,048,576 bytes, and max.message.bytes of orders could not be read.",
         "topic gone does not exist.",
-        "the key or value is missing, and the original is not in its topic any more.",
+        "the key or value is missing, and the original record is no longer in its topic.",
     ]
     stage.apply(plan)
     assert stage.seen == [*ALL, b"v6"]
