@@ -192,7 +192,7 @@ class Cluster(Generic[Maker]):
         own = parse_web_addresses(urls, "not an http or https address")
         login_turns.wish_all((*self.target.connect, *own))
         for pool in {self.pool, self.controllers}:
-            pool.wish()
+            pool.retry_now()
 
     async def switch_to_replacement(self) -> bool:
         """Continue with the cluster that has taken over the bootstrap address. Return False if there is none.

@@ -177,10 +177,10 @@ def has_keys_by_schema(data: bytes, batch: RecordBatch, body: bytes | None) -> b
 
 def _is_later_by_schema(content: bytes, start: int, end: int) -> bool:
     """Whether a later key may begin with an id: most batches without keys have few places for one."""
-    looked_at = start
-    while found := _ID_START.search(content, looked_at, end):
-        at, looked_at = found.start(), found.start() + _STRETCH
-        if _LATER_SCHEMA_KEY.search(content, max(start, at - _BEFORE_ID), min(looked_at, end)):
+    search_from = start
+    while found := _ID_START.search(content, search_from, end):
+        at, search_from = found.start(), found.start() + _STRETCH
+        if _LATER_SCHEMA_KEY.search(content, max(start, at - _BEFORE_ID), min(search_from, end)):
             return True
     return False
 

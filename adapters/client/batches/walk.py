@@ -33,7 +33,7 @@ class RecordBatch(NamedTuple):
     """One batch, or one message (which may hold others, compressed) of the formats before magic 2."""
 
     start: int
-    """Where it lies in the answer…"""
+    """Where it lies in the response…"""
     end: int
     base_offset: int
     last_offset: int

@@ -85,7 +85,7 @@ class ApiKey(IntEnum):
 
 
 class RequestCodec(NamedTuple):
-    """How one version of a request is written and its answer read."""
+    """How one version of a request is written and its response read."""
 
     is_flexible: bool
     encode: Callable[[Fields], bytes]
@@ -97,7 +97,7 @@ async def exchange(
 ) -> Any:
     """Send at the highest version that both sides know within these bounds.
 
-    The answer has kio's fields of that version; one that only newer versions have is missing: use `getattr`.
+    The response has kio's fields of that version; one that only newer versions have is missing: use `getattr`.
     ProtocolError; NotSupported.
     """
     version = await agreed_version(link, api, lowest=lowest, highest=highest)
@@ -168,9 +168,9 @@ def _codec_of_kio(api: ApiKey, version: int) -> RequestCodec:
     return RequestCodec(bool(request.__flexible__), encode, decode)
 
 
-def _take_any_code(answer: type[Any]) -> None:
+def _take_any_code(response: type[Any]) -> None:
     """Let kio read error codes as numbers: one that is not in its list, newer or a vendor's, would spoil the answer."""
-    for field in fields(answer):
+    for field in fields(response):
         entry = _entity_in(field.type)
         if entry is not None:
             _take_any_code(entry)

@@ -85,7 +85,7 @@ class ConnectionConfig:
     places: Mapping[str, tuple[str, int | None]] = field(default_factory=dict, hash=False)
     """As in `Security`."""
     timeout_s: float = 10.0
-    """How long a sub-command waits for each answer."""
+    """How long a sub-command waits for each response."""
     rates_bytes_per_s: int = 250_000
     """The traffic that measuring throughput may cause, both directions together."""
     traffic_bytes_per_s: int | None = None

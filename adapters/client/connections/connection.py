@@ -30,7 +30,7 @@ from ktui.adapters.client.connections.openings import Opening, Openings
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.connections.reasons import REFUSED_LOGIN, StrayBytes, login_reason, reason_of
 from ktui.adapters.client.connections.request_frames import RawRequest
-from ktui.adapters.client.connections.transport import FOREIGN, LARGEST_ANSWER, Transport, root_of
+from ktui.adapters.client.connections.transport import FOREIGN, LARGEST_RESPONSE, Transport, root_of
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     ConfigError,
@@ -45,7 +45,7 @@ from ktui.adapters.common.login_tries import Clock
 if TYPE_CHECKING:
     from ktui.adapters.client.connections.lean_aiokafka import AIOKafkaConnection
 
-__all__ = ["LARGEST_ANSWER", "Connection", "ConnectionOpener"]
+__all__ = ["LARGEST_RESPONSE", "Connection", "ConnectionOpener"]
 
 _CLOSED: Final = (EOFError, ConnectionResetError, BrokenPipeError, ssl.SSLEOFError)
 _SILENT_S: Final = 1.0
@@ -71,7 +71,7 @@ class ConnectionOpener:
         """Those to controllers: many have users of their own, and what they refuse says nothing of the brokers."""
         self._rereading = LoginRereading(clock)
         self._take(security)
-        self.answered: set[Address] = set()
+        self.responded: set[Address] = set()
         """Addresses that have answered more than a greeting: the settings are right there."""
         self.certificates: dict[Address, Lifetime] = {}
         """The lifetime of the certificate that each node showed on its last connection."""
@@ -98,6 +98,10 @@ class ConnectionOpener:
                 self.own_certificate = lifetime_of_identity(renewed)
 
     def wish(self) -> None:
+        """Call `retry_now`; this is its released name."""
+        self.retry_now()
+
+    def retry_now(self) -> None:
         """Allow a connection now, even with a login or over a route that was refused."""
         self.logins.wish()
         self._beside.wish()
@@ -217,7 +221,7 @@ class ConnectionOpener:
             if reason is not None:
                 is_refused = getattr(cause, "errno", None) == REFUSED_LOGIN or isinstance(cause, TokenRefused)
                 return (LoginRefused if is_refused else ConnectFailed)(str(address), step, reason)
-        if address in self.answered and isinstance(cause, _CLOSED):
+        if address in self.responded and isinstance(cause, _CLOSED):
             return ConnectFailed(str(address), step, "the connection was closed")
         return ConnectFailed(str(address), *reason_of(cause, step, self.security))
 
@@ -246,13 +250,13 @@ class Connection:
         return bool(self._transport.connected())
 
     async def exchange(self, request: RawRequest) -> bytes:
-        """Send, and wait for the answer without a time-out. Raises ConnectionBroke, or ProtocolError for stray bytes.
+        """Send, and wait for the response without a time-out. Raises ConnectionBroke, or ProtocolError for stray bytes.
 
-        A caller that gives up must `abort` the connection: the answer would come before that of the next request.
+        A caller that gives up must `abort` the connection: the response would come before that of the next request.
         """
         sent_at = time.monotonic()
         try:
-            answer: bytes = await self._transport.send(request)
+            response: bytes = await self._transport.send(request)
         except FOREIGN as error:
             cause = root_of(error)
             if isinstance(cause, StrayBytes | ProtocolError):
@@ -261,7 +265,7 @@ class Connection:
                 raise ProtocolError(f"{self.address}: the answer is not what the protocol says") from None
             raise ConnectionBroke(f"{self.address}: {self._transport.closing_reason(cause)}") from None
         timing.note(sent_at, self._transport.came_at)
-        return answer
+        return response
 
     @property
     def transport(self) -> AIOKafkaConnection:

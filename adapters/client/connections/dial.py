@@ -34,7 +34,7 @@ async def dial(found: Found, progress: DialProgress) -> socket.socket:
     try:
         return await first_success(attempts, OSError, stagger_s=_STAGGER_S, discard=socket.socket.close)
     except ExceptionGroup as group:
-        raise _most_telling(group) from None
+        raise _most_informative(group) from None
 
 
 async def _connect(family: socket.AddressFamily, sockaddr: SockAddr) -> socket.socket:
@@ -49,7 +49,7 @@ async def _connect(family: socket.AddressFamily, sockaddr: SockAddr) -> socket.s
     return sock
 
 
-def _most_telling(group: ExceptionGroup[Exception]) -> Exception:
+def _most_informative(group: ExceptionGroup[Exception]) -> Exception:
     """`localhost` is often refused at ::1 only because nobody listens there, and many machines have no IPv6 at all."""
     return min(group.exceptions, key=_says_little)
 

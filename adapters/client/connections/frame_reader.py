@@ -27,7 +27,7 @@ _SLACK: Final = 1 << 12
 """Bytes of a `bytearray` that are left over: its beginning moves on each time when a header is cut off."""
 _MOST_KEPT: Final = 1 << 23
 _WIDEST: Final = 2
-"""The memory that receives an answer may be this many times its size: what is left over is wasted."""
+"""The memory that receives a response may be this many times its size: what is left over is wasted."""
 _used: Final[deque[bytearray]] = deque(maxlen=4)
 _MOST: Final = 1 << 23
 _PART: Final = 3
@@ -139,7 +139,7 @@ class FrameReader(asyncio.StreamReaderProtocol, asyncio.BufferedProtocol):
 
 
 def give_back(memory: bytes | bytearray) -> None:
-    """Take back the memory of a large answer, to receive another one into it."""
+    """Take back the memory of a large response, to receive another one into it."""
     if isinstance(memory, bytearray) and _ROOM < len(memory) < _MOST_KEPT:
         _used.append(memory)
 
@@ -162,12 +162,12 @@ def _room_of(size: int) -> bytearray:
 
 
 def _capacity(room: bytearray) -> int:
-    """Bytes that it can have without being moved; its length is that of the last answer in it."""
+    """Bytes that it can have without being moved; its length is that of the last response in it."""
     return sys.getsizeof(room) - _SLACK
 
 
 async def end_of(reader: asyncio.StreamReader) -> Exception:
-    """Waits until the connection ends, or bytes come that belong to no answer; what it was."""
+    """Waits until the connection ends, or bytes come that belong to no response; what it was."""
     strays = b""
     try:
         strays = await reader.read(_EXCERPT)
@@ -181,7 +181,7 @@ async def end_of(reader: asyncio.StreamReader) -> Exception:
     return StrayBytes(strays)
 
 
-# How much of a large answer must be there before the system wakes the program: once in place of hundreds of times.
+# How much of a large response must be there before the system wakes the program: once in place of hundreds of times.
 class WakeMark:
     """Of one connection; does nothing where the system cannot do it."""
 
@@ -194,7 +194,7 @@ class WakeMark:
         """0: not known yet."""
 
     def wait_for(self, count: int) -> None:
-        """At least this many bytes are still to come of an answer; 1: nobody knows."""
+        """At least this many bytes are still to come of a response; 1: nobody knows."""
         if self._socket is None or (count == 1 == self._now):
             return
         with suppress(OSError):

@@ -35,11 +35,11 @@ _FAIR_CHANCE_S: Final = 0.2
 """An attempt that had less time says nothing about the node."""
 
 _LATEST_S: Final = 600.0
-"""After this time we give up an answer that nobody waits for any more."""
+"""After this time we give up a response that nobody waits for any more."""
 
 _REQUEST_FRAME_BYTES: Final = 18
 """Length, key, version, correlation id, and the client id `ktui` with its own length."""
-_ANSWER_FRAME_BYTES: Final = 8
+_RESPONSE_FRAME_BYTES: Final = 8
 """Length and correlation id."""
 
 
@@ -92,7 +92,7 @@ class LaneConnection:
         self._guard = guard or BlockingGuard()
         self._lock = asyncio.Lock()
         self._connection: Connection | None = None
-        self._asked: asyncio.Future[bytes] | None = None
+        self._bulk_request: asyncio.Future[bytes] | None = None
         """The newest bulk request."""
         self._muted_until = 0.0
         """Loop time until which the broker reads nothing from this connection."""
@@ -115,8 +115,8 @@ class LaneConnection:
 
     @property
     def _has_abandoned_request(self) -> bool:
-        """Whether the node still works on a request. Ask this when no caller waits for an answer."""
-        return self._asked is not None and not self._asked.done()
+        """Whether the node still works on a request. Ask this when no caller waits for a response."""
+        return self._bulk_request is not None and not self._bulk_request.done()
 
     async def request(self, call: Call) -> bytes:
         """Send and wait; once more when a connection that had been open before turns out to be closed."""
@@ -172,24 +172,24 @@ class LaneConnection:
             takes_memory=self._lane in (Lane.TAIL, Lane.LOG),
         )
         permit = await self._admit(connection, request, call)
-        is_answered = False
+        has_response = False
         try:
             async with asyncio.timeout_at(call.deadline):
-                answer = await self._answer(connection, request, permit)
-            is_answered = True
+                response = await self._receive(connection, request, permit)
+            has_response = True
         except TimeoutError:
             waited = asyncio.get_running_loop().time() - started
             raise ConnectionBroke(f"{self._address}: no answer within {waited:.3g} s") from None
         finally:
             self._last_used = asyncio.get_running_loop().time()
-            if not is_answered and not self._has_abandoned_request:
+            if not has_response and not self._has_abandoned_request:
                 self.close()
         if self._lane is Lane.FETCH:  # A Fetch response begins with its throttle time.
-            self._muted_until = self._last_used + int.from_bytes(answer[:4], signed=True) / 1000
+            self._muted_until = self._last_used + int.from_bytes(response[:4], signed=True) / 1000
         self._traffic.requests += 1
         self._traffic.bytes_sent += len(call.body) + _REQUEST_FRAME_BYTES
-        self._traffic.bytes_received += len(answer) + _ANSWER_FRAME_BYTES
-        return answer
+        self._traffic.bytes_received += len(response) + _RESPONSE_FRAME_BYTES
+        return response
 
     async def _admit(self, connection: Connection, request: RawRequest, call: Call) -> Permit | None:
         """Return the guard's permit for a request that can block a request handler, and None for any other."""
@@ -205,7 +205,7 @@ class LaneConnection:
                 raise NoResponseError(str(error)) from None  # the change itself was not sent
             raise
 
-    async def _answer(self, connection: Connection, request: RawRequest, permit: Permit | None) -> bytes:
+    async def _receive(self, connection: Connection, request: RawRequest, permit: Permit | None) -> bytes:
         """Send the request and return the response. Two kinds of request continue when the caller gives up.
 
         A request with a permit takes its connection along, so that the guard sees a late response. A bulk request
@@ -221,11 +221,11 @@ class LaneConnection:
                 raise
         if self._lane is not Lane.BULK:
             return await connection.exchange(request)
-        self._asked = asyncio.ensure_future(connection.exchange(request))
+        self._bulk_request = asyncio.ensure_future(connection.exchange(request))
         try:
-            return await asyncio.shield(self._asked)
+            return await asyncio.shield(self._bulk_request)
         except asyncio.CancelledError:
-            self._asked.add_done_callback(partial(_drop, connection))
+            self._bulk_request.add_done_callback(partial(_drop, connection))
             raise
 
     async def _ready(self, deadline: float, *, is_urgent: bool) -> Connection:
@@ -271,11 +271,11 @@ class LaneConnection:
             self.close()
 
 
-def _drop(connection: Connection, asked: asyncio.Future[bytes]) -> None:
-    """End a connection whose late answer or failure nobody needs."""
+def _drop(connection: Connection, request: asyncio.Future[bytes]) -> None:
+    """End a connection whose late response or failure nobody needs."""
     connection.abort()
-    if not asked.cancelled():
-        asked.exception()
+    if not request.cancelled():
+        request.exception()
 
 
 def _is_to_be_renewed(connection: Connection) -> bool:

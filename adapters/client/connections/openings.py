@@ -52,8 +52,8 @@ class Openings:
         """What ended a connection: HopFailed where the route knows more than the error says."""
         if self._via is None:
             return error
-        asking = partial(self._via.explained, place_of(address, self._places), error)
-        return await daemon_thread.start(asking, f"ask why {address} ended")
+        explain = partial(self._via.explained, place_of(address, self._places), error)
+        return await daemon_thread.start(explain, f"ask why {address} ended")
 
 
 def place_of(address: Address, places: Mapping[str, tuple[str, int | None]]) -> Address:

@@ -190,21 +190,22 @@ class BrokerPool:
     def known(self) -> Mapping[int, Address]:
         return self._known
 
-    def retry_now(self, node: int | Address) -> None:
-        """End its back-off: something says that it is there again."""
-        address = self.address_of(node)
-        if address is not None and address in self._endpoints:
+    def retry_now(self, node: int | Address | None = None) -> None:
+        """End the reconnect backoff of one node. Without a node, end it for all, even after a rejected login."""
+        if node is None:
+            self._connector.retry_now()
+            for endpoint in self._endpoints.values():
+                endpoint.back_off.reset()
+        elif (address := self.address_of(node)) is not None and address in self._endpoints:
             self._endpoints[address].back_off.reset()
 
     def wish(self) -> None:
-        """Retry every node now, even with a login that was refused."""
-        self._connector.wish()
-        for endpoint in self._endpoints.values():
-            endpoint.back_off.reset()
+        """Call `retry_now` for all nodes; this is its released name."""
+        self.retry_now()
 
     @property
     def login_wait_s(self) -> float:
-        """Seconds until a refused login is tried again; 0: none was refused, inf: not before `wish`."""
+        """Seconds until a refused login is tried again; 0: none was refused, inf: not before `retry_now`."""
         return self._connector.login_wait_s
 
     def traffic(self) -> Mapping[Lane, LaneTraffic]:
@@ -250,10 +251,10 @@ class BrokerPool:
             or failure.step not in (ConnectStep.NAME, ConnectStep.CONNECT)
         ):
             return failure
-        answered = [each for each in self._all(self._bootstrap) if each.was_reached]
-        if self.endpoint(address).was_reached or not answered:
+        reached = [each for each in self._all(self._bootstrap) if each.was_reached]
+        if self.endpoint(address).was_reached or not reached:
             return failure
-        return AdvertisedNameFailed(failure, broker=node, bootstrap=str(answered[0].address))
+        return AdvertisedNameFailed(failure, broker=node, bootstrap=str(reached[0].address))
 
     def _all(self, addresses: Iterable[Address]) -> list[Endpoint]:
         return [self.endpoint(address) for address in dict.fromkeys(addresses)]
@@ -352,7 +353,7 @@ class AnyLink:
 
     @property
     def address(self) -> Address | None:
-        """Who answers this lane now; None before the first answer and after a failure."""
+        """Who answers this lane now; None before the first response and after a failure."""
         chosen = self._choice.current(self._lane)
         return chosen.address if chosen is not None else None
 
@@ -401,10 +402,10 @@ class AnyLink:
             self._choice.leave(self._lane, endpoint)
             raise
 
-    async def _with_any(self, deadline: float, ask: Callable[[Endpoint], Awaitable[T]]) -> T:
+    async def _with_any(self, deadline: float, send: Callable[[Endpoint], Awaitable[T]]) -> T:
         endpoint = await self._choice.choose(self._lane, deadline, is_urgent=self._is_urgent)
         try:
-            return await ask(endpoint)
+            return await send(endpoint)
         except NoResponseError:
             self._choice.leave(self._lane, endpoint)
             raise
@@ -412,7 +413,7 @@ class AnyLink:
             self._choice.leave(self._lane, endpoint)
         endpoint = await self._choice.choose(self._lane, deadline, is_urgent=self._is_urgent)
         try:
-            return await ask(endpoint)
+            return await send(endpoint)
         except NotSupported as error:
             # The version was agreed on with the one before; while brokers are upgraded this one may lack it.
             raise NoResponseError(str(error)) from None

@@ -96,8 +96,8 @@ def login_reason(error: BaseException, security: Security, offered: Sequence[str
             return f"this listener takes no login, but security.protocol is {security.protocol}"
         case errno if errno == REFUSED_LOGIN:
             message = error.args[0] if error.args else None
-            told = printable(message) if isinstance(message, str) and message else "the login was refused"
-            return told + (_TWO_READINGS if isinstance(login, PasswordLogin) and login.other else "")
+            reason = printable(message) if isinstance(message, str) and message else "the login was refused"
+            return reason + (_TWO_READINGS if isinstance(login, PasswordLogin) and login.other else "")
     if isinstance(error, NoToken):
         return str(error)
     if type(error).__name__ == "IncompatibleBrokerVersion":
@@ -106,7 +106,7 @@ def login_reason(error: BaseException, security: Security, offered: Sequence[str
 
 
 def broken_reason(error: BaseException, security: Security, *, is_first: bool) -> str:
-    """Why a connection that was ready ended; `is_first`: instead of the first answer."""
+    """Why a connection that was ready ended; `is_first`: instead of the first response."""
     if not isinstance(error, EOFError | ConnectionResetError):
         return reason_of(error, ConnectStep.CONNECT, security)[1]
     reason = "the connection was closed before the answer"

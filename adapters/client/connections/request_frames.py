@@ -1,4 +1,4 @@
-"""Any request at any version in the shape that the transport sends, its answer as undecoded bytes."""
+"""Any request at any version in the shape that the transport sends, its response as undecoded bytes."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ API_VERSIONS: Final = 18
 
 
 class ResponseHeader(NamedTuple):
-    """The header in front of an answer's body."""
+    """The header in front of a response's body."""
 
     correlation_id: int
     length: int
@@ -38,7 +38,7 @@ class RawRequest:
         self.body = body
         self.is_flexible = is_flexible
         self.takes_memory = takes_memory
-        """Whether the answer comes as the `bytearray` that it was received into: megabytes are not copied."""
+        """Whether the response comes as the `bytearray` that it was received into: megabytes are not copied."""
 
     def prepare(self, versions: Mapping[int, tuple[int, int]]) -> RawRequest:
         return self
@@ -54,7 +54,7 @@ class RawRequest:
         return self.body
 
     def header_of(self, start: bytes) -> ResponseHeader:
-        """Read the header of an answer. Raises ValueError or struct.error for other bytes."""
+        """Read the header of a response. Raises ValueError or struct.error for other bytes."""
         buffer = BytesIO(start)
         (correlation_id,) = struct.unpack(">i", buffer.read(4))
         if self.is_flexible and self.api_key != API_VERSIONS:

@@ -24,12 +24,12 @@ class Resolver:
     async def resolve(self, address: Address) -> Found:
         """All socket addresses in the system's order. Raises OSError or UnicodeError when there are none."""
         try:
-            return _ask(address, socket.AI_NUMERICHOST)
+            return _resolve(address, socket.AI_NUMERICHOST)
         except (OSError, UnicodeError):
             pass
         lookup = self._under_way.get(address)
         if lookup is None:
-            lookup = daemon_thread.start(partial(_ask, address, 0), f"resolve {address.host}")
+            lookup = daemon_thread.start(partial(_resolve, address, 0), f"resolve {address.host}")
             self._under_way[address] = lookup
             lookup.add_done_callback(lambda _: self._under_way.pop(address, None))
         outcome = await asyncio.shield(lookup)
@@ -38,6 +38,6 @@ class Resolver:
         return outcome
 
 
-def _ask(address: Address, flags: int) -> Found:
+def _resolve(address: Address, flags: int) -> Found:
     found = socket.getaddrinfo(address.host, address.port, type=socket.SOCK_STREAM, flags=flags)
     return [(family, sockaddr) for family, _, _, _, sockaddr in found]

@@ -15,16 +15,16 @@ class Timing:
 
     sent_at: float
     came_at: float | None = None
-    """When the first bytes of the answer were taken from the socket."""
+    """When the first bytes of the response were taken from the socket."""
 
     @property
     def at(self) -> float:
-        """The middle of the time in which the answer was given."""
+        """The middle of the time in which the response was given."""
         return (self.sent_at + self._end) / 2
 
     @property
     def margin_s(self) -> float:
-        """How far `at` can be from the moment at which the answer was given."""
+        """How far `at` can be from the moment at which the response was given."""
         return (self._end - self.sent_at) / 2
 
     @property

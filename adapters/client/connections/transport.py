@@ -33,7 +33,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectStep, ProtocolError
 from ktui.adapters.common.secret import Secret
 
-LARGEST_ANSWER: Final = 256 << 20
+LARGEST_RESPONSE: Final = 256 << 20
 """Metadata of a million partitions is about 45 MB."""
 _LARGEST_GREETING: Final = 1 << 20
 _LONGEST_HEADER: Final = 1_024
@@ -67,7 +67,7 @@ class ClusterAccess(Protocol):
     tls: ssl.SSLContext | None
     tokens: TokenSource | None
     openings: Openings
-    answered: set[Address]
+    responded: set[Address]
     """Addresses that have answered more than ApiVersions: the settings are right there."""
 
 
@@ -91,9 +91,9 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         self._explained = partial(connector.openings.explained, address)
         self._ended_by: BaseException | None = None
         self._largest = _LARGEST_GREETING
-        self._answered = 0
+        self._response_count = 0
         self.came_at = 0.0
-        """When the last answer came."""
+        """When the last response came."""
         self.ranges: dict[int, VersionRange] = {}
         self.offered_mechanisms: tuple[str, ...] = ()
         self.renew_at: float | None = None
@@ -104,7 +104,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         """TLS and versions over a connected socket, which it owns from here on."""
         self._closed_fut = self._loop.create_future()
         reader = asyncio.StreamReader(loop=self._loop)
-        protocol = FrameReader(reader, self._closed_fut, self._take, self._may_be_answer)
+        protocol = FrameReader(reader, self._closed_fut, self._take, self._may_be_response)
         context = self._ssl_context
         name = self._host.rstrip(".")  # the dot that ends a name for name servers is in no certificate
         progress.step = ConnectStep.TLS if context else ConnectStep.PROTOCOL
@@ -144,8 +144,8 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         await self._do_sasl_handshake()
 
     def take_large_answers(self) -> None:
-        """Allow large answers from now on: we know who the peer is."""
-        self._largest = LARGEST_ANSWER
+        """Allow large responses from now on: we know who the peer is."""
+        self._largest = LARGEST_RESPONSE
 
     async def _do_version_lookup(self) -> None:
         body = await self.send(RawRequest(API_VERSIONS, 0, b"", is_flexible=False))
@@ -155,12 +155,12 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
     def send(self, request: Any, expect_response: bool = True) -> Awaitable[Any]:
         return self._noted(super().send(request, expect_response))
 
-    async def _noted(self, answer: Awaitable[Any]) -> Any:
-        response = await answer
-        self._answered += 1
+    async def _noted(self, pending: Awaitable[Any]) -> Any:
+        response = await pending
+        self._response_count += 1
         if isinstance(response, bytes | bytearray):
-            if self._answered > 1:
-                self._connector.answered.add(self._address)
+            if self._response_count > 1:
+                self._connector.responded.add(self._address)
         else:
             self.offered_mechanisms = tuple(getattr(response, "enabled_mechanisms", self.offered_mechanisms))
             lifetime_ms = getattr(response, "session_lifetime_ms", 0)
@@ -178,9 +178,9 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
 
     def closing_reason(self, cause: BaseException) -> str:
         """Why an established connection ended, with the most likely cause of an end right at the start."""
-        if isinstance(cause, EOFError):  # also of a question that came too late
+        if isinstance(cause, EOFError):  # also of a request that came too late
             cause = self._ended_by or cause
-        is_first = self._answered == 1 and self._address not in self._connector.answered
+        is_first = self._response_count == 1 and self._address not in self._connector.responded
         return broken_reason(cause, self._connector.security, is_first=is_first)
 
     def abort(self) -> None:
@@ -192,18 +192,18 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         if self._closed_fut is not None:
             await self._closed_fut
 
-    def _may_be_answer(self, size: int) -> bool:
+    def _may_be_response(self, size: int) -> bool:
         return 4 <= size <= self._largest and bool(self._requests)
 
     def _take(self, frame: ResponseFrame) -> None:
         self.came_at = frame.came_at
         try:
-            self._answer(frame)
+            self._receive(frame)
         except FOREIGN as error:
             self.close(exc=error)
 
-    def _answer(self, frame: ResponseFrame) -> None:
-        correlation_id, request, answer = self._requests[0]
+    def _receive(self, frame: ResponseFrame) -> None:
+        correlation_id, request, future = self._requests[0]
         if not isinstance(request, RawRequest):
             self._handle_frame(frame.after(0))
             return
@@ -211,9 +211,9 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
         if header.correlation_id != correlation_id:
             raise ProtocolError("it answers another question")
         self._requests.popleft()
-        if not answer.done():
+        if not future.done():
             after = frame.memory_after if request.takes_memory else frame.after
-            answer.set_result(after(header.length))
+            future.set_result(after(header.length))
 
     @staticmethod
     async def _read(self_ref: weakref.ref[Transport]) -> None:

@@ -86,8 +86,8 @@ def _zstd(data: memoryview) -> int:
         if _UINT32.unpack_from(data, position)[0] != _ZSTD:
             return total
         flags = data[position + 4]
-        is_single, told = flags >> 5 & 1, (0, 2, 4, 8)[flags >> 6]
-        position += 5 + (1 - is_single) + (0, 1, 2, 4)[flags & 3] + (told or is_single)
+        is_single, size_bytes = flags >> 5 & 1, (0, 2, 4, 8)[flags >> 6]
+        position += 5 + (1 - is_single) + (0, 1, 2, 4)[flags & 3] + (size_bytes or is_single)
         is_last = False
         while not is_last:
             if position + 3 > len(data):

@@ -1,4 +1,4 @@
-"""Error codes of answers as exceptions with a sentence."""
+"""Error codes of responses as exceptions with a sentence."""
 
 from __future__ import annotations
 

@@ -37,25 +37,25 @@ class WireField(NamedTuple):
 
 
 class WireMessage(NamedTuple):
-    """All versions of one request and its answer."""
+    """All versions of one request and its response."""
 
     versions: range
     flexible_from: int
     request: Sequence[WireField]
     answer: Sequence[WireField] = ()
-    """Empty where the answer is large, and read by a decoder of its own."""
+    """Empty where the response is large, and read by a decoder of its own."""
 
     def encode(self, version: int, values: Fields) -> bytes:
         """A version takes those of the values that it has."""
         return _write_fields(self.request, values, version, version >= self.flexible_from)
 
     def decode(self, version: int, data: bytes) -> Any:
-        """ValueError, IndexError or struct.error for bytes that are not such an answer."""
+        """ValueError, IndexError or struct.error for bytes that are not such a response."""
         wire = WireReader(data, is_flexible=version >= self.flexible_from)
-        answer = _read_fields(self.answer, wire, version)
+        response = _read_fields(self.answer, wire, version)
         wire.end()
-        answer.__version__ = version
-        return answer
+        response.__version__ = version
+        return response
 
 
 def _read_fields(fields: Sequence[WireField], wire: WireReader, version: int) -> Any:
@@ -189,7 +189,7 @@ INT64: Final = _number(">q")
 UUID: Final = _number(">16s")
 TEXT: Final = WireKind(lambda wire, _: wire.nullable_string(), _write_text)
 RECORDS: Final = WireKind(_read_records, _only_read)
-"""Megabytes, as a view of the answer; null reads as empty."""
+"""Megabytes, as a view of the response; null reads as empty."""
 _MILLISECOND: Final = timedelta(milliseconds=1)
 DURATION: Final = WireKind(
     lambda wire, _: timedelta(milliseconds=wire.int32()),

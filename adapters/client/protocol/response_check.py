@@ -1,4 +1,4 @@
-"""Whether an answer's lengths can be true, before kio reads it.
+"""Whether a response's lengths can be true, before kio reads it.
 
 kio's reader makes room for as many entries as an array claims to have; a count that cannot be ends the process.
 """

@@ -35,11 +35,11 @@ def topic_settings(texts: Mapping[str, str], below: TopicSettings = UNKNOWN_SETT
 
 def broker_settings(texts: Mapping[str, str], below: TopicSettings = UNKNOWN_SETTINGS) -> TopicSettings:
     """The same from texts by a broker's names."""
-    told: dict[str, str] = {}
+    values: dict[str, str] = {}
     for name, (key, factor) in BROKER_NAMES.items():
-        if name in texts and key not in told:
-            told[key] = _multiplied(texts[name], factor)
-    return topic_settings(told, below)
+        if name in texts and key not in values:
+            values[key] = _multiplied(texts[name], factor)
+    return topic_settings(values, below)
 
 
 def _number(texts: Mapping[str, str], key: str, below: int | None) -> int | None:

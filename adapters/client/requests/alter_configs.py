@@ -45,13 +45,14 @@ async def alter_configs(
         ],
         "validate_only": validate_only,
     }
-    answer = await exchange(link, ApiKey.INCREMENTAL_ALTER_CONFIGS, request)
-    told = {
-        (ResourceType(one.resource_type), one.resource_name): ChangeResult.by(one) for one in answer.responses
+    response = await exchange(link, ApiKey.INCREMENTAL_ALTER_CONFIGS, request)
+    results = {
+        (ResourceType(one.resource_type), one.resource_name): ChangeResult.by(one)
+        for one in response.responses
     }
-    missing = [name for kind, name in resources if (kind, name) not in told]
+    missing = [name for kind, name in resources if (kind, name) not in results]
     if missing:
         raise ProtocolError(
             f"IncrementalAlterConfigs: the answer does not tell of {missing[0] or 'all brokers'}"
         )
-    return told
+    return results

@@ -31,10 +31,10 @@ async def alter_reassignments(
             for topic, rows in moves.items()
         ],
     }
-    answer = await exchange(link, ApiKey.ALTER_PARTITION_REASSIGNMENTS, request)
-    check(answer.error_code, answer.error_message, needs="Alter on Cluster")
+    response = await exchange(link, ApiKey.ALTER_PARTITION_REASSIGNMENTS, request)
+    check(response.error_code, response.error_message, needs="Alter on Cluster")
     return {
         (one.name, part.partition_index): ChangeResult.by(part)
-        for one in answer.responses
+        for one in response.responses
         for part in one.partitions
     }

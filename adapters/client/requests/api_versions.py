@@ -38,20 +38,20 @@ async def api_versions(link: Link) -> ApiVersions:
         "client_software_name": "kafka-ktui",
         "client_software_version": re.sub(r"[^a-zA-Z0-9.-]", "-", __version__).strip("-."),
     }
-    answer = await exchange(link, ApiKey.API_VERSIONS, request)
-    check(answer.error_code)
-    epoch = getattr(answer, "finalized_features_epoch", -1)
+    response = await exchange(link, ApiKey.API_VERSIONS, request)
+    check(response.error_code)
+    epoch = getattr(response, "finalized_features_epoch", -1)
     return ApiVersions(
-        {key.api_key: VersionRange(key.min_version, key.max_version) for key in answer.api_keys},
+        {key.api_key: VersionRange(key.min_version, key.max_version) for key in response.api_keys},
         {
             feature.name: VersionRange(feature.min_version, feature.max_version)
-            for feature in getattr(answer, "supported_features", ())
+            for feature in getattr(response, "supported_features", ())
         },
-        {feature.name: feature.max_version_level for feature in answer.finalized_features}
+        {feature.name: feature.max_version_level for feature in response.finalized_features}
         if epoch >= 0
         else {},
         epoch if epoch >= 0 else None,
-        bool(getattr(answer, "zk_migration_ready", False)),
+        bool(getattr(response, "zk_migration_ready", False)),
     )
 
 

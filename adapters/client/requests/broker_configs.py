@@ -46,9 +46,9 @@ async def broker_entries(
         "include_synonyms": synonyms,
         "include_documentation": documented,
     }
-    answer = await exchange(link, ApiKey.DESCRIBE_CONFIGS, request)
-    if not answer.results:
+    response = await exchange(link, ApiKey.DESCRIBE_CONFIGS, request)
+    if not response.results:
         raise ProtocolError(f"DescribeConfigs: the answer does not tell of broker {broker_id}")
-    result = answer.results[0]
+    result = response.results[0]
     check(result.error_code, result.error_message, needs="DescribeConfigs on Cluster")
     return tuple(result.configs)

@@ -18,9 +18,9 @@ async def describe_broker_defaults(link: Link, broker_id: int) -> TopicSettings:
 
     Only the broker itself answers. Raises AuthorizationError without DescribeConfigs on Cluster.
     """
-    told: dict[str, str] = {}
+    defaults: dict[str, str] = {}
     for entry in await broker_entries(link, broker_id, BROKER_NAMES, synonyms=True):
         for synonym in entry.synonyms:
             if source_of(synonym.source) in _IN_FILES and synonym.value is not None:
-                told.setdefault(synonym.name, synonym.value)
-    return broker_settings(told)
+                defaults.setdefault(synonym.name, synonym.value)
+    return broker_settings(defaults)

@@ -23,7 +23,7 @@ class ChangeResult:
 
     @staticmethod
     def by(answered: Any, whole: Any = None) -> ChangeResult:
-        """Of an entry with kio's fields; `whole`: the answer that it is a part of, for the time of throttling."""
+        """Of an entry with kio's fields; `whole`: the response that it is a part of, for the time of throttling."""
         throttled_s = 0.0 if whole is None else whole.throttle_time.total_seconds()
         return ChangeResult(int(answered.error_code), getattr(answered, "error_message", None), throttled_s)
 

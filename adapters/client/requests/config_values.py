@@ -78,12 +78,12 @@ class ConfigValue:
 
 
 def source_of(code: int) -> ConfigSource:
-    """The source that a code of an answer stands for."""
+    """The source that a code of a response stands for."""
     return _SOURCES.get(code, ConfigSource.UNKNOWN)
 
 
 def config_values(told: Iterable[Any]) -> dict[str, ConfigValue]:
-    """The entries of one resource of an answer, by key."""
+    """The entries of one resource of a response, by key."""
     return {
         one.name: ConfigValue(
             one.name,

@@ -27,8 +27,8 @@ async def create_partitions(
         "timeout": timedelta(seconds=timeout_s),
         "validate_only": validate_only,
     }
-    answer = await exchange(link, ApiKey.CREATE_PARTITIONS, request)
-    for result in answer.results:
+    response = await exchange(link, ApiKey.CREATE_PARTITIONS, request)
+    for result in response.results:
         if result.name == topic:
-            return ChangeResult.by(result, answer)
+            return ChangeResult.by(result, response)
     raise ProtocolError(f"CreatePartitions: the answer does not tell of topic {topic}")

@@ -1,4 +1,4 @@
-"""CreateTopics (19): outcomes topic by topic, as the answer has no error of its own."""
+"""CreateTopics (19): outcomes topic by topic, as the response has no error of its own."""
 
 from __future__ import annotations
 
@@ -43,8 +43,8 @@ async def create_topics(
         "validate_only": validate_only,
     }
     lowest = _FIRST_WITH_DEFAULTS if has_open_numbers else 0
-    answer = await exchange(link, ApiKey.CREATE_TOPICS, request, lowest=lowest)
-    return {one.name: _result(one, answer, validate_only=validate_only) for one in answer.topics}
+    response = await exchange(link, ApiKey.CREATE_TOPICS, request, lowest=lowest)
+    return {one.name: _result(one, response, validate_only=validate_only) for one in response.topics}
 
 
 def _topic(topic: NewTopic) -> dict[str, object]:
@@ -61,11 +61,11 @@ def _topic(topic: NewTopic) -> dict[str, object]:
     }
 
 
-def _result(entry: Any, answer: Any, *, validate_only: bool) -> ChangeResult:
+def _result(entry: Any, response: Any, *, validate_only: bool) -> ChangeResult:
     partitions = getattr(entry, "num_partitions", -1)
     factor = getattr(entry, "replication_factor", -1)
     return replace(
-        ChangeResult.by(entry, answer),
+        ChangeResult.by(entry, response),
         # For a dry run the controllers of KRaft make up an id that is never used.
         topic_id=None if validate_only else id_of(getattr(entry, "topic_id", None)),
         partitions=partitions if partitions >= 0 else None,

@@ -29,12 +29,12 @@ async def delete_records(
         "topics": [{"name": topic, "partitions": rows}],
         "timeout": timedelta(seconds=timeout_s),
     }
-    answer = await exchange(link, ApiKey.DELETE_RECORDS, request)
+    response = await exchange(link, ApiKey.DELETE_RECORDS, request)
     return {
         part.partition_index: DeletedRecords(
             ChangeResult.by(part), part.low_watermark if part.low_watermark >= 0 else None
         )
-        for one in answer.topics
+        for one in response.topics
         for part in one.partitions
         if one.name == topic
     }

@@ -42,14 +42,14 @@ async def delete_topics(
         ],
         "timeout": timedelta(seconds=timeout_s),
     }
-    answer = await exchange(link, ApiKey.DELETE_TOPICS, request, lowest=version, highest=version)
-    return {topic.name: _result(topic, answer) for topic in topics}
+    response = await exchange(link, ApiKey.DELETE_TOPICS, request, lowest=version, highest=version)
+    return {topic.name: _result(topic, response) for topic in topics}
 
 
-def _result(topic: OldTopic, answer: Any) -> ChangeResult:
-    for entry in answer.responses:
+def _result(topic: OldTopic, response: Any) -> ChangeResult:
+    for entry in response.responses:
         if id_of(getattr(entry, "topic_id", None)) == topic.id if topic.id else entry.name == topic.name:
-            return ChangeResult.by(entry, answer)
+            return ChangeResult.by(entry, response)
     raise ProtocolError(f"DeleteTopics: the answer does not tell of topic {topic.name}")
 
 

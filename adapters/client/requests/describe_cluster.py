@@ -53,45 +53,47 @@ async def describe_cluster(link: Link, *, include_operations: bool = False) -> C
         "endpoint_type": _BROKERS,
         "include_fenced_brokers": True,
     }
-    answer = await exchange(link, ApiKey.DESCRIBE_CLUSTER, request)
-    check(answer.error_code, answer.error_message)
+    response = await exchange(link, ApiKey.DESCRIBE_CLUSTER, request)
+    check(response.error_code, response.error_message)
     brokers = tuple(
         DescribedBroker(b.broker_id, b.host, b.port, b.rack, getattr(b, "is_fenced", False))
-        for b in answer.brokers
+        for b in response.brokers
     )
     return ClusterDescription(
-        answer.cluster_id,
+        response.cluster_id,
         brokers,
-        tells_fenced=answer.__version__ >= 2,
-        operations=operations_of(answer.cluster_authorized_operations),
+        tells_fenced=response.__version__ >= 2,
+        operations=operations_of(response.cluster_authorized_operations),
     )
 
 
 async def cluster_of_controller(link: Link) -> str | None:
     """The id of a controller's cluster. None: it does not tell, as before 3.7 and to who may not alter the cluster."""
-    answer = await _ask_controller(link)
-    return None if answer is None else str(answer.cluster_id)
+    response = await _describe_controllers(link)
+    return None if response is None else str(response.cluster_id)
 
 
 async def controllers_by_id(link: Link) -> Mapping[int, Address]:
     """All that are registered, as one of them knows them; empty where it does not tell, as above."""
-    answer = await _ask_controller(link)
+    response = await _describe_controllers(link)
     return (
-        {} if answer is None else {each.broker_id: Address(each.host, each.port) for each in answer.brokers}
+        {}
+        if response is None
+        else {each.broker_id: Address(each.host, each.port) for each in response.brokers}
     )
 
 
-async def _ask_controller(link: Link) -> Any:
+async def _describe_controllers(link: Link) -> Any:
     request = {
         "include_cluster_authorized_operations": False,
         "endpoint_type": _CONTROLLERS,
         "include_fenced_brokers": False,
     }
     try:
-        answer = await exchange(link, ApiKey.DESCRIBE_CLUSTER, request)
+        response = await exchange(link, ApiKey.DESCRIBE_CLUSTER, request)
     except NotSupported:
         return None
-    return None if answer.error_code else answer
+    return None if response.error_code else response
 
 
 async def _from_metadata(link: Link, *, include_operations: bool) -> ClusterDescription:

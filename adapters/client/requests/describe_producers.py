@@ -34,7 +34,7 @@ async def describe_producers(
     request = {
         "topics": [{"name": name, "partition_indexes": list(indexes)} for name, indexes in partitions.items()]
     }
-    answer = await exchange(link, ApiKey.DESCRIBE_PRODUCERS, request)
+    response = await exchange(link, ApiKey.DESCRIBE_PRODUCERS, request)
     return {
         (str(topic.name), part.partition_index): refusal(
             part.error_code, part.error_message, needs=f"Read on topic {topic.name}"
@@ -51,6 +51,6 @@ async def describe_producers(
             )
             for one in part.active_producers
         )
-        for topic in answer.topics
+        for topic in response.topics
         for part in topic.partitions
     }

@@ -14,7 +14,7 @@ from ktui.adapters.common.errors import ProtocolError, RequestError
 from ktui.frozen import frozen
 
 _LOG: Final = {"topic_name": "__cluster_metadata", "partitions": [{"partition_index": 0}]}
-_RIGHT: Final = "Describe on Cluster"
+_PERMISSION: Final = "Describe on Cluster"
 
 
 class NotQuorumLeader(RequestError):
@@ -37,30 +37,32 @@ class QuorumResponse:
 
 async def describe_quorum(link: Link) -> QuorumResponse:
     """Brokers forward this to the controller, and while there is none hold it for up to a minute."""
-    answer = await exchange(link, ApiKey.DESCRIBE_QUORUM, {"topics": [_LOG]})
-    _check(answer.error_code, getattr(answer, "error_message", None), None)
-    partition = next((part for topic in answer.topics for part in topic.partitions), None)
+    response = await exchange(link, ApiKey.DESCRIBE_QUORUM, {"topics": [_LOG]})
+    _check(response.error_code, getattr(response, "error_message", None), None)
+    partition = next((part for topic in response.topics for part in topic.partitions), None)
     if partition is None:
         raise ProtocolError("DescribeQuorum: the answer tells of no partition")
     _check(partition.error_code, getattr(partition, "error_message", None), partition)
     if partition.leader_id < 0:
         raise NotQuorumLeader(ErrorCode.LEADER_NOT_AVAILABLE, None, partition.leader_epoch)
-    return QuorumResponse(*_quorum(answer, partition))
+    return QuorumResponse(*_quorum(response, partition))
 
 
 def _check(code: int, message: str | None, partition: Any) -> None:
     if code in (ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.NOT_CONTROLLER):
-        is_told = partition is not None and partition.leader_id >= 0
+        is_reported = partition is not None and partition.leader_id >= 0
         raise NotQuorumLeader(
-            code, partition.leader_id if is_told else None, partition.leader_epoch if is_told else None
+            code,
+            partition.leader_id if is_reported else None,
+            partition.leader_epoch if is_reported else None,
         )
-    check(code, message, needs=_RIGHT, asked=ApiKey.DESCRIBE_QUORUM.title)
+    check(code, message, needs=_PERMISSION, asked=ApiKey.DESCRIBE_QUORUM.title)
 
 
-def _quorum(answer: Any, partition: Any) -> tuple[Quorum, Mapping[int, Mapping[str, Address]]]:
+def _quorum(response: Any, partition: Any) -> tuple[Quorum, Mapping[int, Mapping[str, Address]]]:
     listeners = {
         node.node_id: {one.name: Address(one.host, one.port) for one in node.listeners}
-        for node in getattr(answer, "nodes", ())
+        for node in getattr(response, "nodes", ())
     }
     states = (*partition.current_voters, *partition.observers)
     leader = next((state for state in states if state.replica_id == partition.leader_id), None)

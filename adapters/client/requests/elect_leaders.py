@@ -25,14 +25,14 @@ async def elect_preferred(
         ],
         "timeout": timedelta(seconds=timeout_s),
     }
-    answer = await exchange(link, ApiKey.ELECT_LEADERS, request)
-    check(getattr(answer, "error_code", 0), needs="Alter on Cluster")
-    told = {
+    response = await exchange(link, ApiKey.ELECT_LEADERS, request)
+    check(getattr(response, "error_code", 0), needs="Alter on Cluster")
+    results = {
         (one.topic, part.partition_id): ChangeResult.by(part)
-        for one in answer.replica_election_results
+        for one in response.replica_election_results
         for part in one.partition_result
     }
     return {
         key: ChangeResult(0) if one.code == ErrorCode.ELECTION_NOT_NEEDED else one
-        for key, one in told.items()
+        for key, one in results.items()
     }

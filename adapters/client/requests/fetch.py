@@ -28,10 +28,10 @@ async def fetch(
     offered = (await link.versions()).get(fetch_wire.API_KEY)
     version = fetch_wire.version_for(offered, has_topic_id=topic.id is not None)
     body = fetch_wire.encode(version, topic.name, topic.id, asks, terms)
-    answer = await link.request(
+    response = await link.request(
         fetch_wire.API_KEY, version, body, is_flexible=fetch_wire.is_flexible(version)
     )
-    fetched = fetch_wire.decode(version, answer)
+    fetched = fetch_wire.decode(version, response)
     if fetched.error:
         raise refusal(fetched.error, needs=f"Read on topic {topic.name}")
     return fetched

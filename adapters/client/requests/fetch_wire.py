@@ -1,4 +1,4 @@
-"""Fetch (1) by hand, versions 4 to 16: the request, and the answer's envelope with record sets left where they are.
+"""Fetch (1) by hand, versions 4 to 16: the request, and the response's envelope with record sets left where they are.
 
 Source: FetchRequest.json and FetchResponse.json of Kafka 4.4.
 """
@@ -75,7 +75,7 @@ class FetchedPartition(NamedTuple):
 
 
 class FetchResponse(NamedTuple):
-    """An answer; its record sets are not looked at yet."""
+    """A response; its record sets are not looked at yet."""
 
     data: bytes
     throttle_ms: int
@@ -111,7 +111,7 @@ def encode(
     )
     if version >= _FIRST_WITH_SESSION:
         head += _NO_SESSION
-    rows = [_encoded_ask(version, ask) for ask in asks]
+    rows = [_encode_partition(version, fetched) for fetched in asks]
     rack = terms.rack.encode()
     if is_flexible(version):
         name = topic.encode()
@@ -128,21 +128,21 @@ def encode(
     return b"".join(parts)
 
 
-def _encoded_ask(version: int, ask: PartitionFetch) -> bytes:
-    row = struct.pack(">i", ask.partition)
+def _encode_partition(version: int, fetched: PartitionFetch) -> bytes:
+    row = struct.pack(">i", fetched.partition)
     if version >= _FIRST_WITH_EPOCH:
-        row += struct.pack(">i", ask.epoch)
-    row += struct.pack(">q", ask.offset)
+        row += struct.pack(">i", fetched.epoch)
+    row += struct.pack(">q", fetched.offset)
     if is_flexible(version):
-        row += struct.pack(">i", ask.last_epoch)
+        row += struct.pack(">i", fetched.last_epoch)
     if version >= _FIRST_WITH_LOG_START:
         row += struct.pack(">q", NOTHING)
-    row += struct.pack(">i", ask.max_bytes)
+    row += struct.pack(">i", fetched.max_bytes)
     return row + b"\0" if is_flexible(version) else row
 
 
 def decode(version: int, data: bytes) -> FetchResponse:
-    """Of an answer to a request for one topic. ProtocolError."""
+    """Of a response to a request for one topic. ProtocolError."""
     with decoding("Fetch"):
         reader = WireReader(data, is_flexible=is_flexible(version))
         throttle_ms, error = reader.int32(), 0

@@ -14,7 +14,7 @@ from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import RequestError
 
 _NO_REPLICA: Final = -1
-"""The id of consumers: with a broker's own id the answer would be another one."""
+"""The id of consumers: with a broker's own id the response would be another one."""
 _READ_UNCOMMITTED: Final = 0
 _READ_COMMITTED: Final = 1
 _REMOTE_TIMEOUT: Final = timedelta(seconds=10)
@@ -22,7 +22,7 @@ _REMOTE_TIMEOUT: Final = timedelta(seconds=10)
 
 
 _AT_ONCE: Final = 1_000
-"""Partitions in one answer, which is read in one go."""
+"""Partitions in one response, which is read in one go."""
 
 
 async def list_offsets(
@@ -46,7 +46,7 @@ async def list_offsets(
         ],
         "timeout": _REMOTE_TIMEOUT,
     }
-    answer = await exchange(link, ApiKey.LIST_OFFSETS, request)
+    response = await exchange(link, ApiKey.LIST_OFFSETS, request)
     return {
         topic.name: {
             part.partition_index: refusal(part.error_code, needs=f"Describe on topic {topic.name}")
@@ -54,7 +54,7 @@ async def list_offsets(
             else part.offset
             for part in topic.partitions
         }
-        for topic in answer.topics
+        for topic in response.topics
     }
 
 

@@ -17,7 +17,7 @@ from ktui.adapters.cluster.model import DirectoryUse
 from ktui.adapters.common.steps import StepPace, Steps, in_steps
 from ktui.frozen import frozen
 
-_RIGHT: Final = "Describe on Cluster"
+_PERMISSION: Final = "Describe on Cluster"
 _REPLICA: Final = struct.Struct(">iqq?")
 """Partition index, size, lag, and whether it is a replica that is being moved to this directory."""
 _REPLICA_FLEXIBLE: Final = struct.Struct(">iqq?B")
@@ -52,7 +52,7 @@ async def describe_log_dirs(link: Link, partitions: Mapping[str, Sequence[int]] 
 
 
 def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
-    """Decode an answer of versions 1 to 5."""
+    """Decode a response of versions 1 to 5."""
     with decoding(ApiKey.DESCRIBE_LOG_DIRS.title):
         pace = StepPace()
         wire = WireReader(data, is_flexible=version >= _FIRST_FLEXIBLE)
@@ -65,10 +65,10 @@ def decode_log_dirs(data: bytes, version: int) -> Steps[LogDirs]:
             directories.append(directory)
         wire.tags()
         wire.end()
-    check(code, needs=_RIGHT, asked=ApiKey.DESCRIBE_LOG_DIRS.title)
+    check(code, needs=_PERMISSION, asked=ApiKey.DESCRIBE_LOG_DIRS.title)
     if not directories:
         # A broker always has a directory; before version 3 this is how a missing right looks.
-        raise refusal(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, needs=_RIGHT)
+        raise refusal(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, needs=_PERMISSION)
     return LogDirs(tuple(directories), sizes, len(data))
 
 

@@ -1,6 +1,6 @@
 """Fetch and FetchSnapshot as one asks them who is not a member of the quorum: only the fields that such a one needs.
 
-kio would make sixteen classes of them before the first question, and copy each answer of eight megabytes.
+kio would make sixteen classes of them before the first request, and copy each response of eight megabytes.
 """
 
 from __future__ import annotations

@@ -20,7 +20,7 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NotSupported, ProtocolError, RequestError
 from ktui.frozen import frozen
 
-RIGHT: Final = "ClusterAction on Cluster (on the controllers' listener)"
+PERMISSION: Final = "ClusterAction on Cluster (on the controllers' listener)"
 _TOPIC: Final = bytes(15) + b"\1"
 _TOPIC_NAME: Final = "__cluster_metadata"
 _MOST_BYTES: Final = 8 << 20
@@ -69,7 +69,7 @@ class SnapshotGone(RequestError):
 
 @frozen
 class FetchedLog:
-    """An answer of the leader."""
+    """A response of the leader."""
 
     records: memoryview
     """Batches; the last one may be cut off, the first one may begin before the offset that was asked for."""
@@ -103,7 +103,7 @@ async def fetch_log(
     cluster_id: str | None,
     wait_s: float,
 ) -> FetchedLog:
-    """Ask for what follows an offset; the answer comes at once, or when something is appended, or after the wait.
+    """Ask for what follows an offset; the response comes at once, or when something is appended, or after the wait.
 
     Raises LeaderMoved; AuthorizationError; RequestError (INCONSISTENT_CLUSTER_ID: another cluster).
     """
@@ -120,30 +120,30 @@ async def fetch_log(
         "max_bytes": _MOST_BYTES,
         "topics": [{"topic_id": _TOPIC, "partitions": [partition]}],
     }
-    answer = await _exchange(link, ApiKey.FETCH, FETCH, request)
-    check(answer.error_code, needs=RIGHT)
-    told = _partition_of(answer.topics, "Fetch")
-    leader = _leader(told, answer)
-    _check_partition(told.error_code, leader)
+    response = await _exchange(link, ApiKey.FETCH, FETCH, request)
+    check(response.error_code, needs=PERMISSION)
+    result = _partition_of(response.topics, "Fetch")
+    leader = _leader(result, response)
+    _check_partition(result.error_code, leader)
     return FetchedLog(
-        told.records,
-        told.high_watermark,
-        told.log_start_offset,
+        result.records,
+        result.high_watermark,
+        result.log_start_offset,
         leader,
-        _point(told.snapshot_id),
-        _point(told.diverging_epoch),
+        _point(result.snapshot_id),
+        _point(result.diverging_epoch),
     )
 
 
 async def known_leader(link: Link, *, cluster_id: str | None) -> Leader:
     """Whom this controller takes for the leader. Asked with an epoch of the past, so that nobody sends records."""
     try:
-        told = await fetch_log(
+        result = await fetch_log(
             link, 0, last_epoch=0, leader_epoch=0, high_watermark=-1, cluster_id=cluster_id, wait_s=0
         )
     except LeaderMoved as moved:
         return moved.leader
-    return told.leader
+    return result.leader
 
 
 async def fetch_snapshot(
@@ -160,14 +160,14 @@ async def fetch_snapshot(
         "max_bytes": _MOST_BYTES,
         "topics": [{"name": _TOPIC_NAME, "partitions": [partition]}],
     }
-    answer = await _exchange(link, ApiKey.FETCH_SNAPSHOT, FETCH_SNAPSHOT, request)
-    check(answer.error_code, needs=RIGHT)
-    told = _partition_of(answer.topics, "FetchSnapshot")
-    code = told.error_code
+    response = await _exchange(link, ApiKey.FETCH_SNAPSHOT, FETCH_SNAPSHOT, request)
+    check(response.error_code, needs=PERMISSION)
+    result = _partition_of(response.topics, "FetchSnapshot")
+    code = result.error_code
     if code in (ErrorCode.SNAPSHOT_NOT_FOUND, ErrorCode.POSITION_OUT_OF_RANGE):
         raise SnapshotGone(code, name_of(code), sentence_of(code))
-    _check_partition(code, _leader(told, answer))
-    return SnapshotSlice(told.size, told.position, told.records)
+    _check_partition(code, _leader(result, response))
+    return SnapshotSlice(result.size, result.position, result.records)
 
 
 async def _exchange(link: Link, api: ApiKey, message: WireMessage, values: Fields) -> Any:
@@ -178,23 +178,23 @@ async def _exchange(link: Link, api: ApiKey, message: WireMessage, values: Field
     if not common:
         raise NotSupported(f"the server does not know {api.title} as ktui asks for it")
     version = common[-1]
-    answer = await link.request(api, version, message.encode(version, values), is_flexible=True)
+    response = await link.request(api, version, message.encode(version, values), is_flexible=True)
     with decoding(api.title):
-        return message.decode(version, answer)
+        return message.decode(version, response)
 
 
 def _partition_of(topics: Any, what: str) -> Any:
-    told = next((partition for topic in topics for partition in topic.partitions), None)
-    if told is None:
+    result = next((partition for topic in topics for partition in topic.partitions), None)
+    if result is None:
         raise ProtocolError(f"{what}: the answer tells of no partition")
-    return told
+    return result
 
 
-def _leader(told: Any, answer: Any) -> Leader:
+def _leader(result: Any, response: Any) -> Leader:
     addresses = {
-        node.node_id: Address(node.host, int(node.port)) for node in getattr(answer, "node_endpoints", ())
+        node.node_id: Address(node.host, int(node.port)) for node in getattr(response, "node_endpoints", ())
     }
-    current = told.current_leader
+    current = result.current_leader
     return Leader(current.leader_id if current.leader_id >= 0 else None, current.leader_epoch, addresses)
 
 
@@ -204,8 +204,8 @@ def _check_partition(code: int, leader: Leader) -> None:
     if code in _BROKERS_SAY:
         raise NotALog(code, name_of(code), "a broker was asked: only controllers give the log to others")
     if code:
-        raise refusal(code, needs=RIGHT)
+        raise refusal(code, needs=PERMISSION)
 
 
-def _point(told: Any) -> SnapshotId | None:
-    return SnapshotId(told.end_offset, told.epoch) if told.end_offset >= 0 else None
+def _point(result: Any) -> SnapshotId | None:
+    return SnapshotId(result.end_offset, result.epoch) if result.end_offset >= 0 else None

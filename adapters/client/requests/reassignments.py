@@ -23,10 +23,10 @@ class Reassignment:
 async def list_reassignments(link: Link, *, timeout_s: float = 10.0) -> dict[str, dict[int, Reassignment]]:
     """By topic and partition index. The controller answers; brokers forward to it in KRaft mode only."""
     request = {"timeout": timedelta(seconds=timeout_s), "topics": None}
-    answer = await exchange(link, ApiKey.LIST_PARTITION_REASSIGNMENTS, request)
+    response = await exchange(link, ApiKey.LIST_PARTITION_REASSIGNMENTS, request)
     check(
-        answer.error_code,
-        answer.error_message,
+        response.error_code,
+        response.error_message,
         needs="Describe on Cluster",
         asked=ApiKey.LIST_PARTITION_REASSIGNMENTS.title,
     )
@@ -37,5 +37,5 @@ async def list_reassignments(link: Link, *, timeout_s: float = 10.0) -> dict[str
             )
             for part in topic.partitions
         }
-        for topic in answer.topics
+        for topic in response.topics
     }

@@ -8,5 +8,5 @@ from ktui.adapters.client.connections.link import Link
 
 async def enabled_mechanisms(link: Link) -> tuple[str, ...]:
     """Empty: this listener takes no login. Another request on the same connection would be refused."""
-    answer = await exchange(link, ApiKey.SASL_HANDSHAKE, {"mechanism": ""})
-    return tuple(answer.mechanisms)
+    response = await exchange(link, ApiKey.SASL_HANDSHAKE, {"mechanism": ""})
+    return tuple(response.mechanisms)

@@ -13,33 +13,33 @@ from ktui.adapters.client.requests.config_values import ConfigValue, ResourceTyp
 from ktui.adapters.common.errors import ProtocolError, RequestError
 
 BATCH: Final = 1000
-"""Topics in a request: an answer is read in one go, and no step may hold the loop for long."""
+"""Topics in a request: a response is read in one go, and no step may hold the loop for long."""
 
 
 async def describe_topic_configs(
     link: Link, names: Sequence[str], keys: Sequence[str], *, batch: int = BATCH
 ) -> dict[str, Mapping[str, ConfigValue] | RequestError]:
     """Values in force by topic and key, or why a topic's may not be read or does not exist."""
-    told: dict[str, Mapping[str, ConfigValue] | RequestError] = {}
+    configs: dict[str, Mapping[str, ConfigValue] | RequestError] = {}
     for start in range(0, len(names), batch):
-        told |= await _ask(link, names[start : start + batch], keys)
+        configs |= await _describe(link, names[start : start + batch], keys)
         await asyncio.sleep(0)
-    return told
+    return configs
 
 
 async def describe_topic_configs_all(
     link: Link, name: str, *, include_documentation: bool = False
 ) -> Mapping[str, ConfigValue]:
     """All values in force of one topic, by key. Raises its refusal."""
-    told = (await _ask(link, [name], None, include_documentation=include_documentation)).get(name)
-    if told is None:
+    configs = (await _describe(link, [name], None, include_documentation=include_documentation)).get(name)
+    if configs is None:
         raise ProtocolError(f"DescribeConfigs: the answer does not tell of topic {name}")
-    if isinstance(told, RequestError):
-        raise told
-    return told
+    if isinstance(configs, RequestError):
+        raise configs
+    return configs
 
 
-async def _ask(
+async def _describe(
     link: Link, names: Sequence[str], keys: Sequence[str] | None, *, include_documentation: bool = False
 ) -> dict[str, Mapping[str, ConfigValue] | RequestError]:
     wanted = None if keys is None else tuple(keys)
@@ -51,12 +51,12 @@ async def _ask(
         "include_synonyms": False,
         "include_documentation": include_documentation,
     }
-    answer = await exchange(link, ApiKey.DESCRIBE_CONFIGS, request)
+    response = await exchange(link, ApiKey.DESCRIBE_CONFIGS, request)
     return {
         result.resource_name: refusal(
             result.error_code, result.error_message, needs=f"DescribeConfigs on topic {result.resource_name}"
         )
         if result.error_code
         else config_values(result.configs)
-        for result in answer.results
+        for result in response.results
     }

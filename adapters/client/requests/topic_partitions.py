@@ -13,7 +13,7 @@ from ktui.adapters.common.errors import ProtocolError
 from ktui.frozen import frozen
 
 PAGE: Final = 2000
-"""Partitions of an answer; brokers give no more by default (max.request.partition.size.limit)."""
+"""Partitions of a response; brokers give no more by default (max.request.partition.size.limit)."""
 
 
 @frozen
@@ -52,15 +52,15 @@ async def describe_topic_partitions(link: Link, name: str) -> TopicPartitions:
     cursor: dict[str, object] | None = None
     while True:
         request = {"topics": [{"name": name}], "response_partition_limit": PAGE, "cursor": cursor}
-        answer = await exchange(link, ApiKey.DESCRIBE_TOPIC_PARTITIONS, request)
-        topic = next((one for one in answer.topics if one.name == name), None)
+        response = await exchange(link, ApiKey.DESCRIBE_TOPIC_PARTITIONS, request)
+        topic = next((one for one in response.topics if one.name == name), None)
         if topic is None:
             raise ProtocolError(f"DescribeTopicPartitions: the answer does not tell of topic {name}")
         asked = ApiKey.DESCRIBE_TOPIC_PARTITIONS.title
         check(topic.error_code, needs=f"Describe on topic {name}", asked=asked)
         before = len(rows)
         rows |= {part.partition_index: _partition(part) for part in topic.partitions}
-        following = answer.next_cursor
+        following = response.next_cursor
         if following is None or following.topic_name != name or len(rows) == before:
             break
         cursor = {"topic_name": name, "partition_index": following.partition_index}
@@ -81,11 +81,11 @@ async def describe_partitions_of(link: Link, names: Sequence[str]) -> dict[str, 
         cursor = None if start is None else {"topic_name": start[0], "partition_index": start[1]}
         topics = [{"name": name} for name in names]
         request = {"topics": topics, "response_partition_limit": PAGE, "cursor": cursor}
-        answer = await exchange(link, ApiKey.DESCRIBE_TOPIC_PARTITIONS, request)
-        for topic in answer.topics:
+        response = await exchange(link, ApiKey.DESCRIBE_TOPIC_PARTITIONS, request)
+        for topic in response.topics:
             found.setdefault(topic.name, []).extend(map(_partition, topic.partitions))
-        following = answer.next_cursor
-        if following is None or not any(topic.partitions for topic in answer.topics):
+        following = response.next_cursor
+        if following is None or not any(topic.partitions for topic in response.topics):
             return found
         previous, start = start, (following.topic_name, following.partition_index)
         if previous is not None and start <= previous:

@@ -1,6 +1,6 @@
 """DescribeConfigs (32) of many topics for the few settings that the model has, many thousands at once.
 
-Most topics are set alike: what follows a name in an answer is read once, and compared from then on.
+Most topics are set alike: what follows a name in a response is read once, and compared from then on.
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ _KINDS: Final = 32
 
 
 class TopicSettingsResponse(NamedTuple):
-    """What an answer says by topic."""
+    """What a response says by topic."""
 
     settings: dict[str, TopicSettings]
     refusals: dict[str, RequestError]
@@ -44,9 +44,9 @@ async def fetch_topic_settings(
     if offered is None or version < max(LOWEST, offered.lowest):
         raise NotSupported(f"the server does not know DescribeConfigs in versions {LOWEST} to {HIGHEST}")
     body = encode_request(version, names, keys)
-    answer = await link.request(API_KEY, version, body, is_flexible=version >= _FLEXIBLE_FROM)
+    response = await link.request(API_KEY, version, body, is_flexible=version >= _FLEXIBLE_FROM)
     await asyncio.sleep(0)  # who waits for the connection asks before this is read
-    return decode_response(version, answer)
+    return decode_response(version, response)
 
 
 def encode_request(version: int, names: Sequence[str], keys: Sequence[str]) -> bytes:
@@ -78,7 +78,7 @@ class _Walk:
         """What stands before the name of a topic that is told of without an error."""
         self._kinds: Final[list[tuple[bytes, TopicSettings]]] = []
         """What followed names so far, and what it said."""
-        self._told: Final = TopicSettingsResponse({}, {})
+        self._response: Final = TopicSettingsResponse({}, {})
 
     def run(self) -> TopicSettingsResponse:
         wire = self._wire
@@ -88,7 +88,7 @@ class _Walk:
                 self._read()
         wire.tags()
         wire.end()
-        return self._told
+        return self._response
 
     def _pass_known(self) -> bool:
         """Take a topic that is set as one before it."""
@@ -104,7 +104,7 @@ class _Walk:
         end = start + length
         for kind, settings in self._kinds:
             if data.startswith(kind, end):
-                self._told.settings[data[start:end].decode()] = settings
+                self._response.settings[data[start:end].decode()] = settings
                 wire.position = end + len(kind)
                 return True
         return False
@@ -119,10 +119,10 @@ class _Walk:
         texts = dict(self._value() for _ in range(wire.array_length(item_bytes=5)))
         wire.tags()
         if code:
-            self._told.refusals[name] = refusal(code, message, needs=f"DescribeConfigs on topic {name}")
+            self._response.refusals[name] = refusal(code, message, needs=f"DescribeConfigs on topic {name}")
             return
         settings = topic_settings({key: text for key, text in texts.items() if text is not None})
-        self._told.settings[name] = settings
+        self._response.settings[name] = settings
         self._head = head
         if len(self._kinds) < _KINDS:
             self._kinds.append((wire.data[end : wire.position], settings))

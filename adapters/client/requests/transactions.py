@@ -43,11 +43,11 @@ class Transaction:
 async def transactions_of(links: Iterable[Link], producers: Collection[int]) -> dict[int, Transaction]:
     """Return the transactions that these brokers coordinate, by producer ID. Raises AdapterError if any fails."""
 
-    async def ask(link: Link) -> tuple[Transaction, ...]:
+    async def describe(link: Link) -> tuple[Transaction, ...]:
         return await describe_transactions(link, await transactional_ids(link, producers))
 
-    told = await asyncio.gather(*map(ask, links if producers else ()))
-    return {one.producer_id: one for answer in told for one in answer}
+    responses = await asyncio.gather(*map(describe, links if producers else ()))
+    return {one.producer_id: one for response in responses for one in response}
 
 
 async def transactional_ids(link: Link, producers: Collection[int]) -> tuple[str, ...]:
@@ -58,17 +58,17 @@ async def transactional_ids(link: Link, producers: Collection[int]) -> tuple[str
         "duration_filter": -1,
         "transactional_id_pattern": None,
     }
-    answer = await exchange(link, ApiKey.LIST_TRANSACTIONS, request)
-    _check(answer.error_code)
-    return tuple(str(one.transactional_id) for one in answer.transaction_states)
+    response = await exchange(link, ApiKey.LIST_TRANSACTIONS, request)
+    _check(response.error_code)
+    return tuple(str(one.transactional_id) for one in response.transaction_states)
 
 
 async def describe_transactions(link: Link, ids: Sequence[str]) -> tuple[Transaction, ...]:
     """Describe the IDs, skipping those that have expired. Raises AdapterError for any other error."""
     if not ids:
         return ()
-    answer = await exchange(link, ApiKey.DESCRIBE_TRANSACTIONS, {"transactional_ids": list(ids)})
-    for one in answer.transaction_states:
+    response = await exchange(link, ApiKey.DESCRIBE_TRANSACTIONS, {"transactional_ids": list(ids)})
+    for one in response.transaction_states:
         if one.error_code != ErrorCode.TRANSACTIONAL_ID_NOT_FOUND:
             _check(one.error_code)
     return tuple(
@@ -81,7 +81,7 @@ async def describe_transactions(link: Link, ids: Sequence[str]) -> tuple[Transac
             None if (started := one.transaction_start_time) is None else started.timestamp() or None,
             frozenset((str(topic.topic), index) for topic in one.topics for index in topic.partitions),
         )
-        for one in answer.transaction_states
+        for one in response.transaction_states
         if not one.error_code
     )
 
@@ -90,13 +90,13 @@ async def may_describe(link: Link, ids: Sequence[str]) -> bool:
     """Check whether the principal may describe all of these IDs, which need not exist. Any broker can be queried."""
     if not ids:
         return True
-    answer = await exchange(link, ApiKey.DESCRIBE_TRANSACTIONS, {"transactional_ids": list(ids)})
-    codes = {one.error_code for one in answer.transaction_states}
+    response = await exchange(link, ApiKey.DESCRIBE_TRANSACTIONS, {"transactional_ids": list(ids)})
+    codes = {one.error_code for one in response.transaction_states}
     if ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED in codes:
         return False
     for code in codes - _AFTER_AUTHORIZATION:
         _check(code)
-    return len(answer.transaction_states) == len(ids)
+    return len(response.transaction_states) == len(ids)
 
 
 def _check(code: int) -> None:

@@ -28,16 +28,16 @@ _RUN: Final = 1024
 _CHANGED_AT_ONCE: Final = 64
 """Changed ones."""
 _DOUBTED: Final = b"\x7f\xff"
-"""Stands for the error code of a topic that is to be told of again: no answer has it."""
+"""Stands for the error code of a topic that is to be told of again: no response has it."""
 
 
 @frozen
 class WholeMetadata:
-    """What an answer about all topics told."""
+    """What a response about all topics told."""
 
     header: MetadataHeader
     changed: list[TopicState]
-    """Topics that are new or differ from the last whole answer, in no order."""
+    """Topics that are new or differ from the last whole response, in no order."""
     removed: list[str]
     topic_errors: Mapping[str, int]
     """Codes of topics that the broker named without telling of them; they count neither as changed nor as removed."""
@@ -48,7 +48,7 @@ class WholeMetadata:
 
 @frozen
 class NamedMetadata:
-    """What an answer about named topics told."""
+    """What a response about named topics told."""
 
     header: MetadataHeader
     topics: list[TopicState]
@@ -61,16 +61,16 @@ class NamedMetadata:
 
 @dataclass(slots=True)
 class _Kept:
-    """The topics of the last whole answer."""
+    """The topics of the last whole response."""
 
     layout: Layout | None
     topics: list[bytes]
-    """As they were on the wire, in the order of the answer."""
+    """As they were on the wire, in the order of the response."""
     troubles: dict[bytes, TopicProblem]
 
 
 class MetadataDecoder:
-    """Decodes the answers of one cluster, one at a time; nothing changes until an answer was read to its end."""
+    """Decodes the responses of one cluster, one at a time; nothing changes until a response was read to its end."""
 
     def __init__(self) -> None:
         self._kept = _Kept(None, [], {})
@@ -78,15 +78,15 @@ class MetadataDecoder:
         self._doubted: set[bytes] = set()
 
     def doubt(self, names: Iterable[str]) -> None:
-        """Make the next whole answer tell of these topics, changed or not: somebody else told of them meanwhile."""
+        """Make the next whole response tell of these topics, changed or not: somebody else told of them meanwhile."""
         self._doubted.update(name.encode() for name in names)
 
     def forget(self) -> None:
-        """Make the next whole answer tell of every topic; what is gone by then is not told as removed."""
+        """Make the next whole response tell of every topic; what is gone by then is not told as removed."""
         self._kept = _Kept(None, [], {})
 
     def whole(self, raw: RawMetadata, on_part: OnPart | None = None) -> Steps[WholeMetadata]:
-        """Decode an answer about all topics. ProtocolError; RequestError for an error of the whole answer.
+        """Decode a response about all topics. ProtocolError; RequestError for an error of the whole response.
 
         `on_part` hears of topics that changed while the rest is still being read.
         """
@@ -95,13 +95,13 @@ class MetadataDecoder:
                 doubted, self._doubted = self._doubted, set()
                 yield from _mark(self._kept, doubted)
             walk = _Walk(raw, self._kept, self._regions_of(raw.version), on_part)
-            answer = yield from walk.run()
-            _check_is_up(answer.header, has_topics=answer.topic_count > 0)
+            response = yield from walk.run()
+            _check_is_up(response.header, has_topics=response.topic_count > 0)
             self._kept = walk.kept()
-        return answer
+        return response
 
     def named(self, raw: RawMetadata) -> Steps[NamedMetadata]:
-        """Decode an answer about named topics; what is kept of the last whole answer is not touched."""
+        """Decode a response about named topics; what is kept of the last whole response is not touched."""
         with decoding("Metadata"):
             return (yield from _named(raw, self._regions_of(raw.version)))
 
@@ -111,12 +111,12 @@ class MetadataDecoder:
 
 
 class _Walk:
-    """One whole answer, topic by topic, beside the topics that are kept."""
+    """One whole response, topic by topic, beside the topics that are kept."""
 
     def __init__(self, raw: RawMetadata, kept: _Kept, regions: Regions, on_part: OnPart | None) -> None:
         layout = layout_of(raw.version)
         self._on_part: Final = on_part
-        self._told = 0
+        self._published = 0
         """States that `on_part` has heard of."""
         self._data: Final = raw.data
         self._layout: Final = layout
@@ -170,8 +170,8 @@ class _Walk:
     def _flush(self) -> Steps[None]:
         yield from self._reader.flush()
         if self._on_part is not None:
-            self._on_part(self._reader.states[self._told :])
-            self._told = len(self._reader.states)
+            self._on_part(self._reader.states[self._published :])
+            self._published = len(self._reader.states)
 
     def kept(self) -> _Kept:
         """What to keep, once `run` is over."""
@@ -239,7 +239,7 @@ class _Walk:
         self._changed.add(name)
 
     def _make_index(self) -> Steps[None]:
-        """Find kept topics by name from now on: this answer's order is another one."""
+        """Find kept topics by name from now on: this response's order is another one."""
         index: dict[bytes, int] = {}
         for place, topic in enumerate(self._old.topics):
             index[self._name_of(topic)] = place
@@ -272,7 +272,7 @@ class _Walk:
 
 
 def _mark(kept: _Kept, doubted: set[bytes]) -> Steps[None]:
-    """Let what is kept of these topics be like no answer."""
+    """Let what is kept of these topics be like no response."""
     layout, pace = kept.layout, StepPace()
     for place, topic in enumerate(kept.topics):
         if layout is not None and topic_head(topic, 0, layout).name in doubted:
@@ -289,7 +289,7 @@ def _check_is_up(header: MetadataHeader, *, has_topics: bool) -> None:
 
 
 def topics_part(raw: RawMetadata) -> bytes:
-    """An answer without what comes before the topics: on KRaft each one names another broker as the controller."""
+    """A response without what comes before the topics: on KRaft each one names another broker as the controller."""
     layout = layout_of(raw.version)
     with decoding("Metadata"):
         wire = WireReader(raw.data, is_flexible=layout.is_flexible)
@@ -311,8 +311,8 @@ def _named(raw: RawMetadata, regions: Regions) -> Steps[NamedMetadata]:
     yield from reader.flush()
     header = read_trailer(wire, layout, header)
     _check_is_up(header, has_topics=bool(reader.states or not reader.troubles))
-    told = {name: operations_of(bits) for name, bits in reader.operations.items()}
-    operations = {name: rights for name, rights in told.items() if rights is not None}
+    decoded = {name: operations_of(bits) for name, bits in reader.operations.items()}
+    operations = {name: allowed for name, allowed in decoded.items() if allowed is not None}
     return NamedMetadata(header, reader.states, *_errors(reader.troubles), operations)
 
 

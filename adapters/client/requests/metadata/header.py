@@ -1,4 +1,4 @@
-"""What a Metadata answer tells besides topics: brokers, cluster id, controller."""
+"""What a Metadata response tells besides topics: brokers, cluster id, controller."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ class MetadataBroker:
 
 @frozen
 class MetadataHeader:
-    """The fields of the whole answer."""
+    """The fields of the whole response."""
 
     brokers: tuple[MetadataBroker, ...]
     cluster_id: str | None
@@ -50,7 +50,7 @@ def read_header(wire: WireReader, layout: Layout) -> MetadataHeader:
 
 
 def read_trailer(wire: WireReader, layout: Layout, header: MetadataHeader) -> MetadataHeader:
-    """Read what comes after the topics, to the end; RequestError for an error of the whole answer."""
+    """Read what comes after the topics, to the end; RequestError for an error of the whole response."""
     if layout.has_cluster_operations:
         header = replace(header, cluster_operations=operations_of(wire.int32()))
     code = wire.int16() if layout.has_error else 0

@@ -1,4 +1,4 @@
-"""Where the fields of a Metadata answer lie, for versions 1 to 13.
+"""Where the fields of a Metadata response lie, for versions 1 to 13.
 
 Source: MetadataResponse.json of Kafka 4.4; version 0 lacks the controller and is never asked for.
 """

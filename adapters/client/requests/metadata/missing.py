@@ -1,4 +1,4 @@
-"""Topics that an answer about all of them left out: gone, or not to be described by this principal."""
+"""Topics that a response about all of them left out: gone, or not to be described by this principal."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from ktui.adapters.client.requests.metadata.request import fetch_metadata
 
 @dataclass(slots=True)
 class MissingNames:
-    """Names that an answer about all topics left out. Of the others nothing is known yet."""
+    """Names that a response about all topics left out. Of the others nothing is known yet."""
 
     gone: list[str] = field(default_factory=list)
     hidden: list[str] = field(default_factory=list)

@@ -23,7 +23,7 @@ _NO_TAGS: Final = b"\0"
 
 @frozen
 class RawMetadata:
-    """An answer that is not decoded yet."""
+    """A response that is not decoded yet."""
 
     version: int
     data: bytes

@@ -1,4 +1,4 @@
-"""Topics of a Metadata answer, one after another, to `TopicState`; errors apart from rows."""
+"""Topics of a Metadata response, one after another, to `TopicState`; errors apart from rows."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ _CODE: Final = itemgetter(0)
 
 @frozen
 class TopicProblem:
-    """What a topic's part of the answer reports besides rows."""
+    """What a topic's part of the response reports besides rows."""
 
     topic_error: int
     partition_errors: Mapping[int, int]
@@ -195,8 +195,8 @@ class Mixed:
 
 def _leader(code: int, leader: int) -> int:
     """Not known, rather than none, when the error is another one than that there is none."""
-    is_told = leader != NO_LEADER or code in (ErrorCode.NONE, ErrorCode.LEADER_NOT_AVAILABLE)
-    return leader if is_told else NOT_LOADED
+    is_reported = leader != NO_LEADER or code in (ErrorCode.NONE, ErrorCode.LEADER_NOT_AVAILABLE)
+    return leader if is_reported else NOT_LOADED
 
 
 def mixed_partitions(data: bytes, head: TopicHead, layout: Layout, pace: StepPace) -> Steps[Mixed]:

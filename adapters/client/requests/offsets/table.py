@@ -1,4 +1,4 @@
-"""The answer to ListOffsets as columns, read in steps. Source: ListOffsetsResponse.json of Kafka 4.4."""
+"""The response to ListOffsets as columns, read in steps. Source: ListOffsetsResponse.json of Kafka 4.4."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ _INT32: Final = struct.Struct(">i")
 
 @frozen(eq=False)
 class Rows:
-    """What an answer says beside the offsets, row by row; the same object as long as it says the same."""
+    """What a response says beside the offsets, row by row; the same object as long as it says the same."""
 
     topics: tuple[tuple[str, int, int], ...]
     """Name, first row and the row after the last; brokers give topics and partitions in any order."""
@@ -40,7 +40,7 @@ class EndOffsets(NamedTuple):
 
 
 class Decoded(NamedTuple):
-    """An answer, and where its entries lie."""
+    """A response, and where its entries lie."""
 
     answer: EndOffsets
     starts: array[int]
@@ -50,7 +50,7 @@ class Decoded(NamedTuple):
 
 
 def decode(version: int, data: bytes) -> Steps[Decoded]:
-    """Read an answer of any shape, in steps. ProtocolError."""
+    """Read a response of any shape, in steps. ProtocolError."""
     table = _Table(version, data)
     is_plain = yield from table.read_plain()
     if not is_plain:
@@ -138,8 +138,8 @@ class _Table:
         indexes, errors = array("i", self._column(0)), array("h", self._column(1))
         epochs = array("i", self._column(4) if self._form.has_epoch else [-1] * len(indexes))
         rows = Rows(tuple(self._topics), indexes, epochs, errors)
-        answer = EndOffsets(rows, array("q", self._column(3)), self._throttle_ms)
-        return Decoded(answer, self._starts, self._has_tags)
+        response = EndOffsets(rows, array("q", self._column(3)), self._throttle_ms)
+        return Decoded(response, self._starts, self._has_tags)
 
 
 def _flexible_head(data: bytes, at: int) -> tuple[str, int, int]:

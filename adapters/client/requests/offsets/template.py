@@ -19,7 +19,7 @@ _BEFORE_OFFSET = 14
 
 
 class Template:
-    """What an answer must look like to be read by its columns."""
+    """What a response must look like to be read by its columns."""
 
     __slots__ = ("_expected", "_mask", "_offsets", "rows")
 
@@ -31,7 +31,7 @@ class Template:
 
     @staticmethod
     def learn(version: int, data: bytes, decoded: Decoded) -> Steps[Template]:
-        """Made of an answer whose entries are all of one width, in steps."""
+        """Made of a response whose entries are all of one width, in steps."""
         form, pace = form_of(version), StepPace()
         after = form.width - _BEFORE_OFFSET - _OFFSET_BYTES
         one_kept = b"\xff" * _BEFORE_OFFSET + bytes(_OFFSET_BYTES) + b"\xff" * after
@@ -54,7 +54,7 @@ class Template:
         return Template(decoded.answer.rows, int.from_bytes(data, "little") & mask, mask, offsets)
 
     def offsets(self, data: bytes) -> Sequence[int] | None:
-        """By row; None when this answer differs in more than its offsets."""
+        """By row; None when this response differs in more than its offsets."""
         if len(data) != self._offsets.size:
             return None
         if int.from_bytes(data, "little") & self._mask != self._expected:
@@ -63,7 +63,7 @@ class Template:
 
 
 class RepeatedResponses:
-    """Decodes the answers to one request. A template is made when an answer looks like the one before."""
+    """Decodes the responses to one request. A template is made when a response looks like the one before."""
 
     __slots__ = ("_before", "_template", "_version")
 
@@ -80,14 +80,14 @@ class RepeatedResponses:
                 return EndOffsets(self._template.rows, offsets, _throttle_ms(self._version, data))
             self._template = None
         decoded = yield from decode(self._version, data)
-        answer = decoded.answer
-        before, self._before = self._before, answer.rows
-        if before is not None and _are_equal(before, answer.rows):
+        response = decoded.answer
+        before, self._before = self._before, response.rows
+        if before is not None and _are_equal(before, response.rows):
             yield
             if not decoded.has_tags:
                 self._template = yield from Template.learn(self._version, data, decoded)
-            self._before = answer.rows
-        return answer
+            self._before = response.rows
+        return response
 
 
 def _are_equal(one: Rows, other: Rows) -> bool:

@@ -1,4 +1,4 @@
-"""ListOffsets (2) by hand, versions 1 to 11: the request for first or end offsets, and the answer's form.
+"""ListOffsets (2) by hand, versions 1 to 11: the request for first or end offsets, and the response's form.
 
 Source: ListOffsetsRequest.json and ListOffsetsResponse.json of Kafka 4.4.
 """
@@ -25,7 +25,7 @@ _FIRST_WITH_EPOCH: Final = 4
 _FIRST_FLEXIBLE: Final = 6
 _FIRST_WITH_TIMEOUT: Final = 10
 _NO_REPLICA: Final = -1
-"""The replica id of consumers: the answer is the high watermark."""
+"""The replica id of consumers: the response is the high watermark."""
 _READ_UNCOMMITTED: Final = 0
 _INDEX_BYTES: Final = 4
 _ANY_EPOCH: Final = -1
@@ -40,7 +40,7 @@ OffsetsEntry = tuple[str, Sequence[int]]
 
 @frozen
 class OffsetsFormat:
-    """How an answer's entries are written in one version."""
+    """How a response's entries are written in one version."""
 
     version: int
 

@@ -18,7 +18,7 @@ import pytest
 
 from ktui.adapters.authentication.security import PLAINTEXT
 from ktui.adapters.client.connections import connection, dial
-from ktui.adapters.client.connections.connection import LARGEST_ANSWER, Connection, ConnectionOpener
+from ktui.adapters.client.connections.connection import LARGEST_RESPONSE, Connection, ConnectionOpener
 from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.request_frames import API_VERSIONS, RawRequest
 from ktui.adapters.client.connections.resolve import Resolver
@@ -278,7 +278,7 @@ async def test_closed_while_waiting() -> None:
         assert not connection.is_open
 
 
-@pytest.mark.parametrize("size", [LARGEST_ANSWER + 1, 0x7FFFFFFF, -5, 0])
+@pytest.mark.parametrize("size", [LARGEST_RESPONSE + 1, 0x7FFFFFFF, -5, 0])
 async def test_a_wild_size_allocates_nothing(size: int) -> None:
     async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         await reader.readexactly(4)
