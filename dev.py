@@ -17,19 +17,19 @@ from pathlib import Path
 OLDEST = (3, 11)
 if sys.version_info < OLDEST:
     newer = [name for name in ("python3.14", "python3.13", "python3.12", "python3.11") if shutil.which(name)]
-    hint = "try: " + newer[0] + " dev.py" if newer else "install one, then run dev.py with it"
+    hint = "try: " + newer[0] + " dev.py" if newer else "install a newer Python and run dev.py with it"
     this = ".".join(str(number) for number in sys.version_info[:2])
-    sys.exit(f"ktui needs Python 3.11 or newer and this is {this}: {hint}")
+    sys.exit(f"ktui requires Python 3.11 or newer, but this is {this}: {hint}")
 try:
     import ensurepip  # noqa: F401
     import fcntl
     import venv  # noqa: F401
 except ImportError as missing:
     if os.name != "posix":
-        sys.exit("ktui is developed on Linux and macOS (on Windows: in WSL)")
+        sys.exit("dev.py requires Linux or macOS. On Windows, use WSL.")
     sys.exit(
-        f"this Python ({sys.executable}) has no {missing.name}, which comes in a package of its own on some"
-        f" systems (Debian and Ubuntu: apt install python3.{sys.version_info[1]}-venv)"
+        f"this Python ({sys.executable}) is missing the {missing.name} module. Some systems package "
+        f"it separately (Debian and Ubuntu: apt install python3.{sys.version_info[1]}-venv)"
     )
 
 ROOT = Path(__file__).resolve().parent
@@ -111,23 +111,23 @@ def install(python: Path, arguments: list[object], what: str) -> None:
 
 def make_libraries() -> None:
     if VENV.exists() and not MADE_HERE.exists():
-        raise Failure(f"{VENV} was not made by dev.py: move it away, or remove it, and try again")
+        raise Failure(f"{VENV} was not created by dev.py. Move or delete it, then try again")
     shutil.rmtree(VENV, ignore_errors=True)
     VENV.mkdir()
     MADE_HERE.touch()
-    step("making .venv with Python " + sys.version.split()[0])
-    quiet([sys.executable, "-m", "venv", VENV], "making .venv")
-    install_locked(RUN_LOCK, "what runs ktui")
+    step("creating .venv with Python " + sys.version.split()[0])
+    quiet([sys.executable, "-m", "venv", VENV], "creating .venv")
+    install_locked(RUN_LOCK, "runtime dependencies")
 
 
 def install_locked(lock_file: Path, what: str) -> None:
     """Lock files are whole, so nothing is resolved; modules are compiled when they are first imported."""
-    step(f"installing {what} into .venv: {packages_in(lock_file)} locked packages (once)")
+    step(f"installing {what} into .venv: {packages_in(lock_file)} locked packages (first run only)")
     install(PYTHON, ["--no-deps", "--no-compile", "--require-hashes", "-r", lock_file], f"installing {what}")
 
 
 def make_project() -> None:
-    step("installing ktui itself into .venv, editable")
+    step("installing ktui into .venv in editable mode")
     install(PYTHON, ["--no-deps", "--no-build-isolation", "-e", ROOT], "installing ktui")
 
 
@@ -137,13 +137,16 @@ def make_links() -> None:
         link = ROOT / name
         if not link.exists():
             if link.is_file() or link.is_symlink():
-                raise Failure(f"{name} should be a symbolic link to a folder: check out with symbolic links")
+                raise Failure(
+                    f"{name} must be a symbolic link to a directory. Check out the repository with "
+                    "symbolic links enabled"
+                )
             link.symlink_to(Path("../..") / link.name)
 
 
 def refresh(is_developer: bool) -> None:
     make_links()
-    make_tools = partial(install_locked, DEVELOPER_LOCK, "what tests it")
+    make_tools = partial(install_locked, DEVELOPER_LOCK, "development dependencies")
     makers: tuple[Callable[[], None], ...] = (make_libraries, make_project, make_tools)
     for (stamp, expected), make in zip(wanted(is_developer).items(), makers):  # noqa: B905 - tools come last
         if not is_current(stamp, expected):
@@ -170,7 +173,7 @@ def take(lock: int, mode: int) -> None:
     try:
         fcntl.flock(lock, mode | fcntl.LOCK_NB)
     except BlockingIOError:
-        doing = "using" if mode == fcntl.LOCK_EX else "making"
+        doing = "using" if mode == fcntl.LOCK_EX else "creating"
         step(f"waiting for another dev.py, which is {doing} .venv")
         fcntl.flock(lock, mode)
 
@@ -196,7 +199,7 @@ def check(what: str, *command: object) -> None:
 
 def try_installed(elsewhere: Path, what: str) -> None:
     """Run the installed program from another folder, each way it can be run."""
-    version = quiet([PYTHON, "-c", "import ktui; print(ktui.__version__)"], "asking for the version").strip()
+    version = quiet([PYTHON, "-c", "import ktui; print(ktui.__version__)"], "reading the version").strip()
     script, python = elsewhere / "venv/bin/ktui", elsewhere / "venv/bin/python"
     quiet([python, "-m", "pip", "check"], "checking the dependencies", elsewhere)
     trials: list[tuple[list[object], str]] = [
@@ -208,111 +211,122 @@ def try_installed(elsewhere: Path, what: str) -> None:
         words = " ".join(str(part) for part in command[1:])
         answer = quiet(command, f"running the {what}'s ktui {words}", elsewhere)
         if expected not in answer:
-            raise Failure(f"the {what}'s ktui {words} does not say {expected!r} but {answer!r}", code=1)
-    step(f"the {what} installs and runs, with the libraries of {PROGRAM_LOCK.name}")
+            raise Failure(f"the {what}'s ktui {words} printed {answer!r} instead of {expected!r}", code=1)
+    step(f"the {what} installs and runs with the dependencies in {PROGRAM_LOCK.name}")
 
 
 # --- the words ---
 
 
 def word_run(arguments: list[str]) -> None:
-    """a real Kafka cluster on this machine, and the console on it"""
+    """Start a local Kafka cluster and open the console"""
     with environment(is_developer=False):
         become([VENV / "bin" / "ktui", "sandbox", *arguments])
 
 
 def word_test(arguments: list[str]) -> None:
-    """the tests, those on one real cluster of each kind included"""
+    """Run the tests, including those on a KRaft and a ZooKeeper cluster"""
     chosen = "not thorough and not matrix and not bench"
     become_module("pytest", *TWO_AT_A_TIME, "--durations=40", "-m", chosen, *arguments)
 
 
 def word_unit(arguments: list[str]) -> None:
-    """the tests that need no servers"""
+    """Run the tests that need no servers"""
     become_module("pytest", *TWO_AT_A_TIME, *arguments)
 
 
 def word_test_all(arguments: list[str]) -> None:
-    """all tests, on many versions and variants of servers too; --shard NAME runs one part"""
+    """Run all tests on all Kafka versions and setups (--shard NAME runs one part)"""
     become_module("pytest", *TWO_AT_A_TIME, "-m", "not bench", *arguments)
 
 
 def word_bench(arguments: list[str]) -> None:
-    """sizes and speeds"""
+    """Run the benchmarks"""
     become_module("pytest", "-m", "bench", "tests/benchmarks", *arguments)
 
 
 def word_bench_peers(arguments: list[str]) -> None:
-    """the same beside other tools on the same clusters; takes half an hour"""
+    """Benchmark ktui against other tools (takes half an hour)"""
     become_module("tests.benchmarks.peers", *arguments)
 
 
 def word_lint(arguments: list[str]) -> None:
-    """ruff: rules and formatting"""
+    """Check lint rules and formatting with ruff"""
     with environment():
-        check("ruff found something", VENV / "bin" / "ruff", "check", *arguments)
-        check("not formatted (dev.py format does it)", VENV / "bin" / "ruff", "format", "--check", *arguments)
+        check("ruff found problems", VENV / "bin" / "ruff", "check", *arguments)
+        check(
+            "some files are not formatted (run dev.py format)",
+            VENV / "bin" / "ruff",
+            "format",
+            "--check",
+            *arguments,
+        )
 
 
 def word_format(arguments: list[str]) -> None:
-    """let ruff format the code and mend what it can"""
+    """Format the code and apply ruff's automatic fixes"""
     with environment():
-        check("ruff cannot mend this", VENV / "bin" / "ruff", "check", "--fix", *arguments)
-        check("ruff cannot format this", VENV / "bin" / "ruff", "format", *arguments)
+        check("ruff could not fix all problems", VENV / "bin" / "ruff", "check", "--fix", *arguments)
+        check("ruff could not format the code", VENV / "bin" / "ruff", "format", *arguments)
 
 
 def word_types(arguments: list[str]) -> None:
-    """mypy, strict"""
+    """Check types with mypy in strict mode"""
     with environment():
         for what in ([], ["dev.py"]):
-            check("mypy found something", VENV / "bin" / "mypy", *what, *arguments)
+            check("mypy found type errors", VENV / "bin" / "mypy", *what, *arguments)
 
 
 def word_layers(arguments: list[str]) -> None:
-    """import contracts: who may import whom"""
+    """Check the import contracts between packages"""
     with environment():
         os.chdir(ROOT)
         become([VENV / "bin" / "lint-imports", *arguments])
 
 
 def word_shots(arguments: list[str]) -> None:
-    """write the pictures in screenshots/ from a real cluster"""
+    """Regenerate screenshots/ from a real cluster"""
     become_module("tests.tools.shots", *arguments)
 
 
 def word_snapshots(arguments: list[str]) -> None:
-    """write how the screens look now into tests/tui/snapshots/, to be read in the diff"""
+    """Regenerate tests/tui/snapshots/ (review the diff afterwards)"""
     become_module("pytest", "-q", "--renew-snapshots", "tests/tui/test_snapshots.py", *arguments)
 
 
 def word_demo(arguments: list[str]) -> None:
-    """make the recording that ktui demo plays, on a real cluster"""
+    """Record the incident for ktui demo on a real cluster"""
     become_module("tests.tools.demo_recording", *arguments)
 
 
 def word_man(arguments: list[str]) -> None:
-    """write docs/ktui.1 and docs/permissions.md from the code"""
+    """Regenerate docs/ktui.1 and docs/permissions.md"""
     become_module("tests.tools.manual", *arguments)
 
 
 def word_dist(arguments: list[str]) -> None:
-    """build wheel, sdist and a single file into dist/, compare them with the repository, run each elsewhere"""
+    """Build and verify the wheel, sdist and single file in dist/"""
     with environment(), tempfile.TemporaryDirectory(prefix="ktui-dist-") as temporary:
         elsewhere = Path(temporary)
         step("building wheel and sdist into dist/")
-        check("the distributions are wrong", PYTHON, ROOT / "tests" / "tools" / "distributions.py", DIST)
+        check(
+            "the distributions failed verification",
+            PYTHON,
+            ROOT / "tests" / "tools" / "distributions.py",
+            DIST,
+        )
         (wheel,), (sdist,) = DIST.glob("*.whl"), DIST.glob("*.tar.gz")
-        step("installing them elsewhere")
+        step("installing the distributions in a temporary environment")
         python = elsewhere / "venv" / "bin" / "python"
-        quiet([sys.executable, "-m", "venv", elsewhere / "venv"], "making a fresh environment")
+        quiet([sys.executable, "-m", "venv", elsewhere / "venv"], "creating a temporary environment")
         install(
             python, ["--no-deps", "--require-hashes", "-r", PROGRAM_LOCK], f"installing {PROGRAM_LOCK.name}"
         )
         install(python, ["--no-deps", wheel], "installing the wheel")
         try_installed(elsewhere, "wheel")
-        step("making the single file")
+        step("building the single file")
         check(
-            "the single file is wrong",
+            "the single file failed verification",
             PYTHON,
             ROOT / "tests" / "tools" / "single_file.py",
             elsewhere,
@@ -326,12 +340,12 @@ def word_dist(arguments: list[str]) -> None:
 
 
 def word_lock(arguments: list[str]) -> None:
-    """make the lock files again from pyproject.toml; --upgrade takes the newest versions"""
+    """Regenerate the lock files from pyproject.toml (--upgrade for the newest versions)"""
     with tempfile.TemporaryDirectory(prefix="ktui-lock-") as temporary:
         uv = shutil.which("uv") or str(Path(temporary) / "bin" / "uv")
         if not Path(uv).exists():
-            step("getting uv")
-            quiet([sys.executable, "-m", "venv", temporary], "making a place for uv")
+            step("installing uv")
+            quiet([sys.executable, "-m", "venv", temporary], "creating an environment for uv")
             install(Path(temporary) / "bin" / "python", ["uv"], "installing uv")
         options = "--universal --python-version 3.11 --quiet --generate-hashes --no-config"
         common = [uv, "pip", "compile", "pyproject.toml", *options.split()]
@@ -350,13 +364,13 @@ def word_lock(arguments: list[str]) -> None:
 
 
 def word_setup(arguments: list[str]) -> None:
-    """only make .venv, or bring it up to date"""
+    """Create or update .venv"""
     with environment():
         step(f"{VENV} is up to date")
 
 
 def word_clean(arguments: list[str]) -> None:
-    """remove .venv, dist/ and all caches of the checkout"""
+    """Remove .venv, dist/ and all caches"""
     with (ROOT / ".venv.lock").open("a") as lock:
         take(lock.fileno(), fcntl.LOCK_EX)
         caches = [ROOT / f".{tool}_cache" for tool in ("mypy", "ruff", "pytest", "import_linter")]
@@ -366,8 +380,8 @@ def word_clean(arguments: list[str]) -> None:
 
 
 def word_help(arguments: list[str]) -> None:
-    """this list"""
-    print("usage: python3 dev.py WORD [arguments for the tool behind it]\n")
+    """Show this help"""
+    print("usage: python3 dev.py COMMAND [arguments for the underlying tool]\n")
     for word, act in WORDS.items():
         print(f"  {word:11} {act.__doc__}")
 
@@ -382,7 +396,7 @@ def main(arguments: list[str]) -> None:
         os.environ.pop(name, None)
     try:
         if act is None:
-            raise Failure(f"there is no word {word!r}; the words are: {', '.join(WORDS)}")
+            raise Failure(f"unknown command {word!r}. Available commands: {', '.join(WORDS)}")
         act(rest[1:] if rest[:1] == ["--"] else rest)
     except Failure as failure:
         step(str(failure))

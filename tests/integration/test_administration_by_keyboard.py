@@ -132,7 +132,7 @@ def test_leaders_settings_and_moves_by_keyboard(real: Real) -> None:
         answer(terminal, "no more to 3", "yes", "Cancelled the move of 1 partition")
         real.wait_for_replicas("slow", {0: {1, 2}})
         assert real.throttles() != {}
-        terminal.wait_for("No partition is being moved", PATIENCE_S)
+        terminal.wait_for("No reassignments are running", PATIENCE_S)
         terminal.press("T")
         answer(terminal, "throttle", "yes", "aken off")
         assert (real.throttles(), real.client.settings("slow")) == ({}, {})

@@ -72,7 +72,7 @@ def test_into_a_cluster_and_back(cluster: Sandbox, tmp_path: Path) -> None:
         terminal.send(b":typed\r")
         terminal.wait_for("sasl.password:")
         terminal.send(b"\x04")
-        terminal.wait_for("no secret was given")
+        terminal.wait_for("no secret was entered")
         terminal.send(b":first\r")
         terminal.wait_for(lambda lines: " first " in lines[0] and "locked" in lines[0])
         terminal.send(b":clusters\r")

@@ -116,8 +116,8 @@ def test_describe_says_that_a_topic_holds_dead_letters(real: Real) -> None:
     )
     told = real.done("topic", "describe", named, vague, ordinary)
     assert [line.strip() for line in told.splitlines() if "dead letters" in line] == [
-        f"holds dead letters, by its name (ktui dlq causes {named})",
-        f"holds dead letters, written by Spring Kafka (ktui dlq causes {vague})",
+        f"contains dead letters, by its name (see ktui dlq causes {named})",
+        f"contains dead letters, written by Spring Kafka (see ktui dlq causes {vague})",
     ]
     for name in (named, vague, ordinary):
         real.client.delete(name)

@@ -67,10 +67,10 @@ async def test_tls_and_a_login_are_asked_for_and_a_wrong_password_costs_only_its
 ) -> None:
     async with app.run_test(size=(80, 24)) as pilot:
         await typed(app, pilot, secured.at("SASL"))
-        await wait_for(app, pilot, "Trusted by")
+        await wait_for(app, pilot, "CA certificate")
         assert "Password" not in text(app)
         await pilot.press(*str(secured.file("authority.pem")), "enter")
-        await wait_for(app, pilot, "wants a login")
+        await wait_for(app, pilot, "requires authentication")
         await pilot.press(*"admin", "enter", *"wrong", "enter", "enter")
         await wait_for(app, pilot, "invalid credentials")
         assert "admin" in text(app)
@@ -83,8 +83,8 @@ async def test_tls_and_a_login_are_asked_for_and_a_wrong_password_costs_only_its
 async def test_a_port_for_certificates_asks_for_one(secured: Secured, app: ConnectApp) -> None:
     async with app.run_test(size=(80, 24)) as pilot:
         await typed(app, pilot, secured.at("MTLS"))
-        await wait_for(app, pilot, "Trusted by")
+        await wait_for(app, pilot, "CA certificate")
         await pilot.press(*str(secured.file("authority.pem")), "enter")
-        await wait_for(app, pilot, "Your certificate")
+        await wait_for(app, pilot, "Client certificate")
         await pilot.press(*str(secured.file("client.pem")), "enter")
         await connected(app, pilot)

@@ -264,7 +264,7 @@ def test_the_past_of_a_group_names_the_right_that_it_needs(guarded: Sandbox) -> 
     consumer.close()
     assert shell(guarded, "group", "history", "reader").returncode == 0
     deny(guarded, ResourceType.TOPIC, "__consumer_offsets", AclOperation.READ)
-    refused = "There is no past of group reader: needs Read on topic __consumer_offsets."
+    refused = "No history found for group reader: needs Read on topic __consumer_offsets."
     wait_until(
         lambda: refused in shell(guarded, "group", "history", "reader").stderr,
         SERVER_PATIENCE_S,

@@ -254,7 +254,7 @@ SCREENS_WITHOUT: Final = {
     "3": (NO_TOPIC_SEEN,),
     "4": (NO_TOPIC_SEEN,),
     "5": (NO_TOPIC_SEEN,),
-    "6": ("none that this principal may Describe",),
+    "6": ("Groups that you are not authorized to describe",),
     ":acls": ("Access rules could not be read: needs Describe on Cluster",),
     ":users": ("SCRAM users could not be read: needs Describe on Cluster",),
     ":quotas": ("Quotas could not be read: needs DescribeConfigs on Cluster",),
@@ -335,10 +335,10 @@ def test_the_doctor_says_what_is_lost(guest: Guest) -> None:
     guest.rights.set((DESCRIBE_GROUP,))
     code, out, _ = guest.run("doctor")
     assert code == 0
-    assert "on the cluster: not told without Describe" in out
-    (lost,) = (line for line in out.splitlines() if "needs Describe on Cluster: " in line)
+    assert "cluster permissions: unknown (requires Describe on Cluster)" in out
+    (lost,) = (line for line in out.splitlines() if "missing Describe on Cluster, required for: " in line)
     assert "the controller and the quorum" in lost
-    assert "needs DescribeConfigs on Cluster: settings of brokers, quotas" in out
+    assert "missing DescribeConfigs on Cluster, required for: settings of brokers, quotas" in out
 
 
 def test_the_rules_of_the_manual_are_enough(guest: Guest) -> None:

@@ -203,7 +203,7 @@ def goes_on_with_it(sandbox: Sandbox, path: Path) -> None:
     """Another recorder, which is asked to end."""
     before = Recording(path).begins_at
     with recording(sandbox, path) as again:
-        until(lambda: "going on with" in again.said.read_text())
+        until(lambda: "appending to" in again.said.read_text())
         until(lambda: Recording(path).index.chapters[-1].at > before)
         assert again.end(signal.SIGTERM) == 143
         assert "recorded for 0:0" in again.said.read_text()

@@ -40,7 +40,7 @@ def test_status_names_every_node_and_a_second_up_changes_nothing(cluster: Sandbo
     wait_for(lambda: brokers_seen(cluster) == {1, 2, 3})
     assert cluster.up().was_running
     again = ktui_sandbox("up", "--data-dir", str(status.data_dir))
-    assert (again.returncode, again.stderr) == (0, "ktui: it is already running\n")
+    assert (again.returncode, again.stderr) == (0, "ktui: the sandbox is already running\n")
     shown = json.loads(ktui_sandbox("status", "--json", "--data-dir", str(status.data_dir)).stdout)
     assert shown["mode"] == status.mode
     assert shown["bootstrap_servers"] == status.bootstrap_servers

@@ -120,10 +120,10 @@ def test_what_outlived_even_its_guardian_is_found_and_ended_when_wanted(folder: 
     leave_orphans(Mode.KRAFT, folder)
     status = ktui_sandbox("status", "--data-dir", str(folder))
     assert status.returncode == 0
-    assert "a ktui that is gone left a sandbox running" in status.stderr
+    assert "an earlier ktui process left a sandbox running" in status.stderr
     for answer, left in (("n", 2), ("y", 0)):
         with Terminal(ktui("sandbox", "status", "--data-dir", str(folder))) as terminal:
-            terminal.wait_for("End it now?", WAIT_S)
+            terminal.wait_for("Stop it now?", WAIT_S)
             terminal.press(answer, "enter")
             assert terminal.wait_exit(WAIT_S) == 0
         assert len(running_in(folder)) == left
@@ -135,7 +135,7 @@ def test_what_outlived_even_its_guardian_may_be_taken_over(folder: Path) -> None
     leave_orphans(Mode.ZOOKEEPER, folder)
     before = Sandbox.at(folder).status()
     up = ktui_sandbox("up", "--data-dir", str(folder))
-    assert (up.returncode, "a ktui that is gone" in up.stderr) == (0, True)
+    assert (up.returncode, "an earlier ktui process" in up.stderr) == (0, True)
     after = Sandbox.at(folder).status()
     assert not after.is_orphaned
     assert after.nodes == before.nodes

@@ -127,7 +127,7 @@ def test_subjects_are_listed_compared_and_checked(registry: Apicurio, tmp_path: 
     done = schema(registry, "check", "item", str(file))
     assert (done.returncode, done.stdout) == (
         1,
-        f"{file} breaks BACKWARD with version 1 of item: currency is new and has no default.\n",
+        f"{file} is not BACKWARD compatible with version 1 of item: currency is new and has no default.\n",
     )
 
 
@@ -171,8 +171,8 @@ def test_schemas_refer_to_others(
     assert schema(registry, "check", "order", file, *reference).returncode == 0
     done = schema(registry, "register", "order", file, *reference, *address)
     assert (done.returncode, done.stdout) == (0, f"{file} is version 1 of order.\n"), done.stderr
-    assert f"refers to {name}: version 1 of item" in schema(registry, "show", "order").stderr
-    assert schema(registry, "show", "item").stderr == "ktui: note: version 1 of order refers to it\n"
+    assert f"references {name}: version 1 of item" in schema(registry, "show", "order").stderr
+    assert schema(registry, "show", "item").stderr == "ktui: note: referenced by version 1 of order\n"
     assert schema(registry, "check", "order", file).returncode == 0
     refused = schema(registry, "delete", "item", "--confirm", "item", *address)
     assert (refused.returncode, refused.stderr) == (

@@ -122,7 +122,7 @@ def test_the_definition_of_a_deleted_topic_makes_the_same_topic(real: Real) -> N
         (["create", "fine", "--read-only"], 3, "Read-only"),
         (["create", "fine", "--expect-cluster-id", "other"], 3, "other"),
         (["delete", "taken"], 3, "was not confirmed"),
-        (["delete", "taken", "--confirm", "takn"], 3, "fits none"),
+        (["delete", "taken", "--confirm", "takn"], 3, "does not match any"),
         (["delete", "taken", "--confirm", "taken", "--read-only"], 3, "Read-only"),
         (["delete", "nope", "--confirm", "nope"], 1, "no topic nope"),
         (["delete", "taken", "nope", "--confirm", "taken", "--confirm", "nope"], 1, "no topic nope"),

@@ -136,7 +136,7 @@ def test_the_twelve_jobs_take_fewer_keys_than_before(
         hands.press(until="a copy is missing")
         hands.begin("another cluster")
         hands.type(":clusters", ":clusters")
-        hands.press("enter", until="Which cluster?")
+        hands.press("enter", until="Choose a cluster")
         hands.press("down", until="Connect to a cluster")
         hands.press("enter", until="Address *")
         terminal.press("escape")

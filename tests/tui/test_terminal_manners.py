@@ -26,7 +26,7 @@ def test_a_terminal_is_taken_unless_it_is_dumb() -> None:
 @pytest.mark.parametrize("missing", [0, 2])
 def test_pipes_are_refused(monkeypatch: pytest.MonkeyPatch, missing: int) -> None:
     monkeypatch.setattr(terminal.os, "isatty", lambda descriptor: descriptor != missing)
-    assert "needs a terminal" in (terminal.refusal({"TERM": "xterm"}) or "")
+    assert "requires a terminal" in (terminal.refusal({"TERM": "xterm"}) or "")
 
 
 def test_standard_output_does_not_matter(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -20,8 +20,8 @@ if TYPE_CHECKING:
     from ktui.tui.profiles.profile import Profile
 
 Options = dict[str, Any]
-_SANDBOX: Final = "a real Kafka cluster on this machine"
-_DEMO: Final = "a recorded incident of a real cluster"
+_SANDBOX: Final = "run a local Kafka cluster"
+_DEMO: Final = "replay a recorded incident"
 _COMMANDS: Final = {"sandbox": ("Start a sandbox", _SANDBOX), "demo": ("Play the demo", _DEMO)}
 
 
@@ -66,7 +66,7 @@ def entries(config: Config, current: ConnectionConfig | None) -> Iterator[Choice
         yield ChoiceLine("Back", f"to {safe(_name_of(current))}", KeepCluster())
     for profile in config.profiles.values():
         yield ChoiceLine(safe(profile.name), safe(_told(profile)), UseProfile(profile.name))
-    yield ChoiceLine("Connect to a cluster", "by address; can be saved under a name", None)
+    yield ChoiceLine("Connect to a cluster", "enter an address, and optionally save a profile", None)
     for command, (title, detail) in _COMMANDS.items():
         yield ChoiceLine(title, detail, RunCommand(command))
 

@@ -76,7 +76,7 @@ def run_command(work: Callable[[], Coroutine[Any, Any, int | None]]) -> NoReturn
         if isinstance(error, AdapterError):
             import logging
 
-            logging.getLogger("ktui").warning("the command ended: %s", error)
+            logging.getLogger("ktui").warning("command failed: %s", error)
             complain(with_advice(error))
         code = exit_code_of(error)
         if isinstance(error, RequestError):
@@ -99,7 +99,7 @@ def _suggest_names(error: RequestError) -> None:
 def failed_unexpectedly(error: Exception) -> Exit:
     """An error of our own: a report, a paragraph, and the code. A full disk is none."""
     if isinstance(error, OSError) and error.errno in (errno.ENOSPC, errno.EDQUOT):
-        complain(f"the output could not be written: {error.strerror}")
+        complain(f"cannot write the output: {error.strerror}")
         return Exit.NO_CONNECTION
     from ktui.tui.tty.crash import crashed
 

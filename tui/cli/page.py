@@ -51,8 +51,9 @@ class Page(Server):
         """Until ctrl+c. ConfigError: this textual-serve has other parts than those that guard the page."""
         if missing := [part for part in _GUARDS if not hasattr(Server, part)]:
             raise ConfigError(
-                f"this textual-serve ({version('textual-serve')}) has no {missing[0]}, so that ktui could not check "
-                "who asks; install the one that it knows: pipx inject --force kafka-ktui textual-serve==1.1.3"
+                f"textual-serve {version('textual-serve')} is not supported: it has no {missing[0]}, "
+                "which ktui needs to check incoming requests. Install a supported version: pipx "
+                "inject --force kafka-ktui textual-serve==1.1.3"
             )
         os.environ.update(_TERMINAL)
         os.environ.pop("NO_COLOR", None)
@@ -71,8 +72,8 @@ class Page(Server):
         if not is_name_of(self.host, request.host):
             own = self.host if ":" not in self.host else f"[{self.host}]"
             raise web.HTTPForbidden(
-                text=f"ktui serve does not answer to this name. Open http://{own}:{self.port}, "
-                "or start it with --host and the name that you use.\n"
+                text=f"ktui serve does not accept this hostname. Open http://{own}:{self.port}, "
+                "or restart it with --host set to this hostname.\n"
             )
         before = _was_looked_at.set(True)
         try:
@@ -113,9 +114,7 @@ def _place_at(path: str) -> Place:
     place = paths.place_at(path)
     if place is None:
         known = ", ".join(f"/{name}" for name in SCREENS)
-        raise web.HTTPNotFound(
-            text=f"There is no such page. Try /topics/NAME, /groups/NAME, or one of {known}.\n"
-        )
+        raise web.HTTPNotFound(text=f"Page not found. Try /topics/NAME, /groups/NAME, or one of {known}.\n")
     return place
 
 

@@ -59,11 +59,13 @@ def tell_change(line: str) -> None:
     except OSError as error:
         complain(line)
         if not isinstance(error, BrokenPipeError):
-            complain(f"note: standard output cannot be written: {error.strerror}")
+            complain(f"note: cannot write to standard output: {error.strerror}")
 
 
 def tell_faults(faults: Iterable[Fault]) -> None:
     """A line each."""
     for f in faults:
         is_warning = f.what in (CERTIFICATE, THROTTLE)
-        complain(f"{'' if is_warning else 'not read: '}{safe(f.what)} ({safe(f.where)}): {safe(f.reason)}")
+        complain(
+            f"{'' if is_warning else 'could not read '}{safe(f.what)} ({safe(f.where)}): {safe(f.reason)}"
+        )

@@ -72,17 +72,18 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
     for name in _FILES:
         if taken[name] and Path(taken[name]).is_fifo():
             raise ConfigError(
-                f"--{name.replace('_', '-')}: each visitor's console reads it; name a file, not a pipe"
+                f"--{name.replace('_', '-')}: must be a file, not a pipe, because each visitor's console reads it"
             )
     if not allow_remote and not is_loopback(host):
         raise ConfigError(
-            f"--host {host}: others could reach it, and there is no login; --allow-remote if that is meant"
+            f"--host {host} would expose the console to other machines without authentication. Add "
+            "--allow-remote if you intend that."
         )
     try:
         from ktui.tui.cli.page import Page
     except ImportError:
         raise ConfigError(
-            "serve needs the package textual-serve: pipx inject kafka-ktui textual-serve"
+            "ktui serve requires the textual-serve package. Install it with: pipx inject kafka-ktui textual-serve"
         ) from None
     try:
         # The consoles have the same environment; handed on as typed, it would count more than a profile.
@@ -91,7 +92,7 @@ def serve(host: str, port: int, *, allow_remote: bool, **given: Any) -> int:
         Page(command, host=host.strip("[]"), port=port, title=title).serve()
     except OSError as error:
         reason = (error.strerror or str(error)).rpartition(": ")[2]
-        raise ConfigError(f"--host {host} --port {port}: it cannot listen there: {reason}") from None
+        raise ConfigError(f"cannot listen on --host {host} --port {port}: {reason}") from None
     return 0
 
 

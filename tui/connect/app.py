@@ -34,7 +34,7 @@ class ConnectApp(ThemedApp[Choice]):
     TITLE = "ktui"
     ENABLE_COMMAND_PALETTE = False
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("q", "leave", "Leave"),
+        Binding("q", "leave", "Quit"),
         Binding("escape", "stay", "Back"),
         Binding("ctrl+c", "interrupt", "Interrupt", priority=True, show=False),
         Binding("j", "down", show=False),
@@ -60,10 +60,10 @@ class ConnectApp(ThemedApp[Choice]):
         self._list = OptionList(*(Option(_text(entry)) for entry in entries), compact=True)
 
     def compose(self) -> ComposeResult:
-        yield LinesPanel((line(Run("ktui", Tone.TITLE), Run("  Which cluster?")),), id="heading")
+        yield LinesPanel((line(Run("ktui", Tone.TITLE), Run("  Choose a cluster")),), id="heading")
         yield self._list
-        back = "esc goes back, " if self._stays else ""
-        hint = f"enter chooses, {back}q leaves, ? explains. Clusters get names in {self._file}"
+        back = "esc back, " if self._stays else ""
+        hint = f"enter select, {back}q quit, ? help. Profiles are stored in {self._file}"
         yield LinesPanel((line(Run(hint, Tone.MUTED)),), wrap=True, id="hint")
 
     def on_mount(self) -> None:

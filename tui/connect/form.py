@@ -60,7 +60,7 @@ class ConnectForm(FormScreen):
     """`choice` is set once the cluster has answered."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("ctrl+n", "name", "Save it", id="connect.name"),
+        Binding("ctrl+n", "name", "Save as profile", id="connect.name"),
         Binding("f1", "help", "Help"),
     ]
 
@@ -75,14 +75,14 @@ class ConnectForm(FormScreen):
         self._login_came_with = ""
         """The address that stood in one text with the login."""
         self.choice: UseTarget | None = None
-        saving = f"It is added to {safe(str(file))}." if is_profile else "ctrl+n: save it under a name."
-        intro = f"If it wants TLS or a login, you are asked next. {saving} F1: help."
+        saving = f"The profile is saved to {safe(str(file))}." if is_profile else "ctrl+n: save as a profile."
+        intro = f"TLS and SASL are detected. {saving} F1: help."
         super().__init__(
             "New cluster" if is_profile else "Connect to a cluster",
             (ADDRESS, replace(NAME, required=True), PRODUCTION) if is_profile else (ADDRESS,),
             check=lambda values: check(values, taken),
             submit=self._try,
-            action="Try and save" if is_profile else "Connect",
+            action="Test and save" if is_profile else "Connect",
             intro=(line(Run(intro, Tone.MUTED)),),
         )
 
@@ -141,7 +141,9 @@ class ConnectForm(FormScreen):
         fields = login_fields(entrance.mechanisms)
         if not fields:
             offered = safe(", ".join(entrance.mechanisms))
-            return FormOutcome(False, f"This cluster wants a login by {offered}: use ktui -b … -c FILE.")
+            return FormOutcome(
+                False, f"This cluster requires {offered} authentication. Use ktui -b … -c FILE."
+            )
         here = (entrance.brokers, entrance.has_tls)
         # Whoever pasted a login for TLS is asked before it goes over a connection that can be read.
         if entrance.has_tls and "user" in values and values["address"] == self._login_came_with:
@@ -149,8 +151,8 @@ class ConnectForm(FormScreen):
         if self._login_asked != here or values["mechanism"] not in entrance.mechanisms:
             self._login_asked = here
             warning = "" if entrance.has_tls else " The connection is not encrypted."
-            return FormOutcome(False, f"This cluster wants a login.{warning}", fields=fields)
-        empty = {key: "is needed" for key in ("user", "password") if not values[key]}
+            return FormOutcome(False, f"This cluster requires authentication.{warning}", fields=fields)
+        empty = {key: "is required" for key in ("user", "password") if not values[key]}
         return FormOutcome(False, errors=empty) if empty else None
 
 
@@ -170,9 +172,9 @@ def _about_files(failure: ConnectFailed, values: Mapping[str, str]) -> FormOutco
     if field is None or values.get(field.key, "").strip():
         return None
     if field is AUTHORITY:
-        sentence = "This cluster uses TLS, and this machine does not know who signed its certificate."
+        sentence = "This cluster's TLS certificate is signed by an unknown CA. Provide the CA certificate."
     else:
-        sentence = "This cluster wants a certificate of yours."
+        sentence = "This cluster requires a client certificate (mTLS)."
     return FormOutcome(False, sentence, fields=(field,))
 
 
@@ -187,7 +189,7 @@ async def _refused(target: ConnectionConfig) -> FormOutcome | None:
         if isinstance(finding, Rights):
             return None if finding.reason is None else FormOutcome(False, safe(finding.reason))
     if failed is None or failed.failed is None:
-        return FormOutcome(False, "No address was reached.")
+        return FormOutcome(False, "Cannot connect to any of the addresses.")
     reason = safe(failed.reason or "")
     if failed.failed is ConnectStep.SASL:
         return FormOutcome(False, errors={"password": reason})

@@ -14,21 +14,21 @@ def _about(name: str, words: str) -> Line:
 
 _LINES: Final[tuple[Line, ...]] = (
     (),
-    _about("A name", "a cluster that was saved before"),
-    _about("Connect", "asks for an address, then for TLS or a login if it wants one"),
-    _about("Sandbox", "a real Kafka on this machine, to try things on"),
-    _about("Demo", "a recorded incident; needs no cluster"),
+    _about("Profile", "open a saved cluster"),
+    _about("Connect", "enter an address, then TLS or SASL details if needed"),
+    _about("Sandbox", "run a local Kafka cluster to experiment with"),
+    _about("Demo", "replay a recorded incident (no cluster needed)"),
     (),
-    line(Run("As an address you can type or paste", Tone.TITLE)),
-    line("b1:9092                    one broker is enough, the others are found"),
-    line("b1:9092, b2:9092           several, in case one is away"),
-    line("zk1:2181/kafka             ZooKeeper, which knows the brokers"),
-    line("~/client.properties        the file of a Kafka client, or its text"),
-    line("bootstrap.servers=b1:9092  a line of it, of YAML, or a command"),
+    line(Run("What you can type or paste as the address", Tone.TITLE)),
+    line("b1:9092                    one broker; ktui discovers the others"),
+    line("b1:9092, b2:9092           several brokers, in case one is down"),
+    line("zk1:2181/kafka             a ZooKeeper connection string"),
+    line("~/client.properties        a client config file, or its contents"),
+    line("bootstrap.servers=b1:9092  a properties line, YAML or a command"),
     (),
 )
 
 
 def connect_help() -> Notice:
-    sentence = "Looking at a cluster changes nothing in it. Before anything is changed you see the plan."
+    sentence = "Browsing never changes a cluster. ktui shows you a plan before it makes any change."
     return Notice("Help", sentence, _LINES)

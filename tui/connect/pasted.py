@@ -63,7 +63,7 @@ def understood(text: str) -> Mapping[str, str]:
     if (file := file_of(text)) is not None:
         found = _settings(read_text(file, largest=LARGEST, otherwise="latin-1"))
         if "address" not in found:
-            raise ConfigError(f"address: {file} names no brokers: ktui -b HOST:PORT -c {file} takes both")
+            raise ConfigError(f"address: {file} has no bootstrap.servers. Use ktui -b HOST:PORT -c {file}")
         return found
     if (option := _OPTION.search(text)) is not None:
         return {"address": _address(option["value"])}
@@ -73,7 +73,7 @@ def understood(text: str) -> Mapping[str, str]:
     address = _address(text)
     if "=" in address or any(map(_SETTING.match, text.splitlines())):
         # It may hold a password, which the field of the address would show.
-        raise ConfigError("no brokers are named in this text: paste the line with bootstrap.servers too")
+        raise ConfigError("the pasted text has no broker addresses. Include the bootstrap.servers line")
     return {"address": address}
 
 
@@ -99,7 +99,9 @@ def _settings(text: str) -> dict[str, str]:
             client[known["name"]] = _unquoted(value)
     clusters = list({frozenset(brokers): ",".join(brokers) for brokers in lists if brokers}.values())
     if len(clusters) > 1:  # Joined, one cluster would get the other's password.
-        raise ConfigError(f"address: this names both {clusters[0]} and {clusters[1]}: give the lines of one")
+        raise ConfigError(
+            f"address: found two clusters, {clusters[0]} and {clusters[1]}. Paste the settings for only one"
+        )
     return ({"address": clusters[0]} if clusters else {}) | dict(_fields(client))
 
 
@@ -122,7 +124,7 @@ def _fields(client: Mapping[str, str]) -> Iterator[tuple[str, str]]:
         login["sasl.mechanism"] = "PLAIN" if module["name"] == "Plain" else "SCRAM-SHA-512"
     lines = "\n".join(f"{name}={value.replace(chr(92), chr(92) * 2)}" for name, value in login.items())
     try:
-        held = security_of(f"security.protocol=SASL_PLAINTEXT\n{lines}", "what was pasted").login
+        held = security_of(f"security.protocol=SASL_PLAINTEXT\n{lines}", "pasted text").login
     except ConfigError as error:  # It counts the lines from above, not those that were pasted.
         raise ConfigError(re.sub(r"line \d+: ", "", str(error), count=1)) from None
     if isinstance(held, PasswordLogin):

@@ -21,14 +21,16 @@ from ktui.tui.profiles.values import Table
 from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 
 ADDRESS: Final = FieldSpec(
-    "address", "Address", required=True, hint="HOST:PORT of a broker or ZooKeeper; or a client.properties"
+    "address", "Address", required=True, hint="broker or ZooKeeper HOST:PORT, or client.properties"
 )
-AUTHORITY: Final = FieldSpec("ca", "Trusted by", hint="the authority's certificate, a PEM file")
-CERTIFICATE: Final = FieldSpec("certificate", "Your certificate", hint="a PEM file with it and its key")
-NAME: Final = FieldSpec("name", "Save as", hint="a name for `ktui -p NAME`; a password is never saved")
+AUTHORITY: Final = FieldSpec("ca", "CA certificate", hint="path to a PEM file")
+CERTIFICATE: Final = FieldSpec(
+    "certificate", "Client certificate", hint="PEM file with the certificate and its private key"
+)
+NAME: Final = FieldSpec("name", "Save as", hint="name for `ktui -p NAME`; passwords are never saved")
 PRODUCTION: Final = FieldSpec(
-    "production", "Is it production?", value="yes", kind=FieldKind.CHOICE, choices=("yes", "no"),
-    hint="yes: changes are locked. Space switches",
+    "production", "Production", value="yes", kind=FieldKind.CHOICE, choices=("yes", "no"),
+    hint="yes locks changes; press space to toggle",
 )  # fmt: skip
 
 PASSWORD_MECHANISMS: Final = tuple(
@@ -48,7 +50,7 @@ def login_fields(offered: Sequence[str]) -> tuple[FieldSpec, ...]:
         FieldSpec("password", "Password", kind=FieldKind.SECRET),
         FieldSpec(
             "mechanism", "Mechanism", value=usable[0], kind=FieldKind.CHOICE, choices=usable,
-            hint="space changes it" if len(usable) > 1 else "",
+            hint="press space to change" if len(usable) > 1 else "",
         ),
     )  # fmt: skip
 
@@ -73,9 +75,9 @@ def check(values: Mapping[str, str], taken: frozenset[str]) -> dict[str, str]:
             errors["address"] = str(error).removeprefix("address: ")
     name = values.get("name", "").strip()
     if name in taken:
-        errors["name"] = "is taken"
+        errors["name"] = "is already in use"
     elif name and not all(letter.isalnum() or letter in "-_" for letter in name):
-        errors["name"] = "letters, digits, - and _ only"
+        errors["name"] = "use only letters, digits, - and _"
     return errors
 
 
@@ -136,4 +138,4 @@ def _tls(values: Mapping[str, str]) -> dict[str, str]:
 
 
 def _table(settings: Mapping[str, str]) -> Table:
-    return Table(settings, (), "the settings that were typed", "")
+    return Table(settings, (), "connection form", "")

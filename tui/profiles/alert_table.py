@@ -23,12 +23,14 @@ def alert_tables(profile: Table) -> tuple[Table, ...]:
     for entry in entries:
         if isinstance(entry, str) and not _BARE.fullmatch(entry):
             raise profile.bad(
-                NAME, 'the address of a webhook may hold a token; write { file = "…" } or { env = "…" }'
+                NAME,
+                "webhook URLs can contain tokens, so they cannot be stored in this file. Use { file "
+                '= "…" } or { env = "…" }',
             )
         if not isinstance(entry, str) and not (
             isinstance(entry, dict) and [*entry] in ([one] for one in _SOURCES)
         ):
-            raise profile.bad(NAME, f"each needs exactly one of {', '.join(_SOURCES)}")
+            raise profile.bad(NAME, f"each entry must have exactly one of {', '.join(_SOURCES)}")
     return tuple(replace(profile, values={NAME: entry}) for entry in entries)
 
 

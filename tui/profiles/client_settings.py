@@ -35,7 +35,7 @@ def client_security(table: Table, *, takes_inline_secrets: bool, may_ask: bool =
     for name in table.values:
         _refuse_inline(table, name, takes_inline_secrets)
         if name == _REVOKED:
-            raise table.bad(name, "revocation is not checked by this program; leave the line out")
+            raise table.bad(name, "ktui does not check certificate revocation. Remove this line")
         value = _value_of(table, name, may_ask)
         java = RENAMED.get(name) or FILES.get(name) or name
         entries[java] = PropertyEntry(value, line_of(table.text, (*table.path, name)) or 0)
@@ -70,8 +70,9 @@ def _refuse_inline(table: Table, name: str, takes_inline_secrets: bool) -> None:
     if name in SECRETS and isinstance(table.values[name], str) and not takes_inline_secrets:
         raise table.bad(
             name,
-            'a secret does not belong in this file: write { env = "NAME" }, { file = "PATH" }, '
-            "{ command = [...] } or { prompt = true } (or set inline_secrets = true at the top of the file)",
+            'secrets cannot be stored in this file. Use { env = "NAME" }, { file = "PATH" }, { '
+            "command = [...] } or { prompt = true }, or set inline_secrets = true at the top of the "
+            "file",
         )
 
 
@@ -80,7 +81,7 @@ def _value_of(table: Table, name: str, may_ask: bool) -> str:
     if isinstance(value, dict):
         return secret_of(table, name, may_ask=may_ask).reveal()
     if not isinstance(value, str | bool | int):
-        raise table.bad(name, "must be a text, a number, true or false")
+        raise table.bad(name, "must be a string, a number or a boolean")
     text = str(value).lower() if isinstance(value, bool) else str(value)
     if name in FILES:
         return _content(table, name, text)

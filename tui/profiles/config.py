@@ -58,8 +58,8 @@ class Config:
             return self.profiles[name]
         near = difflib.get_close_matches(name, self.profiles, n=1)
         known = ", ".join(sorted(self.profiles)) or "none"
-        hint = f"did you mean {near[0]}?" if near else f"there are: {known}"
-        raise ConfigError(f"--profile {name}: {self.file} has no such profile; {hint}")
+        hint = f"did you mean {near[0]}?" if near else f"available profiles: {known}"
+        raise ConfigError(f"--profile {name}: profile not found in {self.file}; {hint}")
 
 
 def config_path() -> Path:
@@ -95,7 +95,7 @@ def _parsed(text: str, file: Path) -> Config:
     table.refuse_unknown(SETTINGS)
     takes_inline_secrets = bool(table.flag_of("inline_secrets"))
     if takes_inline_secrets and is_open_to_others(file):
-        raise table.bad("inline_secrets", f"{file} may be read by others; chmod 600 it")
+        raise table.bad("inline_secrets", f"{file} is accessible to other users. Restrict it with chmod 600")
     named = table.table_of("profiles")
     profiles = {
         inner.path[-1]: replace(
@@ -133,7 +133,9 @@ def _keys_of(table: Table, name: str) -> str:
     named = {text.strip(): key_name(text) for text in ([","] if typed == "," else typed.split(","))}
     for text, key in named.items():
         if key is None:
-            raise table.bad(name, f"{text!r} is not a key; write for example n, ctrl+n, f5 or question_mark")
+            raise table.bad(
+                name, f"{text!r} is not a valid key. Use a name such as n, ctrl+n, f5 or question_mark"
+            )
     return ",".join(key for key in named.values() if key is not None)
 
 
@@ -149,5 +151,5 @@ def _keymap(table: Table) -> Mapping[str, str]:
             **{each: frozenset(own[each].split(",")) for each in own},
         }.items():
             if other != name and taken.intersection(key.split(",")):
-                raise keys.bad(name, f"{key} is the key of {other} already; give {other} another one")
+                raise keys.bad(name, f"{key} is already bound to {other}. Bind {other} to a different key")
     return own

@@ -26,4 +26,4 @@ def edit_profile(file: Path, name: str) -> None:
         subprocess.run([*words, *place, str(file)], check=False)
     except (OSError, ValueError) as error:
         reason = getattr(error, "strerror", None) or error
-        raise ConfigError(f"{editor}: {reason}. Set EDITOR, or open {file} yourself.") from None
+        raise ConfigError(f"cannot start {editor}: {reason}. Set EDITOR, or edit {file} manually.") from None

@@ -51,7 +51,9 @@ def _fields(table: Table, topics: str, what: object, part: RecordPart) -> tuple[
             usable = _usable(one, part)
             if not usable:
                 raise table.bad(
-                    topics, f"{one!r} names no field: write .card.number, .items[].name or ..number"
+                    topics,
+                    f"{one!r} is not a valid field path. Use a path such as .card.number, "
+                    ".items[].name or ..number",
                 )
             found |= dict.fromkeys(usable)
         if len(pieces) > 1:  # It may be one name with blanks.

@@ -37,9 +37,9 @@ def _seconds(groups: Table, pattern: str) -> float:
     try:
         seconds = duration_ms(text) / 1000
     except ValueError as error:
-        raise groups.bad(pattern, f"{text!r} is not a duration: {error}") from None
+        raise groups.bad(pattern, f"{text!r} is not a valid duration: {error}") from None
     if seconds < _LEAST_S:
-        raise groups.bad(pattern, "a group counts as late after 5 minutes; give a longer time")
+        raise groups.bad(pattern, "must be at least 5m, the default threshold for time lag")
     return seconds
 
 
@@ -47,5 +47,5 @@ def _check_kind(table: Table, pattern: str) -> None:
     typed = pattern.partition(":")[0]
     if not any(fnmatchcase(kind, typed) for kind in _KINDS):
         near = get_close_matches(typed, _KINDS, n=1)
-        hint = f"did you mean {near[0]}?" if near else f"there are: {', '.join(_KINDS)}"
-        raise table.bad("ignore", f"{pattern!r} does not begin with a kind of problem; {hint}")
+        hint = f"did you mean {near[0]}?" if near else f"valid kinds: {', '.join(_KINDS)}"
+        raise table.bad("ignore", f"{pattern!r} does not start with a known problem kind; {hint}")

@@ -114,7 +114,7 @@ def _read_again(profile: Callable[[], Profile], name: str, may_ask: bool) -> Sec
     """ConfigError."""
     security = replace(profile(), may_ask=may_ask)._security(name)
     if security is None:
-        raise ConfigError(f"the profile has no {name} any more")
+        raise ConfigError(f"the profile no longer has a {name} table")
     return security
 
 
@@ -122,7 +122,9 @@ def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profil
     """ConfigError that names the file, the line, the setting and the reason."""
     for key, value in table.values.items():
         if isinstance(value, dict) and not get_close_matches(key, SETTINGS):
-            raise table.bad(key, f'no such table; a name with a dot is written [profiles."{name}.{key}"]')
+            raise table.bad(
+                key, f'unknown table. If the profile name contains a dot, quote it: [profiles."{name}.{key}"]'
+            )
     table.refuse_unknown(SETTINGS)
     profile = Profile(
         name=name,
@@ -160,14 +162,14 @@ def profile_of(name: str, table: Table, *, takes_inline_secrets: bool) -> Profil
 
 def _refuse_contradictions(table: Table) -> None:
     if not any(table.values.get(name) for name in _ADDRESSES):
-        raise table.bad("", f"has no address of a cluster; give one of {', '.join(_ADDRESSES)}")
+        raise table.bad("", f"no cluster address. Set one of {', '.join(_ADDRESSES)}")
     for one, other in (
         ("command_config", "client"),
         ("controller_command_config", "controller_client"),
         ("read_only", "allow_writes"),
     ):
         if table.values.get(one) and table.values.get(other):
-            raise table.bad(other, f"does not go with {one}; give one of them")
+            raise table.bad(other, f"cannot be combined with {one}. Remove one of the two")
 
 
 def _addresses(table: Table, name: str) -> tuple[Address, ...]:
@@ -211,7 +213,7 @@ def _registry(table: Table) -> str | None:
 def _connect(table: Table) -> tuple[WebAddress, ...]:
     urls = table.texts_of("kafka_connect")
     try:
-        return parse_web_addresses(urls, "must be an address such as http://connect:8083, or a list of such")
+        return parse_web_addresses(urls, "must be a URL such as http://connect:8083, or a list of URLs")
     except ConfigError as error:
         raise table.bad("kafka_connect", str(error)) from None
 
@@ -249,7 +251,7 @@ def _metrics(table: Table) -> Mapping[int, str]:
         return {}
     for broker in urls.values:
         if not broker.isdecimal():
-            raise urls.bad(broker, "must be the id of a broker")
+            raise urls.bad(broker, "must be a broker ID")
         if not str(urls.text_of(broker)).startswith(("http://", "https://")):
             raise urls.bad(broker, "must be an http or https URL")
     return {int(broker): str(url) for broker, url in urls.values.items()}

@@ -28,7 +28,7 @@ def _files(profile: Table, name: str, part: RecordPart) -> Iterator[SchemaFile]:
         assert table is not None
         path, _, message = str(table.text_of(topics)).partition(_MESSAGE)
         if not path.strip():
-            raise table.bad(topics, "names no file")
+            raise table.bad(topics, "the file name is missing")
         place = str(table.place_of(path.strip()))
         for topic in patterns_in(table, topics, topics):
             yield SchemaFile(topic, place, message.strip() or None, part)

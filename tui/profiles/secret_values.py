@@ -34,11 +34,11 @@ def secret_of(table: Table, name: str, *, may_ask: bool = True) -> Secret:
         raise table.bad(name, "missing")
     source.refuse_unknown(SOURCES)
     if len(source.values) != 1:
-        raise table.bad(name, f"needs exactly one of {', '.join(SOURCES)}")
+        raise table.bad(name, f"must have exactly one of {', '.join(SOURCES)}")
     ((kind, value),) = source.values.items()
     text = (_READERS if may_ask else _UNATTENDED)[kind](table, name, value)
     if not text:
-        raise table.bad(name, f"{kind} gave nothing")
+        raise table.bad(name, f"the secret is empty (source: {kind})")
     return Secret(text)
 
 
@@ -57,7 +57,7 @@ def _from_file(table: Table, name: str, value: Any) -> str:
     path = table.place_of(str(value))
     try:
         if is_open_to_others(path):
-            raise table.bad(name, f"{path} may be read by others; chmod 600 it")
+            raise table.bad(name, f"{path} is accessible to other users. Restrict it with chmod 600")
     except OSError as error:
         raise table.bad(name, f"{path} cannot be read: {(error.strerror or str(error)).lower()}") from None
     try:
@@ -70,9 +70,9 @@ def _from_command(table: Table, name: str, value: Any, *, may_ask: bool = True) 
     try:
         words = shlex.split(value) if isinstance(value, str) else value
     except ValueError:
-        raise table.bad(name, "a quote in the command is not closed") from None
+        raise table.bad(name, "the command has an unclosed quote") from None
     if not words or not isinstance(words, list) or not all(isinstance(word, str) for word in words):
-        raise table.bad(name, "command must be a text or a list of texts")
+        raise table.bad(name, "command must be a string or a list of strings")
     # Without a terminal a password manager that is locked fails, where it would have asked.
     failed = table.bad if may_ask else partial(_needs_login, table)
     try:
@@ -88,27 +88,29 @@ def _from_command(table: Table, name: str, value: Any, *, may_ask: bool = True) 
     except (OSError, ValueError) as error:
         raise table.bad(name, f"{words[0]}: {getattr(error, 'strerror', None) or error}") from None
     except subprocess.TimeoutExpired:
-        raise failed(name, f"{words[0]} did not end within {_COMMAND_S:g} s") from None
+        raise failed(name, f"{words[0]} did not finish within {_COMMAND_S:g}s") from None
     if done.returncode != 0:
-        raise failed(name, f"{words[0]} ended with {done.returncode}")
+        raise failed(name, f"{words[0]} exited with code {done.returncode}")
     try:
-        return text_of(done.stdout, f"what {words[0]} wrote").strip("\n")
+        return text_of(done.stdout, f"the output of {words[0]}").strip("\n")
     except ConfigError as error:
         raise table.bad(name, str(error)) from None
 
 
 def _from_prompt(table: Table, name: str, value: Any) -> str:
     if not sys.stdin.isatty():
-        raise table.bad(name, "asks for a secret, and there is nobody to ask")
+        raise table.bad(
+            name, "cannot prompt for the secret without a terminal. Use env, file or command instead"
+        )
     asked = value if isinstance(value, str) and value else f"{'.'.join((*table.path, name))}: "
     try:
         return getpass.getpass(asked)
     except (EOFError, KeyboardInterrupt):
-        raise ConfigError("no secret was given") from None
+        raise ConfigError("no secret was entered") from None
 
 
 def _not_asked(table: Table, name: str, value: Any) -> str:
-    raise _needs_login(table, name, "has to be typed")
+    raise _needs_login(table, name, "must be entered at a prompt")
 
 
 def _needs_login(table: Table, name: str, reason: str) -> ConfigError:

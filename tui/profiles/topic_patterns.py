@@ -18,10 +18,10 @@ def patterns_in(table: Table, name: str, text: str) -> tuple[str, ...]:
     for pattern in found:
         if not _PATTERN.fullmatch(pattern):
             raise table.bad(
-                name, f"{pattern!r} matches no topic: only * and ? stand for others, as in payments*"
+                name, f"{pattern!r} cannot match any topic. The only wildcards are * and ?, as in payments*"
             )
     if not found:
-        raise table.bad(name, "names no topic")
+        raise table.bad(name, "the topic pattern is empty")
     return found
 
 
@@ -30,4 +30,7 @@ def hint_of(pattern: str) -> str | None:
     stem = pattern.removesuffix(".*")
     if stem == pattern or not stem:
         return None
-    return f"{pattern} means names that begin with {stem}. (with the dot); {stem}* means all that begin with {stem}"
+    return (
+        f"{pattern} matches only names that start with '{stem}.' (including the dot). Use {stem}* to "
+        f"match all names that start with '{stem}'"
+    )

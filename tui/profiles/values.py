@@ -35,13 +35,13 @@ class Table:
         for name in self.values:
             if name not in known:
                 near = difflib.get_close_matches(name, known, n=1)
-                hint = f"did you mean {near[0]}?" if near else f"there are: {', '.join(sorted(known))}"
-                raise self.bad(name, f"no such setting; {hint}")
+                hint = f"did you mean {near[0]}?" if near else f"valid settings: {', '.join(sorted(known))}"
+                raise self.bad(name, f"unknown setting; {hint}")
 
     def text_of(self, name: str) -> str | None:
         value = self.values.get(name)
         if value is not None and not (isinstance(value, str) and value.strip()):
-            raise self.bad(name, "must be a text that is not empty")
+            raise self.bad(name, "must be a non-empty string")
         return None if value is None else value.strip()
 
     def place_of(self, path: str) -> Path:
@@ -63,7 +63,9 @@ class Table:
             with suppress(ValueError):
                 value = size_bytes(value)
         if value is not None and (not isinstance(value, int) or isinstance(value, bool) or value < least):
-            raise self.bad(name, f'must be a whole number or a size such as "200k", {least} or more')
+            raise self.bad(
+                name, f'must be at least {least} bytes, written as a whole number or a size such as "200k"'
+            )
         return value
 
     def texts_of(self, name: str) -> tuple[str, ...]:
@@ -71,7 +73,7 @@ class Table:
         value = self.values.get(name, [])
         listed = [value] if isinstance(value, str) else value
         if not isinstance(listed, list) or not all(isinstance(one, str) and one.strip() for one in listed):
-            raise self.bad(name, "must be a list of texts")
+            raise self.bad(name, "must be a list of strings")
         return tuple(one.strip() for one in listed)
 
     def table_of(self, name: str) -> Table | None:

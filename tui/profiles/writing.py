@@ -31,7 +31,7 @@ def add_profile(file: Path, name: str, settings: Mapping[str, Any]) -> None:
         _replace(file, after)
     except (OSError, ValueError, RecursionError) as error:
         reason = getattr(error, "strerror", None) or str(error)
-        raise ConfigError(f"{file}: the profile {name} could not be saved: {reason}") from None
+        raise ConfigError(f"{file}: cannot save profile {name}: {reason}") from None
 
 
 def _text(name: str, settings: Mapping[str, Any]) -> str:

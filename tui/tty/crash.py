@@ -28,17 +28,17 @@ _PATH: Final = re.compile(r"""(?<![\w.])/[^\s'")]+""")
 
 def crashed(error: BaseException, *, folder: Path | None = None) -> str:
     """Write the report; gives the paragraph to print. `folder`: default the user's state folder."""
-    log.error("ended by an error of its own", exc_info=error)
+    log.error("crashed with an internal error", exc_info=error)
     where = _write(error, folder or _state_folder())
     report = (
-        f"A report is in {where}: it holds no name, address or secret of your cluster; please send it with a bug"
-        " report. What came before is in the log beside it, with names."
+        f"Please attach {where} to a bug report. It contains no names, addresses or secrets from your "
+        "cluster. The log in the same directory has more context, but does include names."
         if where is not None
-        else "No report could be written; the log may have more."
+        else "The crash report could not be written. Check the log for details."
     )
     return (
-        f"ended by an error in ktui itself ({type(error).__name__} at {_place(error)}). {report}"
-        " A change that was being sent may have been made: look before you repeat it."
+        f"crashed with an internal error ({type(error).__name__} at {_place(error)}). {report} If a "
+        "change was in progress, check whether it was applied before you retry."
     )
 
 
@@ -74,13 +74,13 @@ def _told(error: BaseException) -> Iterator[str]:
 
 def _text_of(error: BaseException) -> str:
     if not isinstance(error, _OF_CODE_ALONE):
-        return "  (its text is left out)"
+        return "  (message omitted)"
     return ": " + _PATH.sub(lambda found: _short(found[0]), str(error))
 
 
 def _place(error: BaseException) -> str:
     frames = traceback.extract_tb(error.__traceback__)
-    return f"{_short(frames[-1].filename)}:{frames[-1].lineno}" if frames else "an unknown place"
+    return f"{_short(frames[-1].filename)}:{frames[-1].lineno}" if frames else "an unknown location"
 
 
 def _short(path: str) -> str:

@@ -56,7 +56,7 @@ class OwnApp(KeysInOrder[Result], NewestFrames[Result]):
         """The error that ended it; whoever ran it reports that."""
         error: Exception | None = getattr(self, "_exception", None)
         if error is None and self.return_code == _FAILED:
-            return RuntimeError("Textual ended it and does not say why")
+            return RuntimeError("Textual exited without reporting a reason")
         return error
 
     def _fatal_error(self) -> None:

@@ -63,10 +63,13 @@ def refusal(environ: Mapping[str, str] | None = None) -> str | None:
     if is_served(env):
         return None
     if env.get("TERM", "") == "dumb":
-        return "The console needs a terminal that can move its cursor; TERM is dumb. `ktui status` works everywhere."
+        return "The console requires a terminal with cursor movement, but TERM is dumb. Use `ktui status` instead."
     # The screen is drawn on standard error, the keys are read from standard input.
     if not _is_terminal(0) or not _is_terminal(2):
-        return "The console needs a terminal; standard input or error is not one. `ktui status` works everywhere."
+        return (
+            "The console requires a terminal, but standard input or standard error is redirected. Use "
+            "`ktui status` instead."
+        )
     return None
 
 

@@ -18,7 +18,7 @@ Tell = Callable[[str], None]
 def note(error: BaseException, where: str) -> str:
     """Log it; gives the sentence for the screen."""
     log.error("unexpected error in %s", where, exc_info=error)
-    return f"Something failed unexpectedly ({type(error).__name__}, {where}); the log has it. The console goes on."
+    return f"Unexpected {type(error).__name__} in {where}. See the log for details. The console is still running."
 
 
 def watch(loop: asyncio.AbstractEventLoop, tell: Tell) -> None:

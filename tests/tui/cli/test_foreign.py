@@ -78,7 +78,7 @@ async def test_the_status_has_a_reason_for_each_thing_that_is_missing(how: int |
     assert all(reason.startswith(says(how, "DescribeLogDirs")) for reason in reasons.values())
     assert snapshot.mode is (Mode.UNKNOWN if how is MISSING else Mode.KRAFT)
     assert document["controller"] is None
-    assert any("none known: " + controller in line for line in status_lines(snapshot, limit=None))
+    assert any("Controller  unknown: " + controller in line for line in status_lines(snapshot, limit=None))
     assert not snapshot.has_no_controller
     assert verdict(snapshot) is Exit.DONE
 

@@ -36,7 +36,7 @@ def test_what_nobody_reads_changes_no_exit_code(command: str, lost: str) -> None
 def test_an_answer_that_a_full_disk_does_not_take_is_an_error(command: str) -> None:
     done = shell(f"ktui {command} >{FULL}")
     assert done.returncode == 2
-    assert done.stderr == "ktui: the output could not be written: No space left on device\n"
+    assert done.stderr == "ktui: cannot write the output: No space left on device\n"
 
 
 @contextmanager
@@ -67,4 +67,4 @@ def test_an_outcome_is_told_when_the_disk_is_full(
     with standard_output(monkeypatch, os.open(FULL, os.O_WRONLY)):
         tell_change("Created orders.")
     said = capfd.readouterr().err
-    assert said.startswith("ktui: Created orders.\nktui: note: standard output cannot be written: No space")
+    assert said.startswith("ktui: Created orders.\nktui: note: cannot write to standard output: No space")

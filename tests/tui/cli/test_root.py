@@ -174,7 +174,7 @@ def test_a_full_disk_is_one_sentence() -> None:
             check=False,
         )
     assert done.returncode == 2
-    assert done.stderr == "ktui: the output could not be written: No space left on device\n"
+    assert done.stderr == "ktui: cannot write the output: No space left on device\n"
     logged = ktui("status", "-b", "127.0.0.1:1", "--log-file", "/dev/full")
     assert (logged.returncode, logged.stderr.count("\n")) == (2, 1)
 

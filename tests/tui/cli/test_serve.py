@@ -57,7 +57,7 @@ def test_a_file_that_only_this_process_can_read_is_refused(tmp_path: Path) -> No
     os.mkfifo(tmp_path / "pipe")
     done = run("serve", "-b", "b1:9092", "-c", str(tmp_path / "pipe"))
     assert done.returncode == 2
-    assert "--command-config: each visitor's console reads it; name a file, not a pipe" in done.stderr
+    assert "--command-config: must be a file, not a pipe" in done.stderr
 
 
 def test_an_address_that_is_taken_is_no_error_of_the_program() -> None:
@@ -66,7 +66,7 @@ def test_an_address_that_is_taken_is_no_error_of_the_program() -> None:
         port = str(taken.getsockname()[1])
         done = run("serve", "-b", "b1:9092", "--port", port)
     assert done.returncode == 2
-    assert f"--port {port}: it cannot listen there: address already in use" in done.stderr
+    assert f"--port {port}: address already in use" in done.stderr
 
 
 def test_a_profile_that_asks_for_its_password_is_refused_before_anybody_comes(tmp_path: Path) -> None:
@@ -74,7 +74,7 @@ def test_a_profile_that_asks_for_its_password_is_refused_before_anybody_comes(tm
     (tmp_path / "ktui" / "config.toml").write_text(PROMPTING)
     env = {"XDG_CONFIG_HOME": str(tmp_path), "PYTHONPATH": str(ROOT / "src")}
     with Terminal(ktui("serve", "-p", "a"), env=env) as terminal:
-        terminal.wait_for("asks for a secret, and there is nobody to ask")
+        terminal.wait_for("cannot prompt for the secret without a terminal. Use env, file or command instead")
         assert terminal.wait_exit() == 2
 
 
@@ -317,7 +317,7 @@ async def test_a_name_of_another_site_that_leads_here_shows_nothing() -> None:
         for path in ("/", "/ws", "/static/js/textual.js"):
             answer = await client.get(path, headers=other)
             assert answer.status == 403
-            assert "Open http://127.0.0.1:8000, or start it with --host" in await answer.text()
+            assert "Open http://127.0.0.1:8000, or restart it with --host" in await answer.text()
         assert (await client.get("/")).status == 200
 
 

@@ -72,9 +72,9 @@ async def test_the_form_asks_for_production_and_keeps_what_the_file_says(knowing
     with Foreign() as server:
         async with app.run_test(size=(80, 24)) as pilot:
             await pilot.press("n")
-            await wait_for(app, pilot, "Is it production?")
+            await wait_for(app, pilot, "Production")
             await pilot.press(*str(server.address), "enter", "a")
-            await wait_for(app, pilot, "is taken")
+            await wait_for(app, pilot, "is already in use")
             await pilot.press("b", "enter", "enter")
             until = time.monotonic() + PATIENCE_S
             while app.return_value is None:

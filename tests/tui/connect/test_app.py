@@ -103,9 +103,9 @@ async def test_only_an_address_is_asked_for_until_the_port_speaks_tls(tmp_path: 
         async with app.run_test(size=(80, 24)) as pilot:
             await pilot.press("enter")
             await wait_for(app, pilot, "Address *")
-            assert not any(word in lines(app) for word in ("Trusted by", "User", "Password", "Save as"))
+            assert not any(word in lines(app) for word in ("CA certificate", "User", "Password", "Save as"))
             await pilot.press(*server.address, "enter")
-            await wait_for(app, pilot, "does not know who signed its certificate")
+            await wait_for(app, pilot, "is signed by an unknown CA")
             assert server.address in lines(app)
             await pilot.press(*"/nowhere.pem", "enter")
             await wait_for(app, pilot, "/nowhere.pem cannot be read")
@@ -120,7 +120,7 @@ async def test_a_name_is_asked_for_with_a_key(tmp_path: Path) -> None:
         await pilot.press("ctrl+n")
         await wait_for(app, pilot, "Save as")
         await pilot.press(*"a b")
-        await wait_for(app, pilot, "letters, digits, - and _ only")
+        await wait_for(app, pilot, "use only letters, digits, - and _")
 
 
 async def test_escape_goes_back_to_the_console_one_came_from(tmp_path: Path) -> None:
@@ -130,7 +130,7 @@ async def test_escape_goes_back_to_the_console_one_came_from(tmp_path: Path) -> 
         app = ConnectApp([*given, ChoiceLine("Connect to a cluster", "", None)], file=file, taken=frozenset())
         async with app.run_test(size=(80, 24)) as pilot:
             await pilot.pause()
-            assert ("esc goes back" in lines(app)) is bool(given)
+            assert ("esc back" in lines(app)) is bool(given)
             await pilot.press("escape")
             assert (app.return_code is None) is (not given), "without a way back it stays"
         assert app.return_value == returned
@@ -156,7 +156,7 @@ async def test_a_pasted_file_fills_the_whole_form(tmp_path: Path) -> None:
     [
         ("kcat -b 127.0.0.1:1 -X sasl.password=hunter2", "> 127.0.0.1:1 "),
         ("sasl.password=hunter2", "sasl.username is missing"),
-        ("password: hunter2", "no brokers are named"),
+        ("password: hunter2", "has no broker addresses"),
         ("ops:hunter2@127.0.0.1:1", "> 127.0.0.1:1 "),
         ('sasl.jaas.config=x.PlainLoginModule required username="ops" password="hunter2";', "Password"),
     ],
@@ -217,9 +217,9 @@ async def test_help(tmp_path: Path) -> None:
     app = made(tmp_path)
     async with app.run_test(size=(80, 24)) as pilot:
         await pilot.press("?")
-        await wait_for(app, pilot, "As an address you can type or paste")
+        await wait_for(app, pilot, "What you can type or paste as the address")
         await pilot.press("escape")
-        await wait_for(app, pilot, "Which cluster?")
+        await wait_for(app, pilot, "Choose a cluster")
 
 
 async def test_a_pasted_login_goes_over_no_open_connection_unasked(

@@ -101,7 +101,7 @@ def test_names_of_other_clients_are_understood() -> None:
 def test_a_file_without_brokers_is_told_as_that(tmp_path: Path) -> None:
     file = tmp_path / "notes.txt"
     file.write_text("nothing here")
-    with pytest.raises(ConfigError, match="names no brokers"):
+    with pytest.raises(ConfigError, match="has no bootstrap"):
         understood(str(file))
 
 
@@ -123,16 +123,16 @@ def test_a_setting_may_go_on_in_the_next_line() -> None:
     ],
 )
 def test_settings_never_stand_in_the_field_of_the_address(text: str) -> None:
-    with pytest.raises(ConfigError, match="no brokers are named") as refused:
+    with pytest.raises(ConfigError, match="has no broker addresses") as refused:
         understood(text)
     assert "hunter2" not in str(refused.value)
 
 
 def test_a_complaint_counts_no_lines_that_nobody_pasted() -> None:
-    with pytest.raises(ConfigError, match=r"^what was pasted: sasl\.password: sasl\.username is missing"):
+    with pytest.raises(ConfigError, match=r"^pasted text: sasl\.password: sasl\.username is missing"):
         understood("# ours\n\n\nsasl.password=x")
 
 
 def test_the_brokers_of_two_clusters_are_not_joined() -> None:
-    with pytest.raises(ConfigError, match="names both staging:9092 and prod:9092"):
+    with pytest.raises(ConfigError, match="found two clusters, staging:9092 and prod:9092"):
         understood("a.bootstrap.servers=staging:9092\nb.bootstrap.servers=prod:9092")

@@ -84,7 +84,7 @@ def test_mechanisms_without_a_password_are_not_asked_for() -> None:
     ("given", "field", "sentence"),
     [
         ({"address": "a"}, "address", "has no port"),
-        ({"address": "a:1", "name": "taken"}, "name", "is taken"),
+        ({"address": "a:1", "name": "taken"}, "name", "is already in use"),
         ({"address": "a:1", "name": "a b"}, "name", "letters"),
     ],
 )
@@ -100,5 +100,7 @@ def test_a_file_is_not_read_while_its_name_is_typed(tmp_path: Path, monkeypatch:
 
 
 def test_a_certificate_file_that_is_not_there_is_told() -> None:
-    with pytest.raises(ConfigError, match=r"typed: ssl\.truststore\.location: /nowhere\.pem cannot be read"):
+    with pytest.raises(
+        ConfigError, match=r"connection form: ssl\.truststore\.location: /nowhere\.pem cannot be read"
+    ):
         tls_of({"ca": "/nowhere.pem"})

@@ -88,7 +88,7 @@ def test_a_long_search_is_announced_once(
     progress.tell(LONG)
     assert capsys.readouterr().err == (
         "ktui: note: up to 5,000 records (about 3.0 GiB) to read in 2 of 12 partitions in 2 topics: about 54s more;"
-        " ctrl+c stops it\n"
+        " press ctrl+c to stop\n"
     )
     monkeypatch.setattr("sys.stderr.isatty", lambda: True)
     progress.tell(LONG)

@@ -78,34 +78,36 @@ metrics = { 1 = "http://b1:7071/metrics" }
     [
         ("theme = !", "Invalid value (at line 1, column 9)"),
         ("x = " + "[" * 5000, "lists or tables are nested too deeply"),
-        ("colour = 'x'", "line 1: colour: no such setting; there are: ascii, inline_secrets, keys, profiles"),
-        ("[keys]\n\ncreat = 'x'", "line 3: keys.creat: no such setting; did you mean create?"),
-        ("[keys]\ncreate = 'd'", "line 2: keys.create: d is the key of describe already; give describe another one"),
-        ("[keys]\ncreate = 'x'\ndescribe='x,y'", "line 2: keys.create: x is the key of "),
-        ("[keys]\nquit = '?'", "line 2: keys.quit: ? is the key of help already"),
+        ("colour = 'x'", "line 1: colour: unknown setting; valid settings: ascii, inline_secrets, keys, profiles"),
+        ("[keys]\n\ncreat = 'x'", "line 3: keys.creat: unknown setting; did you mean create?"),
+        ("[keys]\ncreate = 'd'", "line 2: keys.create: d is already bound to describe. Bind describe"),
+        ("[keys]\ncreate = 'x'\ndescribe='x,y'", "line 2: keys.create: x is already bound to "),
+        ("[keys]\nquit = '?'", "line 2: keys.quit: ? is already bound to help"),
         ("[profiles.a]\nzookeeper='h:1'\ncolor = 'pink'", "line 3: profiles.a.color: must be one of red, yellow"),
-        ("[profiles.prod.eu]\nx = 1", 'profiles.prod.eu: no such table; a name with a dot is written [profiles.'),
-        ("[profiles.a]\nbootstrap_server = 'h:1'", "line 2: profiles.a.bootstrap_server: no such setting; did"),
-        ("[keys]\ncreate = 'hyperspace'", "line 2: keys.create: 'hyperspace' is not a key; write for"),
-        ("[keys]\ncreate = 'Ctrl-E'", "line 2: keys.create: ctrl+e is the key of "),
+        ("[profiles.prod.eu]\nx = 1",
+         'profiles.prod.eu: unknown table. If the profile name contains a dot, quote it: [profiles.'),
+        ("[profiles.a]\nbootstrap_server = 'h:1'", "line 2: profiles.a.bootstrap_server: unknown setting; did"),
+        ("[keys]\ncreate = 'hyperspace'", "line 2: keys.create: 'hyperspace' is not a valid key. Use"),
+        ("[keys]\ncreate = 'Ctrl-E'", "line 2: keys.create: ctrl+e is already bound to "),
         ("[profiles.a]\nzookeeper='h:1'\nprotected_topics = '^pay.+$'", "line 3: profiles.a.protected_topics: '^pay"),
-        ("[profiles.a]\nzookeeper='h:1'\nprotected_topics = ','", "a.protected_topics: names no topic"),
+        ("[profiles.a]\nzookeeper='h:1'\nprotected_topics = ','", "a.protected_topics: the topic pattern is empty"),
         ("[profiles.a]\nzookeeper='h:1'\nmasks = {'(a|b)' = true}", "line 3: profiles.a.masks.(a|b): '(a|b)' "),
-        ("[profiles.a]\nread_only = true", "line 1: profiles.a: has no address of a cluster"),
+        ("[profiles.a]\nread_only = true", "line 1: profiles.a: no cluster address"),
         ("[profiles.a]\nbootstrap_servers = 'h'", "line 2: profiles.a.bootstrap_servers: 'h' has no port"),
-        ("profiles.a.zookeeper = 1", "line 1: profiles.a.zookeeper: must be a text"),
+        ("profiles.a.zookeeper = 1", "line 1: profiles.a.zookeeper: must be a non-empty string"),
         ("[profiles]\na = 3", "line 2: profiles.a: must be a table"),
         ("profiles = 3", "line 1: profiles: must be a table"),
         ("[[profiles]]\nzookeeper = 'h:1'", "line 1: profiles: must be a table"),
         ("[profiles.'a b']\nzookeeper = 'h:1'\nread_only = 'yes'", "line 3: profiles.a b.read_only: must be true"),
-        ("[profiles.a]\nzookeeper='h:1'\ntraffic_bytes_per_s = 5", "traffic_bytes_per_s: must be a whole number"),
-        ("[profiles.a]\nzookeeper='h:1'\nmetrics = {x = 'http://h'}", "metrics.x: must be the id of a broker"),
+        ("[profiles.a]\nzookeeper='h:1'\ntraffic_bytes_per_s = 5", "traffic_bytes_per_s: must be at least 10000"),
+        ("[profiles.a]\nzookeeper='h:1'\nmetrics = {x = 'http://h'}", "metrics.x: must be a broker ID"),
         ("[profiles.a]\nzookeeper='h:1'\nmetrics = {1 = 'ftp://h'}", "must be an http or https URL"),
         ("[profiles.a]\nzookeeper='h:1'\nmasks = {x = '.card'}", "line 3: profiles.a.masks.x: must be true, or a list"),
         ("[profiles.a]\nzookeeper='h:1'\nschema_registry = 'h:1'", "line 3: profiles.a.schema_registry: "),
-        ("[profiles.a]\nzookeeper='h:1'\nschemas = {x = '#A'}", "line 3: profiles.a.schemas.x: names no file"),
-        ("[profiles.a]\nzookeeper='h:1'\nschemas = {x = true}", "line 3: profiles.a.schemas.x: must be a text"),
-        ("[profiles.a]\nzookeeper='h:1'\nread_only=true\nallow_writes=true", "line 4: profiles.a.allow_writes: does"),
+        ("[profiles.a]\nzookeeper='h:1'\nschemas = {x = '#A'}",
+         "line 3: profiles.a.schemas.x: the file name is missing"),
+        ("[profiles.a]\nzookeeper='h:1'\nschemas = {x = true}", "line 3: profiles.a.schemas.x: must be a non-empty string"),
+        ("[profiles.a]\nzookeeper='h:1'\nread_only=true\nallow_writes=true", "line 4: profiles.a.allow_writes: cannot"),
         ("[profiles.a]\nzookeeper='h:1'\nprotected_topics = [1]", "line 3: profiles.a.protected_topics: must be"),
     ],
 )  # fmt: skip
@@ -118,9 +120,9 @@ def test_what_cannot_be_used_is_told_with_its_line(file: Path, text: str, senten
 
 def test_a_profile_that_is_not_there_is_told_with_those_that_are(file: Path) -> None:
     config = read(file, "[profiles.prod]\nzookeeper = 'h:1'")
-    with pytest.raises(ConfigError, match=r"no such profile; did you mean prod\?"):
+    with pytest.raises(ConfigError, match=r"profile not found in .*; did you mean prod\?"):
         config.profile("prd")
-    with pytest.raises(ConfigError, match="no such profile; there are: prod"):
+    with pytest.raises(ConfigError, match=r"profile not found in .*; available profiles: prod"):
         config.profile("elsewhere")
 
 
@@ -180,11 +182,11 @@ def test_a_limit_of_traffic_takes_a_unit(file: Path) -> None:
 
 
 def test_secrets_in_the_file_itself_must_be_asked_for(file: Path) -> None:
-    with pytest.raises(ConfigError, match=r"line 9: .*sasl.password: a secret does not belong in this file"):
+    with pytest.raises(ConfigError, match=r"line 9: .*sasl.password: secrets cannot be stored in this file"):
         password(file, "'hunter2'")
     assert password(file, "'hunter2'", extra="inline_secrets = true") == "hunter2"
     file.chmod(0o644)
-    with pytest.raises(ConfigError, match="may be read by others; chmod 600 it"):
+    with pytest.raises(ConfigError, match=r"is accessible to other users.*chmod 600"):
         read_config(file)
 
 
@@ -194,13 +196,13 @@ def test_secrets_in_the_file_itself_must_be_asked_for(file: Path) -> None:
         ("{ env = 'NOT_SET_ANYWHERE' }", "the environment variable NOT_SET_ANYWHERE is not set"),
         ("{ file = 'nowhere' }", "cannot be read: no such file"),
         ("{ file = '~no-such-user/secret' }", "cannot be read: no such file"),
-        ("""{ command = "pass 'kafka" }""", "a quote in the command is not closed"),
+        ("""{ command = "pass 'kafka" }""", "the command has an unclosed quote"),
         ("{ command = ['/nowhere/at-all'] }", "/nowhere/at-all: No such file"),
-        (f"{{ command = ['{sys.executable}', '-c', 'raise SystemExit(3)'] }}", "ended with 3"),
-        ("{ command = 7 }", "command must be a text or a list of texts"),
-        ("{ prompt = true }", "there is nobody to ask"),
-        ("{ environ = 'X' }", "sasl.password.environ: no such setting"),
-        ("{}", "needs exactly one of env, file, command, prompt"),
+        (f"{{ command = ['{sys.executable}', '-c', 'raise SystemExit(3)'] }}", "exited with code 3"),
+        ("{ command = 7 }", "command must be a string or a list of strings"),
+        ("{ prompt = true }", "cannot prompt for the secret"),
+        ("{ environ = 'X' }", "sasl.password.environ: unknown setting"),
+        ("{}", "must have exactly one of env, file, command, prompt"),
     ],
 )
 def test_a_secret_that_cannot_be_had_is_told_without_it(file: Path, source: str, sentence: str) -> None:
@@ -212,7 +214,7 @@ def test_a_secret_that_cannot_be_had_is_told_without_it(file: Path, source: str,
 def test_a_file_of_secrets_that_others_may_read_is_refused(file: Path, tmp_path: Path) -> None:
     (tmp_path / "password").write_text("x")
     (tmp_path / "password").chmod(0o640)
-    with pytest.raises(ConfigError, match="may be read by others; chmod 600 it"):
+    with pytest.raises(ConfigError, match=r"is accessible to other users.*chmod 600"):
         password(file, "{ file = 'password' }")
 
 
@@ -291,8 +293,8 @@ def test_blanks_and_commas_do_not_switch_a_mask_off(file: Path, written: str) ->
     [
         ("sasl.username = 'ann'", "line 5: profiles.p.client.sasl.username: sasl.password is missing"),
         ("sasl.password = { command = 'echo x' }", "line 5: profiles.p.client.sasl.password: sasl.username is missing"),
-        (f"{'a.' * 2000}b = 1", "no such setting"),
-        ("ssl.crl.location = 'revoked.pem'", "line 5: profiles.p.client.ssl.crl.location: revocation is not checked"),
+        (f"{'a.' * 2000}b = 1", "unknown setting"),
+        ("ssl.crl.location = 'revoked.pem'", "line 5: profiles.p.client.ssl.crl.location: ktui does not check certificate revocation"),
     ],
 )  # fmt: skip
 def test_a_setting_that_would_do_nothing_is_told(file: Path, setting: str, sentence: str) -> None:
@@ -315,7 +317,7 @@ client.rack = "eu-1a"
     assert security is not None
     assert security.login == PasswordLogin(Mechanism.PLAIN, "ann", Secret("hunter2"))
     assert told.rack == "eu-1a"
-    with pytest.raises(ConfigError, match=r"line 8: .*sasl\.password: a secret does not belong in this file"):
+    with pytest.raises(ConfigError, match=r"line 8: .*sasl\.password: secrets cannot be stored in this file"):
         profile(file, text.replace('{ command = "echo hunter2" }', '"hunter2"')).security()
 
 

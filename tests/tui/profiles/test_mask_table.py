@@ -65,6 +65,7 @@ def test_lists_in_one_text_and_paths_of_other_tools(tmp_path: Path, path: str) -
 )
 def test_what_names_no_field_is_refused_with_its_line(tmp_path: Path, path: str) -> None:
     with pytest.raises(
-        ConfigError, match=r"line 3: profiles\.p\.masks\.x: .* names no field: write \.card\.number"
+        ConfigError,
+        match=r"line 3: profiles\.p\.masks\.x: .* is not a valid field path\. Use a path such as \.card\.number",
     ):
         shown(tmp_path / "config.toml", f'x = ["{path}"]')

@@ -32,7 +32,7 @@ def opened(folder: Path, password: str) -> ConnectionConfig:
 def test_a_password_that_is_typed_is_not_asked_for(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True)
     monkeypatch.setattr("getpass.getpass", pytest.fail)
-    with pytest.raises(NeedsLogin, match=r"sasl\.password: has to be typed"):
+    with pytest.raises(NeedsLogin, match=r"sasl\.password: must be entered at a prompt"):
         opened(tmp_path, "{ prompt = true }")
 
 
@@ -48,7 +48,7 @@ def test_a_command_has_no_terminal_to_ask_on(tmp_path: Path, monkeypatch: pytest
 
 
 def test_a_command_that_fails_wants_a_person_and_one_that_is_missing_does_not(tmp_path: Path) -> None:
-    with pytest.raises(NeedsLogin, match="false ended with 1"):
+    with pytest.raises(NeedsLogin, match="false exited with code 1"):
         opened(tmp_path, '{ command = ["false"] }')
     with pytest.raises(ConfigError, match="no-such-program") as caught:
         opened(tmp_path, '{ command = ["no-such-program"] }')

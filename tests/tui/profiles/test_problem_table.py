@@ -29,14 +29,14 @@ def test_times_of_groups_and_keys_to_ignore(tmp_path: Path) -> None:
     [
         (
             'groups = { a = "soon" }',
-            "line 4: profiles.a.problems.groups.a: 'soon' is not a duration: write 7d",
+            "line 4: profiles.a.problems.groups.a: 'soon' is not a valid duration: write 7d",
         ),
-        ('groups = { a = "1m" }', "a group counts as late after 5 minutes; give a longer time"),
+        ('groups = { a = "1m" }', "must be at least 5m, the default threshold for time lag"),
         (
             'ignore = ["one-copi:test-*"]',
-            "'one-copi:test-*' does not begin with a kind of problem; did you mean one-copy?",
+            "'one-copi:test-*' does not start with a known problem kind; did you mean one-copy?",
         ),
-        ("ignored = []", "no such setting; did you mean ignore?"),
+        ("ignored = []", "unknown setting; did you mean ignore?"),
     ],
 )
 def test_what_is_wrong_is_said_with_its_place(tmp_path: Path, text: str, complaint: str) -> None:

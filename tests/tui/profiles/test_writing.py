@@ -44,7 +44,7 @@ def test_a_link_is_followed(tmp_path: Path) -> None:
 def test_a_name_that_would_break_the_file_leaves_it_as_it_was(tmp_path: Path) -> None:
     file = tmp_path / "config.toml"
     file.write_text(BEFORE)
-    with pytest.raises(ConfigError, match="could not be saved"):
+    with pytest.raises(ConfigError, match="cannot save profile"):
         add_profile(file, "a", {"bootstrap_servers": ["h:1"]})
     assert file.read_text() == BEFORE
 

@@ -51,7 +51,7 @@ def test_brokers_of_both_sides() -> None:
 def test_the_shell_says_the_same() -> None:
     text = "\n".join(status_lines(migrating(), limit=10))
     assert "migrating from ZooKeeper to KRaft" in text
-    assert "Migration   KRaft decides and writes to both; ZooKeeper has offset 4,981 of 4,999" in text
+    assert "Migration   KRaft is in control (dual-write mode); ZooKeeper has offset 4,981 of 4,999" in text
     document = status_document(migrating(), limit=10)
     assert document["mode"] == "migrating"
     assert document["migration"] == {

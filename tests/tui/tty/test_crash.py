@@ -37,7 +37,7 @@ def test_the_report_says_where_and_what_kind_and_no_value() -> None:
     with pytest.raises(ValueError, match="hunter2") as caught:
         fails()
     text = report_of(caught.value)
-    assert "builtins.ValueError  (its text is left out)" in text
+    assert "builtins.ValueError  (message omitted)" in text
     assert "in fails" in text
     assert "textual 8." in text
     assert [word for word in (*SECRETS, str(Path.home()), str(ROOT)) if word in text] == []
@@ -55,14 +55,14 @@ def test_what_speaks_of_code_alone_is_quoted_and_causes_are_told() -> None:
     text = report_of(caught.value)
     assert "AttributeError: 'NoneType' object has no attribute 'rows'" in text
     assert "caused by" in text
-    assert "KeyError  (its text is left out)" in text
+    assert "KeyError  (message omitted)" in text
     assert "payments-eu" not in text
 
 
 def test_where_no_report_can_be_written_it_says_so(tmp_path: Path) -> None:
     in_the_way = tmp_path / "file"
     in_the_way.touch()
-    assert "No report could be written" in crashed(ValueError("x"), folder=in_the_way)
+    assert "The crash report could not be written" in crashed(ValueError("x"), folder=in_the_way)
 
 
 @pytest.mark.thorough_except("compose")
@@ -79,7 +79,7 @@ def test_a_planted_fault_restores_the_terminal_and_leaves_a_report(tmp_path: Pat
         keeps_bytes=True,
     ) as terminal:
         assert terminal.wait_exit(30) == 2
-        terminal.wait_for("ended by an error in ktui itself")
+        terminal.wait_for("crashed with an internal error")
         assert not terminal.emulator.is_alternate
         assert terminal.emulator.is_cursor_shown
         shown = " ".join(terminal.screen_text())
@@ -101,5 +101,5 @@ def test_of_a_group_each_error_is_told_and_no_folder_of_this_machine() -> None:
         grouped()
     text = report_of(caught.value)
     assert "ImportError: cannot import name 'a' from 'b' (b/__init__.py)" in text
-    assert "KeyError  (its text is left out)" in text
+    assert "KeyError  (message omitted)" in text
     assert [word for word in ("zoe", "hunter2", "payments-eu") if word in text] == []

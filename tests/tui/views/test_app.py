@@ -338,7 +338,7 @@ async def test_a_task_that_fails_unexpectedly_is_told_and_the_console_goes_on() 
             raise RuntimeError("boom")
 
         ui.app.run_worker(broken(), exit_on_error=False)
-        await ui.until(lambda: "Something failed unexpectedly (RuntimeError" in ui.text)
+        await ui.until(lambda: "Unexpected RuntimeError" in ui.text)
         await ui.press("3")
         assert ui.lines[2].startswith("Topics")
 

@@ -55,7 +55,7 @@ async def check_access(
         )
         return Exit.DONE
     rows = [(which.value, verdict.answer.value, safe(verdict.sentence)) for which, verdict in told.items()]
-    print_lines([*table_lines(("OPERATION", "ANSWER", "WHY"), rows), acl_rows.SUPER_USERS])
+    print_lines([*table_lines(("OPERATION", "ANSWER", "REASON"), rows), acl_rows.SUPER_USERS])
     return Exit.DONE
 
 

@@ -119,7 +119,7 @@ async def _judged(
         if not snapshot.is_partial:
             if not was_partial:  # otherwise the yes may predate what was read last
                 return found
-        elif not wait.goes_on("not all of the cluster could be read"):
+        elif not wait.goes_on("the cluster metadata is incomplete"):
             tell_faults(snapshot.faults)
             return with_blocks(found, unverified(Unseen.METADATA))
 
@@ -130,7 +130,9 @@ def _check_exist(snapshot: ClusterSnapshot, ids: Sequence[int]) -> None:
         return
     known = node_ids(snapshot)
     if unknown := [node for node in ids if node not in known]:
-        raise ConfigError(f"there is no broker or controller {unknown[0]}: there are {_listed(known)}")
+        raise ConfigError(
+            f"broker or controller {unknown[0]} does not exist. Known node IDs: {_listed(known)}"
+        )
 
 
 def _wanted(snapshot: ClusterSnapshot, ids: Sequence[int], rack: str | None) -> Collection[int] | None:
@@ -141,8 +143,12 @@ def _wanted(snapshot: ClusterSnapshot, ids: Sequence[int], rack: str | None) -> 
     of_rack = {broker.id for broker in snapshot.brokers if rack is not None and broker.rack == rack}
     if rack is not None and not of_rack:
         racks = {broker.rack for broker in snapshot.brokers if broker.rack is not None}
-        there = f"there are {', '.join(map(safe, sorted(racks)))}" if racks else "no broker tells its rack"
-        raise ConfigError(f"no broker is in rack {safe(rack)}: {there}")
+        there = (
+            f"Known racks: {', '.join(map(safe, sorted(racks)))}"
+            if racks
+            else "No broker has broker.rack set"
+        )
+        raise ConfigError(f"no broker is in rack {safe(rack)}. {there}")
     return of_rack.union(ids)
 
 

@@ -93,11 +93,11 @@ def _name(verdict: Verdict) -> str:
 
 def _answer(verdict: Verdict) -> str:
     if verdict.may_stop and verdict.is_away:
-        return "yes, it is away already"
+        return "yes, it is already down"
     if verdict.may_stop and verdict.is_active and verdict.role is Role.BROKER:
-        return "yes, but last: it is the active controller"
+        return "yes, but stop it last because it is the active controller"
     if verdict.may_stop and verdict.is_active:
-        return "yes, but last of the controllers: it is the active one"
+        return "yes, but stop it after the other controllers because it is the active controller"
     return str(verdict.answer)
 
 

@@ -67,8 +67,8 @@ async def show_plan(operator: Operator, change: Change, *, then: str) -> int:
     for warning in plan.warnings:
         complain(f"note: {safe(warning)}")
     for refusal in plan.refusals:
-        complain(f"note: it would be refused: {safe(refusal.sentence)}")
-    complain(f"note: nothing was changed; {then}")
+        complain(f"note: this change would be blocked: {safe(refusal.sentence)}")
+    complain(f"note: nothing was changed. {then}")
     return Exit.DONE
 
 
@@ -94,12 +94,12 @@ async def typed_for(plan: Plan, confirmed: str | None) -> str | None:
     if not is_interactive():
         raise GuardRefused(
             GuardName.NAME,
-            f"Nothing was changed: {safe(plan.name)} was not confirmed; without a terminal to type it on, give "
-            f"--confirm {safe(shlex.quote(asked.expected))}.",
+            f"Nothing was changed: {safe(plan.name)} was not confirmed. Without a terminal, confirm "
+            f"with --confirm {safe(shlex.quote(asked.expected))}.",
         )
     lines = [*map(safe, plan.facts)]
-    blanks = ", with the blanks at its ends," if asked.has_blanks_at_ends else ""
-    return await typed_line("\n".join([*lines, f"Type {safe(asked.expected)}{blanks} to go on: "]))
+    blanks = ", including the leading or trailing spaces," if asked.has_blanks_at_ends else ""
+    return await typed_line("\n".join([*lines, f"Type {safe(asked.expected)}{blanks} to continue: "]))
 
 
 async def typed_line(prompt: str) -> str | None:
@@ -147,7 +147,7 @@ def tell(outcome: Outcome, tells: Callable[[str], None] = tell_change) -> int:
     for note in outcome.notes:
         complain(f"note: {safe(note)}")
     for path in outcome.saved_to:
-        complain(f"note: its definition is kept in {safe(str(path))}")
+        complain(f"note: the definition was saved to {safe(str(path))}")
     return Exit.DONE if is_good else Exit.UNKNOWN
 
 

@@ -23,6 +23,7 @@ from ktui.tui.cli.options import connection_options
 from ktui.tui.cli.printing import print_lines
 from ktui.tui.profiles.config import config_path
 from ktui.tui.profiles.redacted import redacted
+from ktui.tui.text.formats import counted
 
 LOG_BYTES: Final = 200_000
 """The newest part of the log that goes into a bundle."""
@@ -72,7 +73,7 @@ async def _doctor(target: ConnectionConfig, bundle: Path | None, *, retry_zookee
     code = await _clusters(target, tell, retry_zookeeper=retry_zookeeper)
     if bundle is not None:
         _write(bundle, printed)
-        complain(f"wrote {bundle}; look through it before you hand it on")
+        complain(f"wrote {bundle}. Review its contents before you share it.")
     return code
 
 
@@ -89,7 +90,7 @@ async def _clusters(target: ConnectionConfig, tell: Tell, *, retry_zookeeper: bo
                 return Exit.NO_CONNECTION
             return max(Exit.NO_CONNECTION, await _brokers(target, tell, retry_zookeeper=False))
     if target.bootstrap_controllers and not target.bootstrap_servers:
-        tell("  controller not tried: controllers do not tell where the brokers are; add -b HOST:PORT")
+        tell("  controller not checked: a controller address alone is not enough. Add -b HOST:PORT.")
         return Exit.NO_CONNECTION
     return (
         await _brokers(target, tell, cluster_id, retry_zookeeper=retry_zookeeper)
@@ -111,8 +112,8 @@ async def _by_zookeeper(
     protocol = str(target.security_for_brokers().protocol)
     found = await look_up(ensemble, config, security_protocol=protocol, timeout_s=target.timeout_s)
     tell(
-        f"  zookeeper  {ensemble}: cluster {found.cluster_id or 'without an id'}, "
-        f"{len(found.brokers)} brokers with a {protocol} listener"
+        f"  zookeeper  {ensemble}: cluster {found.cluster_id or 'ID unknown'}, "
+        f"{counted(len(found.brokers), 'broker')} with a {protocol} listener"
     )
     expected = target.expect_cluster_id
     if None not in (expected, found.cluster_id) and found.cluster_id != expected:

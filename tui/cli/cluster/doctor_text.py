@@ -26,6 +26,7 @@ from ktui.tui.cli.colour import toned
 from ktui.tui.cli.log import default_log_path
 from ktui.tui.profiles.config import config_path, read_config
 from ktui.tui.profiles.topic_patterns import hint_of
+from ktui.tui.text.formats import counted
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.words import MODE_WORD
 from ktui.widgets.text.cells import Tone
@@ -46,12 +47,13 @@ def installation_lines() -> Iterator[str]:
     yield "  extras     " + ", ".join(extras)
     size = shutil.get_terminal_size()
     term = os.environ.get("TERM") or "not set"
-    colour = os.environ.get("COLORTERM") or "not told"
+    colour = os.environ.get("COLORTERM") or "unknown"
     yield (
-        f"  terminal   TERM {safe(term)}, colours {safe(colour)}, {size.columns}x{size.lines}, "
-        f"{locale.getpreferredencoding(False)}" + ("" if sys.stdin.isatty() else ", standard input is none")
+        f"  terminal   TERM {safe(term)}, colors {safe(colour)}, {size.columns}x{size.lines}, "
+        f"{locale.getpreferredencoding(False)}"
+        + ("" if sys.stdin.isatty() else ", standard input is not a terminal")
     )
-    yield f"  settings   {_settings()}"
+    yield f"  config     {_settings()}"
     yield f"  log        {_writable(default_log_path())}"
 
 
@@ -59,11 +61,11 @@ def guard_lines(target: ConnectionConfig) -> Iterator[str]:
     """What guards the cluster of a profile, and which of its words guard less than they seem to."""
     if target.name is None:
         return
-    named = f"environment {safe(target.environment)}" if target.environment else "no environment is named"
+    named = f"environment {safe(target.environment)}" if target.environment else "no environment set"
     how = (
-        "never, it is read-only"
+        "disabled (read-only mode)"
         if target.is_read_only
-        else f"locked until somebody unlocks them ({named})"
+        else f"locked until you unlock them ({named})"
         if target.is_locked
         else f"not locked ({'allow_writes' if target.allows_writes else named})"
     )
@@ -91,13 +93,13 @@ def _settings() -> str:
     except AdapterError as error:
         return str(error)
     if not path.exists():
-        return f"{path} (not there)"
-    return f"{path}: {len(config.profiles)} profiles"
+        return f"{path} (not found)"
+    return f"{path}: {counted(len(config.profiles), 'profile')}"
 
 
 def _writable(path: Path) -> str:
     folder = next(parent for parent in path.parents if parent.exists())
-    return f"{path}" + ("" if os.access(folder, os.W_OK) else " (cannot be written)")
+    return f"{path}" + ("" if os.access(folder, os.W_OK) else " (not writable)")
 
 
 def finding_lines(finding: Finding, *, is_coloured: bool) -> Iterator[str]:
@@ -111,16 +113,20 @@ def finding_lines(finding: Finding, *, is_coloured: bool) -> Iterator[str]:
     if finding.reason is not None:
         yield toned(f"  cluster    {safe(finding.reason)}", Tone.BAD, is_coloured=is_coloured)
         return
-    yield f"  cluster    id {finding.cluster_id or 'not told'}, {finding.brokers} brokers"
+    yield f"  cluster    ID {finding.cluster_id or 'unknown'}, {counted(finding.brokers, 'broker')}"
     if finding.operations is None:
-        yield "  rights     the brokers do not tell what this principal may do"
+        yield "  access     unknown: the brokers do not report this principal's permissions"
     else:
-        told = ", ".join(sorted(finding.operations)) or "not told without Describe"
-        yield f"  rights     on the cluster: {told}"
+        told = ", ".join(sorted(finding.operations)) or "unknown (requires Describe on Cluster)"
+        yield f"  access     cluster permissions: {told}"
         for grant in ENOUGH_TO_SEE:
             if grant.kind is ResourceKind.CLUSTER and grant.operation not in finding.operations:
                 lost = ", ".join(use.what for use in SEEING if grant in use.needs)
-                yield toned(f"  {'':<10} needs {grant.text}: {lost}", Tone.WARN, is_coloured=is_coloured)
+                yield toned(
+                    f"  {'':<10} missing {grant.text}, required for: {lost}",
+                    Tone.WARN,
+                    is_coloured=is_coloured,
+                )
 
 
 def _reached_lines(reached: Reached, is_coloured: bool) -> Iterator[str]:

@@ -63,7 +63,9 @@ def pattern_lines(target: ConnectionConfig, topics: Sequence[str]) -> Iterator[s
             )
             if missed:
                 more = f" and {len(missed) - 1:,} more" if len(missed) > 1 else ""
-                line += f"; it is not a regular expression, so it misses {safe(missed[0])}{more}"
+                line += (
+                    f". Patterns are not regular expressions, so this does not match {safe(missed[0])}{more}"
+                )
             tone = Tone.WARN if missed or not matched else Tone.NORMAL
             yield toned(line, tone, is_coloured=takes_colour())
 

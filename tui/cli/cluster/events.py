@@ -45,12 +45,8 @@ async def _events(target: ConnectionConfig, *, as_json: bool) -> int:
             snapshot = await cluster.connected()
             if not as_json:
                 watched = counted(len(snapshot.brokers), "broker")
-                late = (
-                    ""
-                    if snapshot.is_loaded
-                    else "; the topics are still being read, and told of from then on"
-                )
-                complain(f"watching {watched}: what changes is printed as it is seen{late}")
+                late = "" if snapshot.is_loaded else ". Topic changes will appear once all topics are loaded"
+                complain(f"watching {watched} for changes{late}")
             done, _ = await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)
             for task in done:
                 task.result()

@@ -39,7 +39,7 @@ from ktui.tui.problems.words import SEVERITY_TONE, effect_words, shell_step, wha
 from ktui.tui.profiles.config import read_config
 from ktui.tui.profiles.opening import unattended_target
 from ktui.tui.profiles.profile import Profile
-from ktui.tui.text.formats import UNKNOWN, number
+from ktui.tui.text.formats import UNKNOWN, counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Tone
 
@@ -53,8 +53,8 @@ _TITLES: Final = (
     "BROKERS",
     "CONTROLLER",
     "PARTITIONS",
-    "FOR",
-    "WHAT IS WRONG",
+    "DURATION",
+    "PROBLEM",
 )
 _STATES: Final = ("red", "amber", "unknown", "partly known", "well")
 """In the order of the lines."""
@@ -67,7 +67,7 @@ class Asked:
     profile: Profile
     look: Look | None = None
     """None: it cannot be seen, and `error` says why."""
-    error: str | None = "no answer yet"
+    error: str | None = "no response yet"
     seen_at: float | None = None
     """`time.monotonic()` of the last look that was answered."""
     is_told: asyncio.Event = field(default_factory=asyncio.Event)
@@ -104,7 +104,7 @@ def status_of_all(given: dict[str, Any]) -> NoReturn:
     for option in context.command.params:
         if option.name in _OF_ONE and is_typed(str(option.name)):
             raise click.UsageError(
-                f"{option.opts[-1]} is about one cluster; --all-profiles asks each as its profile says"
+                f"{option.opts[-1]} applies to a single cluster and cannot be used with --all-profiles"
             )
     for name, value in (context.find_root().obj or {}).items():
         if name in given and context.get_parameter_source(name) is not click.core.ParameterSource.COMMANDLINE:
@@ -115,9 +115,9 @@ def status_of_all(given: dict[str, Any]) -> NoReturn:
     clusters = [Asked(profile, is_strict=given["is_strict"]) for profile in profiles]
     if not clusters:
         why = (
-            "all its profiles say all_clusters = false"
+            "every profile sets all_clusters = false"
             if config.profiles
-            else "it has no profile; ktui makes one"
+            else "no profiles are defined. Run ktui without options to create a profile"
         )
         raise ConfigError(f"--all-profiles: {config.file}: {why}")
     run_command(partial(_status, clusters, given))
@@ -159,8 +159,10 @@ async def _ask(asked: Asked, given: dict[str, Any]) -> None:
     except AdapterError as error:
         asked.tell(None, _why(error))
     except Exception as error:  # The other clusters are still reported.
-        log.exception("%s could not be looked at", asked.profile.name)
-        asked.tell(None, f"unexpected {type(error).__name__}; ktui status -p {asked.profile.name} tells more")
+        log.exception("could not check %s", asked.profile.name)
+        asked.tell(
+            None, f"unexpected {type(error).__name__}. Run ktui status -p {asked.profile.name} for details"
+        )
 
 
 async def _look_on(asked: Asked, cluster: OpenCluster, groups_s: float | None, watch_s: float | None) -> None:
@@ -221,7 +223,7 @@ def _lines(clusters: Sequence[Asked], *, with_groups: bool) -> Iterator[str]:
     rows = list(map(_row, clusters))
     yield from table_lines(_TITLES, rows, right=_TITLES[3:6], tones=tones, is_coloured=takes_colour())
     if not with_groups:
-        yield "Not looked at: groups (--groups)"
+        yield "Not checked: groups (--groups)"
 
 
 def _row(asked: Asked) -> tuple[str, ...]:
@@ -230,8 +232,8 @@ def _row(asked: Asked) -> tuple[str, ...]:
         return (*first, UNKNOWN, UNKNOWN, UNKNOWN, "", safe(asked.error or ""))
     snapshot, wrong, worst = asked.look.snapshot, asked.look.wrong, asked.worst
     told = [] if worst is None else [": ".join(filter(None, (what(worst), effect_words(worst.effect))))]
-    told += [f"{number(len(wrong.wrong) - 1)} more wrong"] if len(wrong.wrong) > 1 else []
-    told += [f"not known: {gaps(wrong)}"] if wrong.not_known else []
+    told += [f"{counted(len(wrong.wrong) - 1, 'more problem')}"] if len(wrong.wrong) > 1 else []
+    told += [f"unknown: {gaps(wrong)}"] if wrong.not_known else []
     nobody = "none" if snapshot.has_no_controller else UNKNOWN
     return (
         *first,

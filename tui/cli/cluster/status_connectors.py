@@ -53,7 +53,7 @@ class ConnectorsSeen:
     def lines(self) -> Iterator[str]:
         yield ""
         if self.reason is not None:
-            yield f"Connectors  {'not all ' if self.connectors else 'not '}known: {safe(self.reason)}"
+            yield f"Connectors  {'incomplete' if self.connectors else 'unknown'}: {safe(self.reason)}"
         if self.reason is None or self.connectors:
             yield f"Connectors  {len(self.failed)} of {len(self.connectors)} failed"
         for connector in self.failed:

@@ -25,7 +25,7 @@ _MODES = {
     Mode.KRAFT: "KRaft",
     Mode.ZOOKEEPER: "ZooKeeper",
     Mode.MIGRATING: "migrating from ZooKeeper to KRaft",
-    Mode.UNKNOWN: "kind not known",
+    Mode.UNKNOWN: "mode unknown",
 }
 
 
@@ -34,13 +34,18 @@ def status_lines(snapshot: ClusterSnapshot, *, limit: int | None, is_replay: boo
     lines = [*_cluster(snapshot, is_replay=is_replay), "", *_brokers(snapshot), "", *_partitions(snapshot)]
     lines += list(_problems(snapshot, limit))
     if snapshot.is_partial:
-        lines += ["", "NOT COMPLETE: time ran out before all was read"]
+        lines += ["", "INCOMPLETE: timed out before all data was read. Try a longer --timeout."]
     warnings = [fault for fault in snapshot.faults if fault.what == CERTIFICATE]
     left = [fault for fault in snapshot.faults if fault.what == THROTTLE]
     not_read = [
         fault for fault in snapshot.faults if fault.what not in (CERTIFICATE, THROTTLE, INTERNAL_TOPIC)
     ]
-    return [*lines, *_faults("Soon", warnings), *_faults("Left behind", left), *_faults("Not read", not_read)]
+    return [
+        *lines,
+        *_faults("Certificate warnings", warnings),
+        *_faults("Leftover throttles", left),
+        *_faults("Could not read", not_read),
+    ]
 
 
 def _faults(title: str, faults: Sequence[Fault]) -> list[str]:
@@ -56,11 +61,11 @@ def _cluster(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[str]:
         yield f"Source      {source}"
     held = snapshot.controller
     if held is None:
-        yield f"Controller  none known: {safe(snapshot.controller_reason or 'nobody has told')}"
+        yield f"Controller  unknown: {safe(snapshot.controller_reason or 'not reported by any node')}"
     else:
         epoch = "?" if held.epoch is None else held.epoch
         where = f" at {safe(held.endpoint)}" if held.endpoint else ""
-        yield f"Controller  {held.id}  epoch {epoch}{where}  (says: {held.source})"
+        yield f"Controller  {held.id}  epoch {epoch}{where}  (source: {held.source})"
     quorum = snapshot.quorum
     if quorum is not None:
         voters = ", ".join(
@@ -70,19 +75,19 @@ def _cluster(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[str]:
         yield f"Quorum      {voters}"
     if snapshot.migration is not None:
         copied, _ = copied_words(snapshot, snapshot.taken_at)
-        yield f"Migration   KRaft decides and writes to both; {copied}"
+        yield f"Migration   KRaft is in control (dual-write mode); {copied}"
         yield f"            {sides_words(snapshot, snapshot.migration)}"
 
 
 def _brokers(snapshot: ClusterSnapshot) -> Iterator[str]:
     if not snapshot.brokers_loaded:
-        yield "Brokers     not known"
+        yield "Brokers     unknown"
         return
     up = sum(1 for broker in snapshot.brokers if broker.state is BrokerState.UP)
     if snapshot.is_unanswered and not snapshot.brokers:
-        yield "Brokers     none answers, and none is registered"
+        yield "Brokers     none responding, and none registered"
     elif snapshot.is_unanswered:
-        yield f"Brokers     none of {len(snapshot.brokers)} answers; what is known of them may be out of date"
+        yield f"Brokers     0 of {len(snapshot.brokers)} responding; the details below may be out of date"
     else:
         unreachable = ", none reachable at its advertised address" if snapshot.listener_fault else ""
         yield f"Brokers     {up} of {len(snapshot.brokers)} up{unreachable}"
@@ -93,7 +98,7 @@ def _brokers(snapshot: ClusterSnapshot) -> Iterator[str]:
         numbers = (
             f"leaders {share.leaders:>6}  replicas {replicas:>6}  in sync {in_sync:>6}"
             if snapshot.knows_topics
-            else "partitions not known"
+            else "partitions unknown"
         )
         version = f"  {broker.version}" if broker.version else ""
         rack = f"  rack {safe(broker.rack)}" if broker.rack else ""
@@ -102,20 +107,21 @@ def _brokers(snapshot: ClusterSnapshot) -> Iterator[str]:
 
 def _state(broker: Broker, snapshot: ClusterSnapshot) -> str:
     if snapshot.listener_fault and broker.state is BrokerState.UP:
-        return "not reachable"
-    return "no answer" if snapshot.is_unanswered and broker.state is BrokerState.UP else str(broker.state)
+        return "unreachable"
+    return "no response" if snapshot.is_unanswered and broker.state is BrokerState.UP else str(broker.state)
 
 
 def _partitions(snapshot: ClusterSnapshot) -> Iterator[str]:
     if not snapshot.knows_topics:
-        yield "Partitions  not known"
+        yield "Partitions  unknown"
         return
     topics = snapshot.topics
     noun = "topic" if len(topics) == 1 else "topics"
     yield f"Partitions  {topics.partition_count} in {len(topics)} {noun}"
     yield (
         "  offline {offline}  under min ISR {under_min_isr}  at min ISR {at_min_isr}"
-        "  under-replicated {under_replicated}  not at preferred leader {not_preferred_leader}  moving {moving}"
+        "  under-replicated {under_replicated}  non-preferred leader {not_preferred_leader}"
+        "  reassigning {moving}"
     ).format_map({name: _number(count) for name, count in counts(snapshot).items()})
 
 
@@ -125,7 +131,7 @@ def _problems(snapshot: ClusterSnapshot, limit: int | None) -> Iterator[str]:
         return
     shown = list(islice(worst_first(snapshot), limit))
     yield ""
-    yield f"Problems    {total}" + (f", the worst {len(shown)}" if len(shown) < total else "")
+    yield f"Problems    {total}" + (f", showing the worst {len(shown)}" if len(shown) < total else "")
     yield from (_problem(problem) for problem in shown)
 
 

@@ -16,7 +16,7 @@ from ktui.tui.text.formats import age, counted
 from ktui.tui.text.sanitise import safe
 
 _ASKED_FOR_BY: Final = {"groups": "groups (--groups)", "connectors": "connectors (--kafka-connect URL)"}
-_TITLES: Final = ("", "WHAT IS WRONG", "FOR", "WHAT IT DOES", "NEXT")
+_TITLES: Final = ("", "PROBLEM", "DURATION", "IMPACT", "NEXT")
 
 
 def wrong_document(view: ProblemsView, not_looked_at: Sequence[str]) -> dict[str, Any]:
@@ -47,23 +47,23 @@ def wrong_lines(
             word = str(problem.severity)
             yield f"  {toned(word, SEVERITY_TONE[problem.severity], is_coloured=is_coloured)}{row[len(word) :]}"
     if len(shown) < len(view.problems):
-        yield f"  and {len(view.problems) - len(shown)} more: --all shows them"
+        yield f"  and {len(view.problems) - len(shown)} more (use --all to list them)"
     if not_looked_at:
-        yield f"Not looked at: {', '.join(_ASKED_FOR_BY.get(part, part) for part in not_looked_at)}"
+        yield f"Not checked: {', '.join(_ASKED_FOR_BY.get(part, part) for part in not_looked_at)}"
     yield ""
 
 
 def _headline(view: ProblemsView, not_looked_at: Sequence[str], *, passes: bool) -> str:
     if (unreachable := unreachable_listeners(view)) is not None:
-        return f"Cluster not reachable: {safe(unreachable.reason or '')}"
+        return f"Cluster unreachable: {safe(unreachable.reason or '')}"
     not_known = [part for part in view.not_known if part not in not_looked_at]
-    rest = f"; not known: {', '.join(map(safe, not_known))}" if not_known else ""
+    rest = f"; unknown: {', '.join(map(safe, not_known))}" if not_known else ""
     if not view.wrong and not passes:
         return f"Health could not be confirmed{rest}"
     if not view.wrong:
-        return f"Nothing is wrong{' as far as known' if rest else ''}{rest}"
+        return f"No problems found{' in the available data' if rest else ''}{rest}"
     many = len(view.wrong) > 1
-    return f"{counted(len(view.wrong), 'thing')} {'are' if many else 'is'} wrong{', worst first' if many else ''}{rest}"
+    return f"{counted(len(view.wrong), 'problem')}{', worst first' if many else ''}{rest}"
 
 
 def _row(problem: Problem, now: float) -> tuple[str, ...]:
@@ -71,7 +71,7 @@ def _row(problem: Problem, now: float) -> tuple[str, ...]:
     does = effect_words(problem.effect)
     reason = "" if problem.reason is None else safe(problem.reason)
     if problem.next is Act.CHECK_LISTENERS:  # The headline has the reason.
-        reason = "clients here cannot produce or consume"
+        reason = "clients on this machine cannot produce or consume"
     return (
         str(problem.severity),
         f"{'' if problem.explained_by is None else '  '}{what(problem)}",

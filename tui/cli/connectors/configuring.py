@@ -26,7 +26,7 @@ async def validate(target: ConnectionConfig, name: str, file: str, *, as_json: b
     elif wrong:
         print_lines(safe(f"{each.name}: {each.complaint}") for each in wrong)
     else:
-        print_lines((safe(f"{worker.url} takes {file} as the configuration of {name}."),))
+        print_lines((safe(f"{file} is a valid config for {name} (validated by {worker.url})."),))
     return Exit.REFUSED if wrong else Exit.DONE
 
 

@@ -49,7 +49,7 @@ async def list_connectors(target: ConnectionConfig, *, as_json: bool) -> int:
     for _, error in told.silent:
         complain(f"note: {safe(str(error))}")
     if not connectors and not as_json:
-        complain(f"{safe(' and '.join(worker.url for worker in workers))} has no connectors.")
+        complain(f"No connectors found at {safe(' or '.join(worker.url for worker in workers))}.")
     return Exit.NO_CONNECTION if told.silent else Exit.DONE
 
 
@@ -90,7 +90,7 @@ async def _with_cluster(
             members = ConnectMembers(cluster.pool, lambda: snapshot)
             return lags, await members.marked(dated)
     except AdapterError as error:
-        complain(f"note: the lag is not known: {safe(str(error))}")
+        complain(f"note: the lag is unknown: {safe(str(error))}")
         return {}, connectors
 
 
@@ -141,7 +141,7 @@ def description(connector: Connector, lags: Lags) -> dict[str, Any]:
 
 def _print_table(connectors: Sequence[Connector], lags: Lags, *, names_connect: bool) -> None:
     has_times = any(each.worst_since is not None for each in connectors)
-    more = [*(["LAG", "BEHIND"] if lags else []), *(["SINCE"] if has_times else [])]
+    more = [*(["LAG", "TIME LAG"] if lags else []), *(["SINCE"] if has_times else [])]
     titles = [
         "CONNECTOR",
         *(["CONNECT"] if names_connect else []),
@@ -168,7 +168,9 @@ def _print_table(connectors: Sequence[Connector], lags: Lags, *, names_connect: 
         for each, state in zip(connectors, states, strict=True)
     ]
     tones = [state.tone for state in states]
-    print_lines(table_lines(titles, table, right=("LAG", "BEHIND"), tones=tones, is_coloured=takes_colour()))
+    print_lines(
+        table_lines(titles, table, right=("LAG", "TIME LAG"), tones=tones, is_coloured=takes_colour())
+    )
 
 
 def lag_texts(detail: GroupDetail | None) -> tuple[str, str]:

@@ -47,7 +47,7 @@ def resets_of(groups: Sequence[str], **given: Any) -> list[ResetOffsets]:
     if not file:
         return changes
     if given["only"]:
-        raise click.UsageError("The file names the topics; leave out --topic.")
+        raise click.UsageError("--topic cannot be used with --from-file, because the file lists the topics.")
     return [
         reset_to_file(group, file, offsets) for group, offsets in read_offsets(file, groups, note).items()
     ]
@@ -72,7 +72,7 @@ async def reset_groups(
         for change in changes:
             if len(changes) > 1:
                 print_lines((f"{safe(change.group)}:",))
-            codes.append(await show_plan(operator, change, then="with --execute it is."))
+            codes.append(await show_plan(operator, change, then="Add --execute to reset the offsets."))
         return max(codes)
 
 
@@ -109,13 +109,14 @@ async def export_offsets(target: ConnectionConfig, groups: Sequence[str], topics
         admin = cluster.operator.admin
         for group in groups:
             there = await group_there(admin, group)
-            await refuse_hidden(admin, there, named, f"The offsets of {group} were not written")
+            await refuse_hidden(admin, there, named, f"The offsets of {group} were not exported")
             if there.unseen is not None and not only:
-                complain(f"note: not all offsets of {safe(group)} are known: {safe(there.unseen)}")
+                complain(f"note: some offsets of {safe(group)} are unknown: {safe(there.unseen)}")
                 code = Exit.REFUSED
             elif not only and await may_have_more(admin, there):
-                hidden = f"offsets of {group} on topics that you may not describe"
-                note(f"{hidden} are left out; whether there are any is not known")
+                note(
+                    f"if {group} has offsets on topics that you are not authorized to describe, they are not included"
+                )
             found[group] = {
                 (topic, index): offset
                 for (topic, index), offset in there.offsets.items()

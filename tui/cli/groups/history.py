@@ -50,8 +50,8 @@ async def show_history(target: ConnectionConfig, group: str, since_ms: int, *, a
     elif is_told:
         print_lines(history_lines(history, min(_WIDTH, shutil.get_terminal_size().columns)))
     else:
-        why = past.reason or "the log of its coordinator does not name it"
-        complain(f"There is no past of group {safe(group)}: {safe(why)}.")
+        why = past.reason or "the group does not appear in its coordinator's log"
+        complain(f"No history found for group {safe(group)}: {safe(why)}.")
     if is_told:
         return Exit.DONE
     return Exit.NO_CONNECTION if Availability(snapshot).is_offline(group) else Exit.REFUSED

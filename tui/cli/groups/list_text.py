@@ -14,7 +14,7 @@ from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 
 _TITLES: Final = ("GROUP", "TYPE", "COORDINATOR", "STATE")
-_LAG_TITLES: Final = ("MEMBERS", "LAG", "BEHIND")
+_LAG_TITLES: Final = ("MEMBERS", "LAG", "TIME LAG")
 
 
 def list_lines(

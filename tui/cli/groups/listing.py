@@ -37,9 +37,11 @@ async def list_groups(target: ConnectionConfig, *, with_lag: bool, as_json: bool
         print_lines(list_lines(groups, details, is_coloured=takes_colour()))
         tell_faults(faults)
         if not groups and why is None:
-            complain("There are no groups, or none that this principal may Describe.")
+            complain(
+                "No consumer groups found. Groups that you are not authorized to describe are not listed."
+            )
     if why is not None:
-        complain(f"There are no groups. {why}")
+        complain(f"No consumer groups found. {why}")
     return Exit.DONE
 
 

@@ -100,7 +100,7 @@ def why_lines(facts: GroupFacts, found: Sequence[Finding], width: int | None = N
     if not found:
         yield from _fitted(all_is_well(facts), 2, width)
     for what, reason in facts.unknown.items():
-        yield f"  not known: {safe(what)}: {safe(reason)}"
+        yield f"  unknown: {safe(what)}: {safe(reason)}"
 
 
 def _fitted(text: str, indent: int, width: int | None) -> Iterator[str]:

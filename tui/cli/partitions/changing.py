@@ -37,7 +37,7 @@ def cancel_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
 
 def _named(given: dict[str, Any], for_all: str) -> tuple[str, ...]:
     if bool(given["partitions"]) == given["is_all"]:
-        raise click.UsageError(f"Name partitions, or give {for_all}.")
+        raise click.UsageError(f"Specify either a list of partitions or {for_all}.")
     return tuple(given["partitions"])
 
 
@@ -48,10 +48,10 @@ async def elect(target: ConnectionConfig, named: Sequence[str]) -> int:
         snapshot = with_topics(await cluster.snapshot())
         chosen = _with_all(asked, dict(rows_of(snapshot, tuple(asked)))) if asked else not_preferred(snapshot)
         if not chosen and snapshot.sees_no_topic:
-            complain("needs Describe on Topic")
+            complain("No topics are visible. Requires Describe on Topic.")
             return Exit.REFUSED
         if not chosen:
-            say("All partitions have their preferred leader, where that is in sync.")
+            say("No election is needed: every preferred replica that is in sync is already the leader.")
             return Exit.DONE
         return await carry_out(cluster.operator, ElectLeaders(chosen))
 
@@ -75,12 +75,14 @@ async def reassign(
         if moves is None:
             moves = wanted.chosen(snapshot, await running_moves(cluster.operator.admin, target.timeout_s))
         if not moves and wanted.drained is None:
-            say("Nothing is to be moved: all is as it should be.")
+            say("No reassignment is needed: the replicas are already assigned as requested.")
             return Exit.DONE
         change = Reassign(moves, throttle, waits, wanted.drained)
         try:
             if not is_real:
-                return await show_plan(cluster.operator, change, then="--execute does it.")
+                return await show_plan(
+                    cluster.operator, change, then="Add --execute to start the reassignment."
+                )
             return await carry_out(cluster.operator, change, tells_moves=True)
         except NothingToDo as nothing:
             say(str(nothing))
@@ -97,7 +99,7 @@ async def cancel(target: ConnectionConfig, named: Sequence[str]) -> int:
         running = await running_moves(cluster.operator.admin, target.timeout_s)
         chosen = _with_all(asked, (key for key in sorted(running) if not asked or key[0] in asked))
         if not chosen:
-            say("No partition is being moved.")
+            say("No reassignments are running.")
             return Exit.DONE
         return await carry_out(cluster.operator, CancelReassignment(chosen))
 

@@ -27,10 +27,10 @@ async def reassignments(target: ConnectionConfig, *, as_json: bool) -> int:
         print_json(document(moves, throttled))
         return Exit.DONE
     if moves:
-        titles = ("PARTITION", "ADDING", "REMOVING", "COPIED", "OF", "DONE")
-        print_lines(table_lines(titles, [_row(move) for move in moves], right=("COPIED", "OF", "DONE")))
+        titles = ("PARTITION", "ADDING", "REMOVING", "COPIED", "TOTAL", "DONE")
+        print_lines(table_lines(titles, [_row(move) for move in moves], right=("COPIED", "TOTAL", "DONE")))
     else:
-        say("No partition is being moved.")
+        say("No reassignments are running.")
     for note in throttle_notes(throttled, is_moving=bool(moves)):
         complain(f"note: {safe(note)}")
     return Exit.DONE
@@ -39,18 +39,18 @@ async def reassignments(target: ConnectionConfig, *, as_json: bool) -> int:
 def throttle_notes(throttled: Throttled, *, is_moving: bool) -> Iterator[str]:
     """What is throttled, what cannot be known of it, and what to do where it was left behind."""
     for broker, rate in sorted(throttled.brokers.items()):
-        to = "a rate that it does not tell" if rate is None else f"{rate:,} bytes a second"
+        to = "an unknown rate" if rate is None else f"{rate:,} bytes per second"
         yield f"broker {broker} is throttled to {to}"
     if throttled.brokers and not is_moving:
-        yield f"nothing is being moved: {CLEAR} takes the throttle off"
+        yield f"no reassignments are running. To remove the throttle, run {CLEAR}"
     for broker in throttled.unread:
-        yield f"broker {broker} could not be asked whether it is throttled"
+        yield f"could not check whether broker {broker} is throttled"
     if throttled.is_on or is_moving:
-        yield from (f"broker {broker} is down; it may be throttled too" for broker in throttled.down)
+        yield from (f"broker {broker} is down and may also be throttled" for broker in throttled.down)
     for topic, replicas in throttled.damaged.items():
         yield (
-            f"the throttled replicas of topic {topic} have an empty entry ({replicas}): brokers from 2.6 to 3.2 "
-            f"do not start with it; {CLEAR} takes it off"
+            f"the throttled replica list of topic {topic} contains an empty entry ({replicas}), which "
+            f"prevents Kafka 2.6 to 3.2 brokers from starting. To remove it, run {CLEAR}"
         )
 
 

@@ -15,8 +15,8 @@ from ktui.tui.cli.options import ascii_option
 from ktui.tui.cli.screens import RECORDED
 
 WORDS: Final = (
-    "A real incident, recorded: in five seconds broker 2 is killed, then a controller, broker 3 hangs, all recover. "
-    "! next problem, p pause, < > speed, ? help, q quit."
+    "Recorded incident: in 5s broker 2 is killed, then a controller. Broker 3 hangs, then all "
+    "recover. Keys: ! next problem, p pause, < > speed, ? help, q quit."
 )
 SCREENS: Final = tuple(name for name in RECORDED if name not in ("groups", "connectors"))
 """Its cluster has neither."""

@@ -38,9 +38,9 @@ def _size(_: click.Context, __: click.Parameter, text: str | None) -> int | None
     try:
         size = size_bytes(text)
     except ValueError:
-        raise click.BadParameter(f"{text!r} is not a size such as 500M or 2G") from None
+        raise click.BadParameter(f"{text!r} is not a valid size. Use a value such as 500M or 2G") from None
     if size < LEAST_BYTES:
-        raise click.BadParameter("less than 1M is too little")
+        raise click.BadParameter("must be at least 1M")
     return size
 
 
@@ -109,7 +109,7 @@ def _store(typed: str, name: str, limit_bytes: int | None, keep_s: float | None)
         )
     if keep_s is not None:
         raise click.UsageError(
-            f"--keep is for a folder: write {shlex.quote(typed + os.sep)} to have one made"
+            f"--keep requires a directory. Use {shlex.quote(typed + os.sep)} (with the trailing slash) to create it"
         )
     return RecordingFile(Path(typed), limit_bytes=limit_bytes or size_bytes(FILE_BYTES))
 
@@ -146,25 +146,25 @@ class _Herald:
         self._has_given_up = False
 
     def second(self, progress: Progress, error: str | None, *, has_given_up: bool = False) -> None:
-        trouble = f"nothing can be written: {progress.failed}" if progress.failed else error
+        trouble = f"cannot write the recording: {progress.failed}" if progress.failed else error
         if (trouble is None) is not (self._trouble is None):
-            _say(f"{trouble}; it goes on trying" if trouble else "it works again")
+            _say(f"{trouble}; retrying" if trouble else "recording resumed")
         self._trouble = trouble
         if has_given_up and not self._has_given_up:
-            _say("the login was refused three times: it is tried again when its file holds another one")
+            _say("authentication failed three times. ktui will retry when the credentials file changes")
         self._has_given_up = has_given_up
         if time.monotonic() - self._told_at >= TELL_S:
             self._told_at = time.monotonic()
             dropped = (
-                f", {_bytes(progress.dropped_bytes)} of the oldest dropped" if progress.dropped_bytes else ""
+                f", {_bytes(progress.dropped_bytes)} of old data dropped" if progress.dropped_bytes else ""
             )
             _say(f"{self._file.path}: {_bytes(progress.bytes)}{dropped}")
 
 
 def _beginning(snapshot: ClusterSnapshot, file: Store, for_s: float | None) -> str:
     brokers = counted(len(snapshot.brokers), "broker")
-    how = "recording to" if file.earlier_ends_at is None else "going on with"
-    cluster = f"cluster {snapshot.cluster_id or 'of unknown id'} ({MODE_WORD[snapshot.mode]}, {brokers})"
+    how = "recording to" if file.earlier_ends_at is None else "appending to"
+    cluster = f"cluster {snapshot.cluster_id or 'with unknown ID'} ({MODE_WORD[snapshot.mode]}, {brokers})"
     until = "until interrupted" if for_s is None else f"for {duration_text(round(for_s * 1000))}"
     return f"{cluster}: {how} {file.path}, at most {_bytes(file.limit_bytes)}, {until}"
 
@@ -173,8 +173,8 @@ def _end(file: Store, seconds: float) -> str:
     minutes, rest = divmod(int(seconds), 60)
     hours, minutes = divmod(minutes, 60)
     return (
-        f"recorded for {hours}:{minutes:02}:{rest:02}; {file.path} has {_bytes(file.size)}: "
-        f"ktui replay {shlex.quote(str(file.path))}"
+        f"recorded for {hours}:{minutes:02}:{rest:02} to {file.path} ({_bytes(file.size)}). Play it "
+        f"with: ktui replay {shlex.quote(str(file.path))}"
     )
 
 

@@ -78,7 +78,9 @@ def replay(path: Path | None, folder: Path | None, **given: Any) -> int:
     """
     start_log(given["log_file"], given["log_level"])
     if (path is None) is (folder is None):
-        raise click.UsageError("name one of both: ktui replay FILE, or ktui replay --metadata-log DIR")
+        raise click.UsageError(
+            "specify either a recording (ktui replay FILE) or a metadata log (ktui replay --metadata-log DIR)"
+        )
     is_folder = path is not None and path.is_dir()
     return play(_tape(path, folder), given, before_end_s=BEFORE_END_S if is_folder else None)
 
@@ -147,11 +149,11 @@ def _picture(player: Player, given: dict[str, Any]) -> int:
     begins, ends, here = (
         times.moment(at).isoformat(timespec="seconds") for at in (tape.begins_at, tape.ends_at, player.at)
     )
-    lines = [f"Recording   {begins} to {ends}, here {here}"]
+    lines = [f"Recording   {begins} to {ends}, showing {here}"]
     silent_s = player.silent_s or 0.0
     if silent_s >= OLD_S:
         lines.append(
-            f"            Nothing was heard of the cluster then: what follows is {age(silent_s)} older."
+            f"            No data was received at that time. The state below is from {age(silent_s)} earlier."
         )
     wrong = player.shown.problems()
     if wrong is None:
@@ -171,7 +173,7 @@ def _tell_damage(player: Player) -> bool:
     if tape.damage is not None:
         complain(tape.damage)
     if player.unknown:
-        complain(f"{player.unknown} events were left out: they are of kinds that this ktui does not know")
+        complain(f"skipped {player.unknown} events of types that this version of ktui does not support")
     return tape.is_damaged
 
 

@@ -41,7 +41,7 @@ class InputRecords:
                 yield None
             chunk = await reading
             if isinstance(chunk, Exception):
-                raise ConfigError(f"standard input cannot be read: {chunk}") from chunk
+                raise ConfigError(f"cannot read standard input: {chunk}") from chunk
             if not chunk:
                 break
             reading = self._next_chunk()

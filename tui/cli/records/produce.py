@@ -38,9 +38,9 @@ def produce_as_given(target: ConnectionConfig, given: dict[str, Any]) -> None:
     subjects = values.pop("key_subject"), values.pop("value_subject")
     lines = lines_of(**values)
     if url is None and (message is not None or in_headers):
-        raise ConfigError("--message and --schema-in-headers go with --schema-registry")
+        raise ConfigError("--message and --schema-in-headers require --schema-registry")
     if url is None and any(subjects):
-        raise ConfigError("--key-subject and --value-subject go with --schema-registry")
+        raise ConfigError("--key-subject and --value-subject require --schema-registry")
     by = None if url is None else Registry(url, message, in_headers, *subjects)
     run_command(
         lambda: produce_lines(target, topic, lines, largest_record=largest, as_json=values["as_json"], by=by)
@@ -64,21 +64,23 @@ def lines_of(
     given = tuple(map(parse_header, headers))
     if as_json:
         if key_separator is not None:
-            raise ConfigError("--key-separator is for lines of text; with --json the key is in the line")
+            raise ConfigError(
+                "--key-separator cannot be used with --json, because each JSON line contains its own key"
+            )
         if keep_bytes or null_marker is not None:
             raise ConfigError(
-                f"{'--keep-bytes' if keep_bytes else '--null-marker'} is for lines of text, not for --json"
+                f"{'--keep-bytes' if keep_bytes else '--null-marker'} cannot be used with --json"
             )
         if keep_partition and partition is not None:
-            raise ConfigError("--partition and --keep-partition exclude each other")
+            raise ConfigError("--partition and --keep-partition cannot be used together")
         return JsonLines(
             key_bytes, given, partition, keeps_partition=keep_partition, keeps_timestamp=keep_timestamp
         )
     if keep_partition or keep_timestamp:
-        raise ConfigError("--keep-partition and --keep-timestamp go with --json")
+        raise ConfigError("--keep-partition and --keep-timestamp require --json")
     if key_separator is not None:
         if key is not None:
-            raise ConfigError("--key and --key-separator exclude each other")
+            raise ConfigError("--key and --key-separator cannot be used together")
         if not key_separator:
             raise ConfigError("--key-separator must not be empty")
     separator = None if key_separator is None else _bytes(key_separator.replace(r"\t", "\t"))

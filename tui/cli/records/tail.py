@@ -152,7 +152,9 @@ def spec_of(
 ) -> TailSpec:
     """What the options come down to; click.UsageError for what cannot be."""
     if key is not None and key_regex is not None:
-        raise click.UsageError("--key and --key-regex exclude each other; put one of them into --where.")
+        raise click.UsageError(
+            "--key and --key-regex cannot be used together. Move one of the conditions to --where."
+        )
     now_ms = time.time_ns() // 1_000_000
     wanted = Filter()
     if partitions:

@@ -66,7 +66,7 @@ class Progress:
             return
         if not self._is_long and (words := estimate(view)) is not None:
             self._is_long = True
-            note(f"{words}; ctrl+c stops it")
+            note(f"{words}; press ctrl+c to stop")
         if self._is_long and sys.stderr.isatty():
             far = how_far(view)
             self._show("" if far is None else f"{far}, {view.counts.matched:,} found")

@@ -63,7 +63,7 @@ def record_line(
 def summary(view: TailSnapshot, stopped: StopReason) -> str:
     """What was read, how complete it is, and why it ended."""
     counts = view.counts
-    words = [f"seen {counts.seen:,}, matched {counts.matched:,}"]
+    words = [f"scanned {counts.seen:,}, matched {counts.matched:,}"]
     words += [
         f"{word} {number:,}"
         for word, number in (
@@ -83,14 +83,14 @@ def summary(view: TailSnapshot, stopped: StopReason) -> str:
 def _partitions(view: TailSnapshot) -> str:
     if view.topics:
         by_key = any(topic.evidence.partition is not None for topic in view.topics)
-        why = " (by samples of keys: evidence, not proof; --all-partitions reads all)" if by_key else ""
+        why = " (inferred from sampled keys; use --all-partitions to be certain)" if by_key else ""
         return f"{partitions_searched(view)}{why}"
     read, evidence = view.partitions_read, view.evidence
     told = f"{len(read)} of {len(view.places)} partitions"
     if evidence.partition is not None:
         return (
-            f"{told}: {evidence.partition} ({evidence.partitioner} by {evidence.samples:,} samples:"
-            " evidence, not proof; --all-partitions reads all)"
+            f"{told}: {evidence.partition} ({evidence.partitioner} inferred from {evidence.samples:,} "
+            "samples; use --all-partitions to be certain)"
         )
     return f"{told} ({evidence.why_all})" if evidence.why_all else told
 

@@ -93,11 +93,11 @@ def _widen(between: tail_text.Between | None, engine: Reading) -> None:
 def moments_understood(spec: TailSpec) -> Iterator[str]:
     """Each time that was typed, with its zone."""
     if isinstance(spec.start, Since):
-        yield f"from {spec.start}"
+        yield f"reading from {spec.start}"
     if spec.filter.since is not None:
-        yield f"records of {written(spec.filter.since, UTC)} or later"
+        yield f"showing records at or after {written(spec.filter.since, UTC)}"
     if spec.filter.until is not None:
-        yield f"records before {written(spec.filter.until, UTC)}"
+        yield f"showing records before {written(spec.filter.until, UTC)}"
 
 
 def _end(engine: Reading, *, as_json: bool) -> int:

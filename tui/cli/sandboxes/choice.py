@@ -89,10 +89,10 @@ def the_one_with(asked: Asked, node: str, progress: Progress) -> Sandbox:
     running = [box for box in found if box.status().is_running] or found
     having = [box for box in running if node in {seen.name for seen in box.status().nodes}] or running
     if not having:
-        raise click.UsageError("there is no sandbox; `ktui sandbox up` makes one")
+        raise click.UsageError("no sandbox found. Start one with `ktui sandbox up`")
     if len(having) > 1:
         raise click.UsageError(
-            f"two sandboxes have a {node}: say which with --mode kraft or --mode zookeeper"
+            f"two sandboxes have a node named {node}. Choose with --mode kraft or --mode zookeeper"
         )
     return having[0]
 

@@ -123,7 +123,7 @@ def up(asked: Asked) -> None:
     offer_to_end(box)
     status = box.up()
     if status.was_running:
-        say("it is already running")
+        say("the sandbox is already running")
     if asked.traffic:
         write_traffic(status)
     tell_change("\n".join(status_lines(box.status())))
@@ -141,7 +141,7 @@ def down(asked: Asked, deletes_data: bool) -> None:
     boxes = existing(asked, say)
     for box in boxes:
         box.down(deletes_data=deletes_data)
-    say("nothing of it runs" if boxes else "there is no sandbox")
+    say("the sandbox is stopped" if boxes else "no sandbox found")
 
 
 @sandbox.command()
@@ -160,7 +160,7 @@ def status(asked: Asked, as_json: bool) -> None:
         return
     print_lines(("\n\n".join("\n".join(status_lines(seen)) for seen in shown),))
     if others:
-        print_lines(("\nMore sandboxes run; `ktui sandbox down --data-dir D` ends one:",))
+        print_lines(("\nOther running sandboxes (stop them with `ktui sandbox down --data-dir DIR`):",))
         print_lines(f"  {folder}" for folder in others)
     for box in boxes:
         offer_to_end(box)

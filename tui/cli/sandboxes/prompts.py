@@ -17,21 +17,21 @@ def offer_to_end(box: Sandbox) -> None:
     seen = box.status()
     if not seen.is_orphaned:
         return
-    said = f"a ktui that is gone left a sandbox running in {seen.data_dir}"
+    said = f"an earlier ktui process left a sandbox running in {seen.data_dir}"
     if sys.stdin.isatty() and sys.stderr.isatty():
-        if click.confirm(f"{said}. End it now?", default=True, err=True):
+        if click.confirm(f"{said}. Stop it now?", default=True, err=True):
             box.down()
         return
-    say(f"{said}; `{down_command(seen.data_dir)}` ends it")
+    say(f"{said}. Stop it with `{down_command(seen.data_dir)}`")
 
 
 def write_traffic(status: SandboxStatus) -> None:
     """Write some hundred records."""
     from ktui.adapters.sandbox.traffic import write_burst
 
-    say("writing a little traffic")
+    say("producing sample records")
     count = write_burst(status.bootstrap_servers, status.count_of_brokers)
-    say(f"wrote {count} records, once; they keep coming only while the console of `ktui sandbox` is open")
+    say(f"produced {count} records. For continuous traffic, run `ktui sandbox` and keep its console open")
 
 
 def say(sentence: str) -> None:

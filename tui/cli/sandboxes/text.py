@@ -13,9 +13,9 @@ from ktui.adapters.sandbox.spec import SandboxStatus, Way
 def status_lines(status: SandboxStatus) -> list[str]:
     """A few lines: every node, the addresses, and how to go on."""
     if not status.nodes:
-        return [f"No sandbox was started in {status.data_dir}; `ktui sandbox up` starts one."]
+        return [f"No sandbox found in {status.data_dir}. Start one with `ktui sandbox up`."]
     width = max(len(node.name) for node in status.nodes)
-    lines = [f"{status.mode} sandbox of Kafka {status.kafka_version} in {status.data_dir}"]
+    lines = [f"{status.mode} sandbox (Kafka {status.kafka_version}) in {status.data_dir}"]
     lines += [
         f"  {node.name:<{width}}  {node.state:<7}  {node.host}:{node.port}"
         + (f"  pid {node.pid}" if node.pid is not None else "")

@@ -39,12 +39,13 @@ async def check(
 
 def sentence(subject: str, file: str, outcome: SchemaCheck) -> str:
     if outcome.rule is None:
-        return f"{subject} is not in the registry yet: there is no rule that {file} could break."
+        return f"Subject {subject} does not exist yet, so {file} needs no compatibility check."
     if outcome.broken_with is not None:
         return (
-            f"{file} breaks {outcome.rule} with version {outcome.broken_with} of {subject}: {outcome.reason}."
+            f"{file} is not {outcome.rule} compatible with version {outcome.broken_with} of "
+            f"{subject}: {outcome.reason}."
         )
-    return f"{file} may follow version {outcome.checked[0]} of {subject} ({outcome.rule})."
+    return f"{file} is compatible with version {outcome.checked[0]} of {subject} ({outcome.rule})."
 
 
 def outcome_document(subject: str, outcome: SchemaCheck) -> dict[str, Any]:

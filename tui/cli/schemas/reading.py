@@ -53,7 +53,7 @@ async def list_subjects(registry: SubjectRegistry, *, is_short: bool, as_json: b
     else:
         await _print_rows(names, found)
     for sentence in failed:
-        complain(f"not read: {sentence}")
+        complain(f"could not read {sentence}")
     return Exit.NO_CONNECTION if failed else Exit.DONE
 
 
@@ -113,9 +113,9 @@ async def show(registry: SubjectRegistry, subject: str, number: int | None, *, a
         return Exit.DONE
     print_lines(schema_lines(version, is_coloured=takes_colour()))
     for use in version.uses:
-        complain(f"note: refers to {use.name}: version {use.version} of {use.subject}")
+        complain(f"note: references {use.name}: version {use.version} of {use.subject}")
     for user in users or ():
-        complain(f"note: {user} refers to it")
+        complain(f"note: referenced by {user}")
     return Exit.DONE
 
 
@@ -147,7 +147,7 @@ async def diff(
     if old is None:
         numbers = await in_thread(partial(registry.numbers, subject))
         if len(numbers) < 2:
-            raise ConfigError(f"{subject} has one version only: there is nothing to compare it with")
+            raise ConfigError(f"cannot compare versions: {subject} has only one version")
         old, new = numbers[-2:]
     then, now = [await in_thread(partial(registry.version, subject, number)) for number in (old, new)]
     changes = await in_thread(lambda: differences(version_fields(then), version_fields(now)))
@@ -157,7 +157,7 @@ async def diff(
         return Exit.DONE
     is_coloured = takes_colour()
     lines = [toned(safe(str(change)), _TONES[str(change)[0]], is_coloured=is_coloured) for change in changes]
-    print_lines(lines or [f"No field differs between version {then.number} and version {now.number}."])
+    print_lines(lines or [f"Versions {then.number} and {now.number} have the same fields."])
     return Exit.DONE
 
 

@@ -37,14 +37,16 @@ async def get(
     missing = [key for key in keys if key not in values]
     if missing:
         raise RequestError(
-            ErrorCode.INVALID_CONFIG, "INVALID_CONFIG", f"{owner.text} has no setting {missing[0]}."
+            ErrorCode.INVALID_CONFIG,
+            "INVALID_CONFIG",
+            f"{owner.text} has no config named {missing[0]}. Use --all to list its configs.",
         )
     if as_json:
         entries = [_entry(value, is_documented=is_documented) for value in chosen]
         print_json({"configs": entries})
         return Exit.DONE
     if not chosen:
-        say(f"Nothing is set on {owner.text}; --all shows what is in force.")
+        say(f"No overrides are set on {owner.text}. Use --all to show all effective values.")
         return Exit.DONE
     titles = ("NAME", "VALUE", "SOURCE", *(("DOCUMENTATION",) if is_documented else ()))
     print_lines(table_lines(titles, [_row(value, is_documented=is_documented) for value in chosen]))

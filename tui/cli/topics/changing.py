@@ -51,14 +51,15 @@ def _check_confirmed(names: Sequence[str], confirmed: Sequence[str]) -> None:
     for name in confirmed:
         if name not in names:
             raise GuardRefused(
-                GuardName.NAME, f"Nothing was deleted: --confirm {safe(name)} fits none of the topics given."
+                GuardName.NAME,
+                f"Nothing was deleted: --confirm {safe(name)} does not match any of the specified topics.",
             )
     missing = [name for name in names if name not in confirmed]
     if missing and not is_interactive():
         raise GuardRefused(
             GuardName.NAME,
-            f"Nothing was deleted: the name of {safe(missing[0])} was not confirmed; without a terminal to "
-            f"type it on, give --confirm {safe(missing[0])}.",
+            f"Nothing was deleted: {safe(missing[0])} was not confirmed. Without a terminal, confirm "
+            f"with --confirm {safe(missing[0])}.",
         )
 
 
@@ -68,7 +69,7 @@ async def _typed_name(plan: Plan, confirmed: Sequence[str]) -> str | None:
         return None
     if plan.name in confirmed:
         return plan.name
-    return await typed_line("\n".join(_impact_lines(plan)) + "\nType the name to delete it: ")
+    return await typed_line("\n".join(_impact_lines(plan)) + "\nType the topic name to delete it: ")
 
 
 def _offender_or_all(plans: Sequence[Plan], typed: Mapping[str, str | None]) -> Sequence[Plan]:

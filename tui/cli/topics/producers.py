@@ -37,7 +37,9 @@ async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool) 
     if told.producers:
         print_lines(_lines(told))
     else:
-        complain("No idempotent producer wrote of late; others are not seen here.")
+        complain(
+            "No idempotent producers have written to this topic recently. Brokers do not track other producers."
+        )
     tell_faults(told.faults)
     return Exit.DONE
 

@@ -140,6 +140,6 @@ def _print_described(
     for topic, details in described:
         print_lines(describe_lines(snapshot, topic, details, is_coloured=takes_colour()))
         if words := dead_letters.get(topic.name):
-            print_lines((f"  holds {words} (ktui dlq causes {safe(topic.name)})",))
+            print_lines((f"  contains {words} (see ktui dlq causes {safe(topic.name)})",))
         faults += details.faults
     tell_faults(faults)

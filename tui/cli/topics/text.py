@@ -21,9 +21,9 @@ from ktui.widgets.text.cells import Run, Tone, plain
 
 _LIST_TITLES = ("TOPIC", "PARTITIONS", "RF", "MIN ISR", "SIZE", "HEALTH")
 _RATE_TITLES = ("MSG/S", "BYTES/S")
-_PROBLEM_TITLES = ("TOPIC", "PARTITION", "LEADER", "REPLICAS", "ISR", "MIN ISR", "CLASS")
+_PROBLEM_TITLES = ("TOPIC", "PARTITION", "LEADER", "REPLICAS", "ISR", "MIN ISR", "STATE")
 _PARTITION_TITLES = (
-    "PARTITION", "LEADER", "EPOCH", "REPLICAS", "ISR", "OFFLINE", "ELIGIBLE", "EARLIEST", "LATEST", "CLASS",
+    "PARTITION", "LEADER", "EPOCH", "REPLICAS", "ISR", "OFFLINE", "ELIGIBLE", "EARLIEST", "LATEST", "STATE",
 )  # fmt: skip
 
 
@@ -126,7 +126,7 @@ def _configs(details: TopicDetails) -> Iterator[str]:
     for value in details.overrides:
         yield f"  {safe(value.name)}={'(hidden)' if value.is_sensitive else safe(value.value or '')}"
     others = len(details.configs) - len(details.overrides)
-    yield f"  {counted(others, 'other value')} from the brokers and defaults (all with --json)"
+    yield f"  {counted(others, 'other config')} inherited from the brokers or defaults (use --json to list all)"
 
 
 def _class_of(row: Partition, topic: Topic) -> PartitionClass | None:

@@ -62,7 +62,8 @@ def choose(names: Sequence[str], given: dict[str, Any], connect: str | None) -> 
         return [_as_typed({**given, "profile": names[0]}, connect)]
     if typed:
         raise ConfigError(
-            f"{typed[0]} is for one cluster: name that with -p or -b, or write it into its profile"
+            f"{typed[0]} applies to a single cluster. Select the cluster with -p or -b, or set the "
+            "value in its profile."
         )
     config = read_config()
     profiles = list(map(config.profile, names)) or [
@@ -70,7 +71,7 @@ def choose(names: Sequence[str], given: dict[str, Any], connect: str | None) -> 
     ]
     if not profiles:
         raise ConfigError(
-            f"no cluster to watch: name brokers with -b HOST:PORT, or add a profile to {config.file}"
+            f"no cluster to watch. Specify brokers with -b HOST:PORT, or add a profile to {config.file}"
         )
     return [Chosen(one.name, partial(_anew, one, given["timeout_s"]), one) for one in profiles]
 

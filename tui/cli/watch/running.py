@@ -51,7 +51,7 @@ def listening_at(text: str) -> Address:
     is_port_only = text.rfind(":") == 0
     first, *more = parse_addresses(f"0.0.0.0{text}" if is_port_only else text, "--listen")
     if more:
-        raise ConfigError("--listen: give one address")
+        raise ConfigError("--listen: specify only one address")
     return Address("", first.port) if is_port_only else first
 
 
@@ -84,19 +84,19 @@ async def _begin(watchers: Sequence[Watcher], address: Address) -> None:
     errors = [one.sight.bad_settings or next(iter(one.dispatch.errors.values()), None) for one in watchers]
     if errors[0] is not None and all(errors):
         raise errors[0]
-    say(None, f"metrics are at http://{address}{PATH}")
+    say(None, f"serving metrics at http://{address}{PATH}")
     for watcher in watchers:
         orders = watcher.orders
         if names := ", ".join(receiver.name for receiver in watcher.dispatch.receivers):
-            orders.say(f"alerts go to {names}")
+            orders.say(f"sending alerts to {names}")
         elif not watcher.dispatch.errors:
-            orders.say("alerts are only printed; --alert URL sends them")
+            orders.say("alerts are only printed. Use --alert URL to send them")
         if orders.recording is not None:
-            orders.say(f"it is recorded to {orders.recording.path}")
+            orders.say(f"recording to {orders.recording.path}")
 
 
 def _wish(watchers: Sequence[Watcher]) -> None:
-    say(None, "refused logins are tried again")
+    say(None, "retrying authentication")
     for watcher in watchers:
         watcher.sight.wish()
         watcher.dispatch.reload()
@@ -123,7 +123,7 @@ async def send_test_alerts(chosen: Sequence[Chosen], common: Sequence[Receiver],
         for receiver in (*common, *one.receivers()):
             found.setdefault(receiver.id, (receiver, one.name))
     if not found:
-        raise ConfigError("--test-alert: there is nobody to tell; give --alert URL or --alert-command CMD")
+        raise ConfigError("--test-alert: no receivers are configured. Add --alert URL or --alert-command CMD")
     errors = await asyncio.gather(*(_send_test(*pair) for pair in found.values()))
     told = [(*pair, error) for pair, error in zip(found.values(), errors, strict=True)]
     if as_json:
@@ -134,7 +134,11 @@ async def send_test_alerts(chosen: Sequence[Chosen], common: Sequence[Receiver],
         print_json({"receivers": rows})
     else:
         print_lines(
-            safe(f"{receiver.name} did not take it: {error}" if error else f"{receiver.name} took it")
+            safe(
+                f"could not deliver the test alert to {receiver.name}: {error}"
+                if error
+                else f"delivered the test alert to {receiver.name}"
+            )
             for receiver, _, error in told
         )
     codes = (
@@ -144,7 +148,10 @@ async def send_test_alerts(chosen: Sequence[Chosen], common: Sequence[Receiver],
 
 
 async def _send_test(receiver: Receiver, cluster: str) -> NotDelivered | None:
-    words = {"summary": "a test of ktui watch", "description": "Nothing is wrong: somebody ran --test-alert."}
+    words = {
+        "summary": "test alert from ktui watch",
+        "description": "This alert was sent by --test-alert. No action is needed.",
+    }
     alert = Alert(cluster, TEST, TEST, Severity.AMBER, time.time(), words)
     outcome = await daemon_thread.start(partial(receiver.send, [alert]), "ktui-alert")
     if outcome is None or isinstance(outcome, NotDelivered):

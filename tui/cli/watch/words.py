@@ -34,7 +34,7 @@ def alert_line(alert: Alert) -> str:
     words = alert.annotations
     summary = words.get("summary", alert.key)
     if alert.ends_at is not None:
-        return f"{alert.cluster}: over after {age(alert.ends_at - alert.starts_at)}: {summary}"
+        return f"{alert.cluster}: resolved after {age(alert.ends_at - alert.starts_at)}: {summary}"
     told = ": ".join(dict.fromkeys((summary, words.get("description", summary))))
     return f"{alert.cluster}: {alert.severity}: {told}" + (
         f". Next: {words['next']}" if "next" in words else ""
@@ -44,13 +44,13 @@ def alert_line(alert: Alert) -> str:
 def print_alert(alert: Alert, *, as_json: bool) -> None:
     line = json.dumps(alert_document(alert)) if as_json else _stamped(alert_line(alert))
     if dropped := _OUTPUT.print(line):
-        say(None, f"{counted(dropped, 'alert')} could not be printed: nobody read standard output")
+        say(None, f"{counted(dropped, 'alert')} could not be printed: standard output was blocked")
 
 
 def say(cluster: str | None, sentence: str) -> None:
     """Tell on standard error how the watcher itself is doing."""
     if dropped := _ERRORS.print(_stamped(sentence if cluster is None else f"{cluster}: {sentence}")):
-        say(None, f"{counted(dropped, 'line')} could not be printed: nobody read standard error")
+        say(None, f"{counted(dropped, 'line')} could not be printed: standard error was blocked")
 
 
 def _stamped(sentence: str) -> str:

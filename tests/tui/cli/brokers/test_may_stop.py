@@ -83,7 +83,7 @@ async def test_each_node_by_itself(cluster: Cluster, capsys: pytest.CaptureFixtu
         "broker 2: yes",
         "broker 3: yes",
         "  audit-0 would be offline meanwhile: it has no other copy",
-        "controller 101: yes, but last of the controllers: it is the active one",
+        "controller 101: yes, but stop it after the other controllers because it is the active controller",
         "controller 102: yes",
         "controller 103: yes",
     ]
@@ -174,8 +174,8 @@ async def test_a_wait_ends_with_a_no_when_its_time_is_over(cluster: Cluster) -> 
 @pytest.mark.parametrize(
     ("asked", "sentence"),
     [
-        ({"ids": (9,)}, "there is no broker or controller 9: there are 1, 2, 3, 101, 102, 103"),
-        ({"rack": "z"}, "no broker is in rack z: there are a, b, c"),
+        ({"ids": (9,)}, "broker or controller 9 does not exist. Known node IDs: 1, 2, 3, 101, 102, 103"),
+        ({"rack": "z"}, "no broker is in rack z. Known racks: a, b, c"),
     ],
 )
 async def test_nodes_that_do_not_exist(cluster: Cluster, asked: dict[str, Any], sentence: str) -> None:
@@ -193,7 +193,7 @@ async def test_who_could_not_look_says_neither_yes_nor_no(
         "broker 1: unknown\n"
         "  not all of the cluster could be read\n"
         "  not verified: complete metadata, partition availability\n",
-        "ktui: not read: settings (topics): time ran out after 10 s\n",
+        "ktui: could not read settings (topics): time ran out after 10 s\n",
     )
 
     async def refused() -> ClusterSnapshot:

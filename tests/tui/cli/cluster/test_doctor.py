@@ -36,14 +36,14 @@ def test_an_address_that_refuses_is_told_with_its_step_and_what_to_try() -> None
 def test_without_an_address_the_installation_is_looked_at() -> None:
     done = ktui("doctor")
     assert done.returncode == 0
-    for word in ("libraries", "textual", "extras", "terminal", "settings", "log"):
+    for word in ("libraries", "textual", "extras", "terminal", "\n  config ", "log"):
         assert word in done.stdout
 
 
 def test_controllers_alone_are_not_called_well() -> None:
     done = ktui("doctor", "--bootstrap-controller", "127.0.0.1:1")
     assert done.returncode == 2
-    assert "add -b HOST:PORT" in done.stdout
+    assert "Add -b HOST:PORT" in done.stdout
 
 
 async def test_a_name_that_does_not_resolve_is_the_first_step() -> None:
@@ -63,12 +63,12 @@ async def test_a_listener_without_tls_fails_at_that_step() -> None:
 def test_rights_are_told_and_what_is_not_told_is_said() -> None:
     told = list(finding_lines(Rights("abc", 3, frozenset({AclOperation.DESCRIBE})), is_coloured=False))
     assert told == [
-        "  cluster    id abc, 3 brokers",
-        "  rights     on the cluster: Describe",
-        "             needs DescribeConfigs on Cluster: settings of brokers, quotas",
+        "  cluster    ID abc, 3 brokers",
+        "  access     cluster permissions: Describe",
+        "             missing DescribeConfigs on Cluster, required for: settings of brokers, quotas",
     ]
     silent = list(finding_lines(Rights("abc", 3, None), is_coloured=False))
-    assert "do not tell" in silent[1]
+    assert "do not report" in silent[1]
 
 
 def test_escape_sequences_in_a_reason_do_not_reach_the_terminal() -> None:
@@ -109,10 +109,10 @@ def test_what_guards_a_profile_is_told_and_what_guards_less_than_it_seems() -> N
         name="a", environment="Prod", protected_topics=("audit*", "payments.*"), mask_rules=rules
     )
     assert list(guard_lines(target)) == [
-        "  changes    locked until somebody unlocks them (environment Prod)",
+        "  changes    locked until you unlock them (environment Prod)",
         "  protected  audit*, payments.*",
-        "             payments.* means names that begin with payments. (with the dot); "
-        "payments* means all that begin with payments",
+        "             payments.* matches only names that start with 'payments.' (including the dot). "
+        "Use payments* to match all names that start with 'payments'",
         "  masked     users",
     ]
     assert list(guard_lines(ConnectionConfig(name="a", environment="test"))) == [
@@ -126,7 +126,7 @@ def test_each_pattern_shows_how_many_topics_it_matches(tmp_path: Path) -> None:
         config = profile("a", server.address, 'protected_topics = ["orders.*", "ord*"]')
         printed = run_with_config(tmp_path, config, "doctor", "-p", "a").stdout
     assert (
-        "orders.* matches 0 of 1 visible topic; it is not a regular expression, so it misses orders"
+        "orders.* matches 0 of 1 visible topic. Patterns are not regular expressions, so this does not match orders"
         in printed
     )
     assert "ord* matches 1 of 1 visible topic\n" in printed

@@ -28,7 +28,7 @@ def test_topics_that_may_not_be_seen_are_not_counted_as_none() -> None:
     assert set(document["counts"].values()) == {None}
     assert document["problems_total"] is None
     assert {broker["replicas"] for broker in document["brokers"]} == {None}
-    assert "Partitions  not known" in status_lines(blind, limit=None)
+    assert "Partitions  unknown" in status_lines(blind, limit=None)
     assert status_document(kraft([]), limit=None)["counts"]["partitions"] == 0
 
 
@@ -47,8 +47,8 @@ def test_one_topic_is_one() -> None:
 def test_brokers_that_do_not_answer_are_not_called_up() -> None:
     unanswered = replace(small(), faults=(Fault(*NO_BROKER, "silent", NOW, blocks=True),))
     lines = status_lines(unanswered, limit=None)
-    assert "Brokers     none of 3 answers; what is known of them may be out of date" in lines
-    assert sum("no answer" in line for line in lines) == 3
+    assert "Brokers     0 of 3 responding; the details below may be out of date" in lines
+    assert sum("no response" in line for line in lines) == 3
     assert status.verdict(small()) == 0
     assert status.verdict(unanswered) == 1
 
@@ -60,7 +60,7 @@ def test_a_picture_that_is_not_whole_proves_only_what_is_bad() -> None:
     assert status_document(partial, limit=None)["complete"] is False
     assert status_document(small(), limit=None)["complete"] is True
     lines = status_lines(partial, limit=None)
-    assert "NOT COMPLETE: time ran out before all was read" in lines
+    assert "INCOMPLETE: timed out before all data was read. Try a longer --timeout." in lines
     assert "  reassignments (cluster): late" in lines
     assert status.verdict(replace(without_broker_2(small()), is_partial=True)) == 1
 

@@ -73,7 +73,7 @@ def test_an_ill_cluster_stands_first_and_makes_the_exit_code(tmp_path: Path) -> 
         ["b", "-", "red"],
         ["a", "-", "partly"],
     )
-    assert "not known: " in second
+    assert "unknown: " in second
     assert "nearly full" in first
 
 
@@ -90,8 +90,8 @@ def test_a_cluster_with_unreachable_advertised_addresses_is_not_reachable(tmp_pa
 @pytest.mark.parametrize(
     ("words", "said"),
     [
-        (("--via", "ssh:localhost", "status"), "--via is about one cluster"),
-        (("status",), "it has no profile"),
+        (("--via", "ssh:localhost", "status"), "--via applies to a single cluster"),
+        (("status",), "no profiles are defined"),
     ],
 )
 def test_what_cannot_be_meant_is_refused(
@@ -117,4 +117,4 @@ def test_watch_with_groups_goes_on_beside_a_cluster_that_hangs(tmp_path: Path) -
                 told = next(one for one in rounds if one[-1]["brokers"])
             finally:
                 process.kill()
-    assert [(one["profile"], one["error"]) for one in told] == [("b", "no answer yet"), ("a", None)]
+    assert [(one["profile"], one["error"]) for one in told] == [("b", "no response yet"), ("a", None)]

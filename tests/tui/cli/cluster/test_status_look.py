@@ -49,7 +49,7 @@ def test_only_listed_problems_fail_the_check(
 ) -> None:
     look = look_at(snapshot, ignore)
     assert look.code(is_strict=is_strict) == code
-    assert next(wrong_lines(look.wrong, NOW, limit=None)).startswith("Nothing is wrong") == (code == 0)
+    assert next(wrong_lines(look.wrong, NOW, limit=None)).startswith("No problems found") == (code == 0)
 
 
 @pytest.mark.parametrize(
@@ -66,7 +66,7 @@ def test_a_check_that_fails_without_a_listed_problem_is_not_an_all_clear(
     look = look_at(snapshot, "cluster-unreachable")
     assert look.code(is_strict=False) == code
     headline = next(wrong_lines(look.wrong, NOW, limit=None, passes=False))
-    assert headline.startswith("Health could not be confirmed; not known: ")
+    assert headline.startswith("Health could not be confirmed; unknown: ")
 
 
 def test_an_address_of_another_cluster_fails_the_check_of_a_recording() -> None:

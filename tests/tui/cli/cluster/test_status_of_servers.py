@@ -82,7 +82,7 @@ async def test_disks_that_fill_up_are_told_where_brokers_tell_of_them(
         _, unknown, _ = await status_of(server, capsys)
     red = [each["key"] for each in document["wrong"] if each["severity"] == "red"]
     assert red == [f"disk-full:{broker}:/data" for broker in (1, 2, 3)]
-    assert text.startswith("3 things are wrong, worst first")
+    assert text.startswith("3 problems, worst first")
     assert (code, document["not_looked_at"]) == (Exit.DONE, ["groups", "connectors"])
     assert unknown["not_looked_at"] == ["groups", "connectors", "disks"]
 
@@ -91,7 +91,7 @@ async def test_reassignments_that_cannot_be_listed_are_not_zero(capsys: pytest.C
     with refusing(MISSING) as server:
         _, document, text = await status_of(server, capsys)
     assert (document["counts"]["moving"], document["counts"]["offline"]) == (None, 0)
-    assert "moving ?" in text
+    assert "reassigning ?" in text
     assert "reassignments (cluster): " in text
 
 

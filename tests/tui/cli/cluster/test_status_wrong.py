@@ -31,11 +31,11 @@ def lines_of(snapshot: ClusterSnapshot, limit: int | None = None, now: float = N
 
 def test_each_problem_says_since_when_what_it_does_and_what_helps() -> None:
     first, titles, row, end = lines_of(without_broker_2(small()))
-    assert (first, end) == ("1 thing is wrong", "")
+    assert (first, end) == ("1 problem", "")
     assert [*map(str.strip, filter(str.strip, titles.split("  ")))] == [
-        "WHAT IS WRONG",
-        "FOR",
-        "WHAT IT DOES",
+        "PROBLEM",
+        "DURATION",
+        "IMPACT",
         "NEXT",
     ]
     assert row.split("  ")[1:] == [
@@ -48,19 +48,19 @@ def test_each_problem_says_since_when_what_it_does_and_what_helps() -> None:
 
 
 def test_nothing_is_called_well_that_is_not_known() -> None:
-    assert lines_of(small()) == ["Nothing is wrong", ""]
+    assert lines_of(small()) == ["No problems found", ""]
     silent = Fault("ZooKeeper", "cluster", "silent", NOW, blocks=True)
     known = lines_of(replace(small(), faults=(silent,)))
-    assert known[0] == "Nothing is wrong as far as known; not known: ZooKeeper"
+    assert known[0] == "No problems found in the available data; unknown: ZooKeeper"
     late = lines_of(replace(small(), is_partial=True))
-    assert late[0] == "Nothing is wrong as far as known; not known: what took too long"
+    assert late[0] == "No problems found in the available data; unknown: what took too long"
 
 
 def test_many_problems_are_counted_where_they_are_not_shown() -> None:
     alone = [partition(0, (1, 2, 3), (1, 2))]
     lines = lines_of(kraft([topic(f"t{number:02}", alone) for number in range(30)]), limit=20)
-    assert lines[0] == "30 things are wrong, worst first"
-    assert lines[-2] == "  and 10 more: --all shows them"
+    assert lines[0] == "30 problems, worst first"
+    assert lines[-2] == "  and 10 more (use --all to list them)"
 
 
 async def test_a_broker_that_refuses_connections_serves_nothing() -> None:
@@ -115,8 +115,8 @@ async def test_strict_exits_1_for_whatever_is_red(capsys: pytest.CaptureFixture[
     assert document["problems"] == []
     assert await _status(target, as_json=False, limit=None, watch_s=None, is_strict=True) == 1
     first, *rest = capsys.readouterr().out.splitlines()
-    assert first == "1 thing is wrong"
-    assert "Not looked at: groups (--groups), connectors (--kafka-connect URL)" in rest
+    assert first == "1 problem"
+    assert "Not checked: groups (--groups), connectors (--kafka-connect URL)" in rest
     assert any(line.startswith("Partitions  30 in 5 topics") for line in rest)
 
 

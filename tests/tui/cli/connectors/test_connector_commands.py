@@ -98,11 +98,11 @@ def test_a_profile_names_the_worker(stub: StubWorker, tmp_path: Path) -> None:
     done = ktui("connector", "list", "-p", "a", "--timeout", "0.5", home=tmp_path)
     assert done.returncode == 0
     assert len(done.stdout.splitlines()) == 3
-    assert "the lag is not known" in done.stderr
+    assert "the lag is unknown" in done.stderr
     config.write_text('[profiles.a]\nzookeeper = "127.0.0.1:1"\nkafka_connect = "me:hunter2@host"\n')
     done = ktui("connector", "list", "-p", "a", home=tmp_path)
     assert (done.returncode, "hunter2" in done.stderr) == (2, False)
-    assert "profiles.a.kafka_connect: must be an address such as http://" in done.stderr
+    assert "profiles.a.kafka_connect: must be a URL such as http://" in done.stderr
 
 
 @pytest.mark.thorough
@@ -159,7 +159,7 @@ def test_a_configuration_is_checked_before_it_is_used(stub: StubWorker, tmp_path
     assert (document["valid"], document["errors"][1]["setting"]) == (False, "bucket")
     file.write_text("connector.class = S3Sink\nbucket: orders\n")
     done = ktui("connector", "validate", "new", str(file), *at)
-    assert (done.returncode, "as the configuration of new" in done.stdout) == (0, True)
+    assert (done.returncode, "is a valid config for new" in done.stdout) == (0, True)
     assert ktui("connector", "validate", "new", str(tmp_path / "none"), *at).returncode == 2
 
 

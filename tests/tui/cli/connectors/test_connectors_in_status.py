@@ -102,7 +102,7 @@ async def test_a_worker_that_hangs_leaves_the_cluster_s_part_whole(
     assert await status(stub.url) == 2
     out = capsys.readouterr().out
     assert "Brokers" in out
-    assert "Connectors  not known: " in out
+    assert "Connectors  unknown: " in out
     shown["snapshot"] = without_broker_2(small())
     assert await status(stub.url) == 1
 

@@ -87,9 +87,9 @@ async def test_offsets_that_are_not_told_are_not_left_out_in_silence(
     """Whoever sets them again from the file would lose them."""
     groups.members["billing"], groups.hidden = [MEMBER], {"orders"}
     assert await export_offsets(ConnectionConfig(), ["audit", "billing"], []) == Exit.REFUSED
-    assert "not all offsets of billing are known: how far it has read orders" in capsys.readouterr().err
+    assert "some offsets of billing are unknown: how far it has read orders" in capsys.readouterr().err
     with pytest.raises(
-        AuthorizationError, match="The offsets of audit were not written: its offsets on orders"
+        AuthorizationError, match="The offsets of audit were not exported: its offsets on orders"
     ):
         await export_offsets(ConnectionConfig(), ["audit"], ["orders"])
 
@@ -102,7 +102,7 @@ async def test_that_some_offsets_may_not_be_told_is_said(
     assert await export_offsets(ConnectionConfig(), ["audit"], []) == 0
     told = capsys.readouterr()
     assert told.out == "orders,0,3\norders,1,4\n"
-    assert "offsets of audit on topics that you may not describe are left out" in told.err
+    assert "if audit has offsets on topics that you are not authorized to describe, they are not" in told.err
     changes = resets_of(["audit"], **{**NOWHERE, "to_offset": 9})
     assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=True) == 0
     assert "topics that you may not describe stay as they are" in capsys.readouterr().err

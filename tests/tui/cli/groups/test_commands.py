@@ -80,8 +80,8 @@ async def test_a_line_a_group(capsys: pytest.CaptureFixture[str]) -> None:
     ]
     await list_groups(ConnectionConfig(), with_lag=True, as_json=False)
     assert capsys.readouterr().out.splitlines()[1:3] == [
-        "archiver   classic            1        0  5,000      2h  Empty",
-        "billing    classic            1        2    100     40s  Stable",
+        "archiver   classic            1        0  5,000        2h  Empty",
+        "billing    classic            1        2    100       40s  Stable",
     ]
 
 

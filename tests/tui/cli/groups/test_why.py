@@ -74,7 +74,7 @@ async def test_text(capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFa
     await why.why_group(ConnectionConfig(), "billing", most_s=None, as_json=False)
     lines = capsys.readouterr().out.splitlines()
     assert lines[:2] == ["billing  since 1970-01-12T13:45:40.000Z", "  stuck at one record: orders-1 @ 7"]
-    assert lines[-1] == "  not known: the past: needs Read on topic __consumer_offsets"
+    assert lines[-1] == "  unknown: the past: needs Read on topic __consumer_offsets"
 
 
 async def test_a_group_that_may_have_hidden_offsets_is_refused(
@@ -86,8 +86,8 @@ async def test_a_group_that_may_have_hidden_offsets_is_refused(
     assert await why.why_group(ConnectionConfig(), "billing", most_s=None, as_json=False) == 1
     assert capsys.readouterr().out.splitlines() == [
         "billing",
-        "  Whether it is behind is not known: this principal may not describe all of its topics.",
-        "  not known: offsets: needs Describe on Topic",
+        "  Whether it is behind is unknown: this principal may not describe all of its topics.",
+        "  unknown: offsets: needs Describe on Topic",
     ]
 
 

@@ -68,7 +68,7 @@ async def test_a_topic_that_stands_still_and_one_that_is_not_there(
 ) -> None:
     cluster.moving = {("orders", 0): ((3,), (1,))}
     assert await partition_changing.cancel(ConnectionConfig(), ("others",)) == 0
-    assert "No partition is being moved." in "".join(capsys.readouterr())
+    assert "No reassignments are running." in "".join(capsys.readouterr())
     with pytest.raises(RequestError, match="no topic nobody"):
         await partition_changing.cancel(ConnectionConfig(), ("nobody",))
     assert cluster.moving
@@ -86,7 +86,7 @@ async def test_leaders_that_may_not_be_seen_are_not_said_to_be_preferred(
 
     monkeypatch.setattr(partition_changing, "open_cluster", open_cluster)
     assert await partition_changing.elect(ConnectionConfig(), ()) == 1
-    assert capsys.readouterr() == ("", "ktui: needs Describe on Topic\n")
+    assert capsys.readouterr() == ("", "ktui: No topics are visible. Requires Describe on Topic.\n")
 
 
 @pytest.mark.parametrize("is_in_a_file", [True, False])
@@ -160,7 +160,7 @@ async def test_a_file_without_moves_moves_nothing(
         )
         == 0
     )
-    assert "Nothing is to be moved" in capsys.readouterr().out
+    assert "No reassignment is needed" in capsys.readouterr().out
 
 
 def test_every_throttle_is_told_and_what_cannot_be_known_of_it() -> None:
@@ -172,10 +172,10 @@ def test_every_throttle_is_told_and_what_cannot_be_known_of_it() -> None:
     }
     told = list(throttle_notes(throttled, is_moving=False))
     assert told[:2] == [
-        "broker 1 is throttled to a rate that it does not tell",
-        "broker 2 is throttled to 5,000 bytes a second",
+        "broker 1 is throttled to an unknown rate",
+        "broker 2 is throttled to 5,000 bytes per second",
     ]
-    assert any("broker 3 could not be asked" in note for note in told)
+    assert any("could not check whether broker 3 is throttled" in note for note in told)
     assert any("broker 4 is down" in note for note in told)
-    assert any("topic mv have an empty entry (,0:1)" in note for note in told)
+    assert any("topic mv contains an empty entry (,0:1)" in note for note in told)
     assert list(throttle_notes(Throttled({}, (), down=(4,)), is_moving=False)) == []

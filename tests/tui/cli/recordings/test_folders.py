@@ -35,7 +35,7 @@ def test_a_moment_of_a_folder_is_printed_with_what_was_wrong_with_groups_and_con
 def test_a_file_is_not_kept_by_age(tmp_path: Path) -> None:
     done = ktui("record", str(tmp_path / "r"), "--keep", "7d", "-b", "127.0.0.1:1")
     assert (done.returncode != 0, list(tmp_path.iterdir())) == (True, [])
-    assert "--keep is for a folder" in done.stderr
+    assert "--keep requires a directory" in done.stderr
 
 
 def test_the_console_comes_back_from_its_past_with_the_same_feed(

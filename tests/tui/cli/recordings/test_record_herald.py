@@ -22,6 +22,6 @@ def test_a_login_that_is_not_tried_again_is_told_once(
         herald.second(Progress(0, 0, 0, None), "b1: SASL: refused", has_given_up=True)
     file.close()
     assert told == [
-        "b1: SASL: refused; it goes on trying",
-        "the login was refused three times: it is tried again when its file holds another one",
+        "b1: SASL: refused; retrying",
+        "authentication failed three times. ktui will retry when the credentials file changes",
     ]

@@ -71,7 +71,7 @@ def test_a_moment_of_which_nothing_was_recorded_is_not_printed_as_known(tmp_path
         studio.recorder.close()
     known, unknown = (ktui("replay", str(path), "--from", moment) for moment in ("start", "+2h"))
     assert (known.returncode, unknown.returncode) == (0, 1)
-    assert "Nothing was heard of the cluster then: what follows is 2h older." in unknown.stdout
+    assert "No data was received at that time. The state below is from 2h earlier." in unknown.stdout
 
 
 @pytest.mark.thorough
@@ -138,13 +138,13 @@ def test_nothing_to_play_is_one_sentence(path: Path, content: bytes | None, sent
 @pytest.mark.parametrize(
     ("arguments", "sentence"),
     [
-        (["replay"], "name one of both"),
-        (["replay", "PATH", "--metadata-log", "PATH"], "name one of both"),
+        (["replay"], "specify either a recording"),
+        (["replay", "PATH", "--metadata-log", "PATH"], "specify either a recording"),
         (["replay", "PATH", "--from", "noon"], "--from: 'noon' is not a moment such as"),
         (["replay", "PATH", "--speed", "0"], "--speed"),
         (["record", "PATH"], "no cluster specified"),
-        (["record", "PATH", "-b", "h:1", "--max-size", "1K"], "less than 1M"),
-        (["record", "PATH", "-b", "h:1", "--max-size", "much"], "not a size such as 500M"),
+        (["record", "PATH", "-b", "h:1", "--max-size", "1K"], "must be at least 1M"),
+        (["record", "PATH", "-b", "h:1", "--max-size", "much"], "not a valid size. Use a value such as 500M"),
         (["record", "-b", "h:1"], "FILE"),
     ],
 )

@@ -139,7 +139,7 @@ async def test_a_stream_that_cannot_be_read() -> None:
     def read(most: int) -> bytes:
         raise OSError(5, "Input/output error")
 
-    with pytest.raises(ConfigError, match="standard input cannot be read"):
+    with pytest.raises(ConfigError, match="cannot read standard input"):
         await values(InputRecords(TextLines(), read))
 
 

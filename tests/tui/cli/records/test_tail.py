@@ -47,9 +47,9 @@ def test_defaults() -> None:
 def test_each_time_that_was_typed_is_told_with_its_zone() -> None:
     typed = spec(start="2026-01-31 12:00", where=("time>=2026-01-31 13:00+01:00 time<2026-02-01",))
     assert list(moments_understood(typed)) == [
-        "from 2026-01-31 12:00:00 UTC",
-        "records of 2026-01-31 12:00:00 UTC or later",
-        "records before 2026-02-01 00:00:00 UTC",
+        "reading from 2026-01-31 12:00:00 UTC",
+        "showing records at or after 2026-01-31 12:00:00 UTC",
+        "showing records before 2026-02-01 00:00:00 UTC",
     ]
     assert list(moments_understood(spec(start="-5"))) == []
 
@@ -80,7 +80,7 @@ def test_options() -> None:
 @pytest.mark.parametrize(
     ("given", "said"),
     [
-        ({"key": "a", "key_regex": "b"}, "exclude each other"),
+        ({"key": "a", "key_regex": "b"}, "cannot be used together"),
         ({"key": "x", "key_format": "int64"}, "64 bits"),
         ({"key_regex": "("}, "cannot be used"),
         ({"start": "soon"}, "not a place to start"),
@@ -172,10 +172,10 @@ def test_the_summary_as_json() -> None:
 
 def test_the_summary_for_people() -> None:
     assert tail_text.summary(view(), StopReason.END) == (
-        "seen 1,000, matched 3, 1 of 6 partitions: 4 (murmur2 by 600 samples: evidence, not proof;"
-        " --all-partitions reads all), 5,000 bytes. Everything up to the end was read."
+        "scanned 1,000, matched 3, 1 of 6 partitions: 4 (murmur2 inferred from 600 samples;"
+        " use --all-partitions to be certain), 5,000 bytes. Everything up to the end was read."
     )
     other = view(counts=Counts(lost=7), evidence=Evidence(why_all="few keys"), stopped=None, sentence=None)
     assert tail_text.summary(other, StopReason.INTERRUPT) == (
-        "seen 0, matched 0, lost 7, 1 of 6 partitions (few keys), 0 bytes. Interrupted."
+        "scanned 0, matched 0, lost 7, 1 of 6 partitions (few keys), 0 bytes. Interrupted."
     )

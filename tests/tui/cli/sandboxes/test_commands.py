@@ -105,7 +105,7 @@ def test_a_name_in_both_needs_a_mode() -> None:
 def test_without_a_sandbox_everything_has_an_answer() -> None:
     runner = CliRunner()
     status = runner.invoke(sandbox, ["status"])
-    assert (status.exit_code, "No sandbox was started" in status.stdout) == (0, True)
+    assert (status.exit_code, "No sandbox found" in status.stdout) == (0, True)
     document = json.loads(runner.invoke(sandbox, ["status", "--json", "--mode", "zookeeper"]).stdout)
     assert (document["mode"], document["nodes"], document["bootstrap_servers"]) == ("zookeeper", [], None)
     down = runner.invoke(sandbox, ["down"])
@@ -156,7 +156,7 @@ def test_what_a_ktui_that_is_gone_left_running_is_named(
     with pytest.raises(SystemExit) as ended:
         sandbox.main(["status", "--data-dir", str(folder)])
     assert ended.value.code == 0
-    assert f"`ktui sandbox down --data-dir {folder}` ends it" in capsys.readouterr().err
+    assert f"`ktui sandbox down --data-dir {folder}`" in capsys.readouterr().err
     assert load_state(folder) is not None
 
 

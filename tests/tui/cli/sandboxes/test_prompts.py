@@ -14,6 +14,6 @@ def test_traffic_that_does_not_go_on_says_so(
     monkeypatch.setattr(traffic, "write_burst", lambda *_: 500)
     write_traffic(Mock())
     assert (
-        "500 records, once; they keep coming only while the console of `ktui sandbox`"
+        "500 records. For continuous traffic, run `ktui sandbox` and keep its console"
         in capsys.readouterr().err
     )

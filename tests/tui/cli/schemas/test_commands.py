@@ -120,12 +120,12 @@ def test_references_are_told_beside_the_schema() -> None:
         item = run(server, "show", "item")
         assert (json.loads(item.stdout), item.stderr) == (
             order(),
-            "ktui: note: version 1 of cart refers to it\n",
+            "ktui: note: referenced by version 1 of cart\n",
         )
         cart = run(server, "show", "cart")
         assert (cart.stdout, cart.stderr) == (
             '"Order"\n',
-            "ktui: note: refers to Order: version 1 of item\n",
+            "ktui: note: references Order: version 1 of item\n",
         )
         told = document(server, "show", "item")
         assert isinstance(told, dict)
@@ -150,7 +150,7 @@ def test_one_that_may_not_be_seen_does_not_hide_the_others(stub: StubRegistry) -
     ]
     assert (done.returncode, done.stderr) == (
         2,
-        "ktui: not read: shop.Item: the registry says HTTP 403\n",
+        "ktui: could not read shop.Item: the registry says HTTP 403\n",
     )
 
 
@@ -165,7 +165,8 @@ def test_one_whose_name_gets_lost_on_the_way_does_not_either(stub: StubRegistry)
         "shop/item.proto",
     ]
     assert (
-        "not read: shop/item.proto: a name with a slash does not reach the registry (HTTP 404)" in done.stderr
+        "could not read shop/item.proto: a name with a slash does not reach the registry (HTTP 404)"
+        in done.stderr
     )
 
 
@@ -185,14 +186,12 @@ def test_the_first_rows_do_not_wait_for_the_last() -> None:
 def test_the_difference(stub: StubRegistry) -> None:
     assert run(stub, "diff", "orders-value").stdout == "+ currency: string, default EUR\n"
     assert run(stub, "diff", "orders-value", "2", "1").stdout == "- currency: string, default EUR\n"
-    assert (
-        run(stub, "diff", "orders-value", "2").stdout == "No field differs between version 2 and version 2.\n"
-    )
+    assert run(stub, "diff", "orders-value", "2").stdout == "Versions 2 and 2 have the same fields.\n"
     currency = {"field": "currency", "old": None, "new": {"type": "string", "default": "EUR"}}
     assert document(stub, "diff", "orders-value") == {
         "subject": "orders-value", "old": 1, "new": 2, "changes": [currency],
     }  # fmt: skip
-    assert "one version only" in run(stub, "diff", "shop.Item").stderr
+    assert "only one version" in run(stub, "diff", "shop.Item").stderr
 
 
 def test_a_file_is_checked(stub: StubRegistry, tmp_path: Path) -> None:
@@ -203,7 +202,7 @@ def test_a_file_is_checked(stub: StubRegistry, tmp_path: Path) -> None:
     done = run(stub, "check", "orders-value", str(file))
     assert (done.returncode, done.stdout) == (
         1,
-        f"{file} breaks FULL with version 2 of orders-value: shop is new and has no default.\n",
+        f"{file} is not FULL compatible with version 2 of orders-value: shop is new and has no default.\n",
     )
     assert document(stub, "check", "orders-value", str(file)) == {
         "subject": "orders-value", "compatible": False, "compatibility": "FULL", "versions": [2],
@@ -211,9 +210,12 @@ def test_a_file_is_checked(stub: StubRegistry, tmp_path: Path) -> None:
     }  # fmt: skip
     stub.answers[path] = {"is_compatible": True}
     done = run(stub, "check", "orders-value", str(file))
-    assert (done.returncode, done.stdout) == (0, f"{file} may follow version 2 of orders-value (FULL).\n")
+    assert (done.returncode, done.stdout) == (
+        0,
+        f"{file} is compatible with version 2 of orders-value (FULL).\n",
+    )
     done = run(stub, "check", "new-value", str(file))
-    assert (done.returncode, done.stdout.partition(":")[0]) == (0, "new-value is not in the registry yet")
+    assert (done.returncode, done.stdout.partition(",")[0]) == (0, "Subject new-value does not exist yet")
 
 
 @pytest.mark.thorough

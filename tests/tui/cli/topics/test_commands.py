@@ -135,7 +135,7 @@ async def test_list_for_people(stage: Stage, capsys: pytest.CaptureFixture[str])
         "orders           2   3        2  4.9K  ok",
         "short            4   3        2     ?  offline 1",
     ]
-    assert told.err == "ktui: not read: log dirs (broker 3): needs Describe on Cluster\n"
+    assert told.err == "ktui: could not read log dirs (broker 3): needs Describe on Cluster\n"
 
 
 @pytest.mark.parametrize(
@@ -318,7 +318,7 @@ async def test_delete_asks_for_each_name_on_a_terminal(
     assert await delete_topics(two.target, ["a", "b"], []) == 0
     asked = capsys.readouterr().err
     assert "a  id AAECAwQFBgcICQoLDA0ODw  1 partition  RF 2  size 4.0 KiB  on cluster cluster-a" in asked
-    assert asked.count("Type the name") == 2
+    assert asked.count("Type the topic name") == 2
 
 
 @pytest.mark.parametrize("typed", ["a\nbb\n", "a\n", "", "a\nyes\n"])
@@ -349,7 +349,7 @@ async def test_a_queued_deletion_is_not_done(two: Stage, capsys: pytest.CaptureF
     told = capsys.readouterr()
     assert told.out == ""
     assert "queued" in told.err
-    assert "definition is kept in" in told.err
+    assert "definition was saved to" in told.err
 
 
 def test_details_of_a_topic_seen_hold_its_leaders() -> None:
@@ -362,7 +362,7 @@ def test_details_of_a_topic_seen_hold_its_leaders() -> None:
     ("words", "code", "sentence"),
     [
         (["topic", "delete", "orders", "-b", "127.0.0.1:1"], 3, "was not confirmed"),
-        (["topic", "delete", "orders", "--confirm", "order", "-b", "127.0.0.1:1"], 3, "fits none"),
+        (["topic", "delete", "orders", "--confirm", "order", "-b", "127.0.0.1:1"], 3, "does not match any"),
         (["topic", "create", "a b", "-b", "127.0.0.1:1"], 2, "has space"),
         (["topic", "create", "a", "--config", "x", "-b", "127.0.0.1:1"], 2, "NAME=VALUE"),
         (["topic", "create", "a", "--replica-assignment", "1;2", "-b", "127.0.0.1:1"], 2, "by colon"),

@@ -78,7 +78,7 @@ def test_a_password_from_a_file_or_a_command(users: LittleUsers, tmp_path: Path)
     run("set", "ann", "--password-command", f"cat '{file}'")
     assert users.users["ann"] == {"SCRAM-SHA-256": (8192, NEW)}
     file.chmod(0o644)
-    with pytest.raises(ConfigError, match=r"--password-file: .* may be read by others; chmod 600 it"):
+    with pytest.raises(ConfigError, match=r"--password-file: .* is accessible to other users.*chmod 600"):
         run("set", "bob", "--password-file", str(file))
 
 

@@ -83,12 +83,12 @@ def test_the_environment_does_not_count_for_profiles_that_are_named(
 @pytest.mark.parametrize(
     ("words", "complaint"),
     [
-        (["-pa", "-pb", "-c", "file"], "--command-config is for one cluster"),
-        (["--kafka-connect", "http://127.0.0.1:1"], "--kafka-connect is for one cluster"),
-        (["-p", "c"], "has no such profile"),
-        (["-p", ""], "has no such profile"),
+        (["-pa", "-pb", "-c", "file"], "--command-config applies to a single cluster"),
+        (["--kafka-connect", "http://127.0.0.1:1"], "--kafka-connect applies to a single cluster"),
+        (["-p", "c"], "profile not found"),
+        (["-p", ""], "profile not found"),
         (["--listen", "9308"], "has no port"),
-        (["--alert", "alertmanager:9093"], "give an address such as"),
+        (["--alert", "alertmanager:9093"], "expected a URL such as"),
         (["--alert-command", "no-such-program x"], "no-such-program is not a program here"),
         (["--alert-command", "'open"], "a quote in the command is not closed"),
     ],
@@ -161,7 +161,7 @@ def test_a_dead_cluster_and_one_that_needs_a_person_are_told_of_and_end_nothing(
         )
         os.kill(watch.pid, signal.SIGUSR1)
         assert watch.end(signal.SIGTERM) == 128 + signal.SIGTERM
-    assert "has to be typed" in watch.printed
+    assert "must be entered at a prompt" in watch.printed
     assert "Traceback" not in watch.printed
 
 

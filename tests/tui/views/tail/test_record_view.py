@@ -113,7 +113,7 @@ async def test_what_else_fails_on_the_page_of_a_record_is_said_too(
 
         monkeypatch.setattr(screen_of(ui).decoder, "prepare", prepare)
         await ui.press("a")
-        await ui.until(lambda: "Something failed unexpectedly (OSError" in " ".join(ui.text.split()))
+        await ui.until(lambda: "Unexpected OSError" in " ".join(ui.text.split()))
 
 
 async def test_numbers_in_keys_are_read_and_their_other_forms_named(tails: Tails) -> None:
