@@ -5,6 +5,7 @@ from __future__ import annotations
 import base64
 import json
 import os
+import re
 import signal
 import subprocess
 import sys
@@ -125,7 +126,8 @@ def test_how_it_ends(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
     assert f"The topic {name} was deleted." in errors
     absent = run(cluster, name)
     assert (absent.returncode, absent.stdout) == (1, "")
-    assert absent.stderr == f"ktui: There is no topic {name}, or this principal may not see it.\n"
+    error = re.sub(r" Did you mean .*\?", "", absent.stderr)  # Other tests' topics may have similar names.
+    assert error == f"ktui: There is no topic {name}, or this principal may not see it.\n"
 
 
 @pytest.mark.thorough

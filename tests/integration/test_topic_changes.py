@@ -126,7 +126,9 @@ def test_the_definition_of_a_deleted_topic_makes_the_same_topic(real: Real) -> N
         (["delete", "taken", "--confirm", "taken", "--read-only"], 3, "Read-only"),
         (["delete", "nope", "--confirm", "nope"], 1, "no topic nope"),
         (["delete", "taken", "nope", "--confirm", "taken", "--confirm", "nope"], 1, "no topic nope"),
-        (["describe", "nope"], 1, "no topic nope"),
+        (["describe", "nope"], 1, "Topic nope does not exist"),
+        (["describe", "takne"], 1, "Did you mean 'taken'"),
+        (["alter", "takne", "--partitions", "9"], 1, "Did you mean 'taken'"),
     ],
 )
 def test_refused_in_one_sentence_and_nothing_changed(

@@ -77,23 +77,30 @@ def run_command(work: Callable[[], Coroutine[Any, Any, int | None]]) -> NoReturn
             import logging
 
             logging.getLogger("ktui").warning("command failed: %s", error)
-            complain(with_advice(error))
+            complain(_with_suggestion(error))
         code = exit_code_of(error)
-        if isinstance(error, RequestError):
-            _suggest_names(error)
     except Exception as error:  # noqa: BLE001 - it is reported
         code = failed_unexpectedly(error)
     leave(code)
 
 
-def _suggest_names(error: RequestError) -> None:
-    """Suggest similar names if a topic or group does not exist. Nothing here may change the exit code."""
+def _with_suggestion(error: AdapterError) -> str:
+    """Return the error's message, with similar names if it is about a topic or group that does not exist."""
     import asyncio
 
-    from ktui.tui.cli.missing_names import suggest_after
+    message = with_advice(error)
+    if not isinstance(error, RequestError):
+        return message
+    from ktui.tui.cli.missing_names import suggestion_for
 
-    with contextlib.suppress(Exception):
-        asyncio.run(_until_signal(lambda: suggest_after(error)))
+    async def extend() -> None:
+        nonlocal message
+        if question := await suggestion_for(error):
+            message = f"{message.removesuffix('.')}. {question}"
+
+    with contextlib.suppress(Exception):  # A failed or interrupted lookup must not hide the actual error.
+        asyncio.run(_until_signal(extend))
+    return message
 
 
 def failed_unexpectedly(error: Exception) -> Exit:

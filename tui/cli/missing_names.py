@@ -1,10 +1,11 @@
-"""Suggests existing topics and consumer groups after a command has reported that a name does not exist."""
+"""Suggests existing topics and consumer groups when a command finds that a name does not exist."""
 
 from __future__ import annotations
 
 import asyncio
 import re
 from collections.abc import Collection, Iterator
+from importlib import import_module
 from typing import Final
 
 import click
@@ -38,23 +39,24 @@ def report_missing(noun: str, missing: Collection[str], existing: Collection[str
         )
 
 
-async def suggest_after(error: RequestError) -> None:
-    """Print a suggestion if the error is about a topic or group named on the command line.
+async def suggestion_for(error: RequestError) -> str:
+    """Return a "Did you mean" question if the error names a missing topic or group from the command line.
 
     Raises AdapterError or TimeoutError if the names cannot be fetched in time.
     """
     context = click.get_current_context(silent=True)
     placeholder = _PLACEHOLDERS.get(error.code)
     if context is None or placeholder is None or TARGET not in context.meta:
-        return
+        return ""
     typed = [name for name in dict.fromkeys(typed_names(context, placeholder)) if _mentions(str(error), name)]
     if not typed:
-        return
+        return ""
+    # Imported before the clock starts: on a busy machine, loading it can take longer than the lookup.
+    import_module("ktui.adapters.live.one_round")
     async with asyncio.timeout(LOOKUP_S):
         existing = await _existing(context.meta[TARGET], placeholder)
-    for name in typed[:MAX_TYPED]:
-        if name not in existing and (question := did_you_mean(similar_names(name, existing))):
-            complain(question)
+    missing = [name for name in typed if name not in existing]
+    return did_you_mean(similar_names(missing[0], existing)) if missing else ""
 
 
 def typed_names(context: click.Context, placeholder: str) -> Iterator[str]:
@@ -74,11 +76,12 @@ def _mentions(message: str, name: str) -> bool:
 
 async def _existing(target: ConnectionConfig, placeholder: str) -> Collection[str]:
     """Fetch the names of all topics or groups that the principal may describe."""
-    from ktui.adapters.groups.one_look import GroupReader
     from ktui.adapters.live.one_round import open_cluster
 
     async with open_cluster(target) as cluster:
         snapshot = await cluster.connected(with_names=placeholder == _TOPIC)
         if placeholder == _TOPIC:
             return {topic.name for topic in snapshot.topics}
+        from ktui.adapters.groups.one_look import GroupReader
+
         return await GroupReader(cluster.pool, snapshot, timeout_s=LOOKUP_S).list_all()

@@ -76,7 +76,7 @@ class ConnectForm(FormScreen):
         """The address that stood in one text with the login."""
         self.choice: UseTarget | None = None
         saving = f"The profile is saved to {safe(str(file))}." if is_profile else "ctrl+n: save as a profile."
-        intro = f"TLS and SASL are detected. {saving} F1: help."
+        intro = f"TLS and SASL are detected automatically. {saving} F1: help."
         super().__init__(
             "New cluster" if is_profile else "Connect to a cluster",
             (ADDRESS, replace(NAME, required=True), PRODUCTION) if is_profile else (ADDRESS,),

@@ -23,6 +23,12 @@ from ktui.tui.profiles.secret_values import is_open_to_others
 from ktui.tui.profiles.values import Table
 
 SETTINGS: Final = ("theme", "ascii", "utc", "recordings", "inline_secrets", "keys", "profiles")
+COMMAND_ALIASES: Final = {
+    "snooze": "put-off", "add-acl": "add-rule", "create-acl": "make-rule", "delete-acl": "delete-rule",
+    "reassign": "move", "cancel-reassignment": "cancel-move", "reassignments": "moves", "safe-to-stop": "may-stop",
+    "notify": "tell-me", "resend": "send-again", "ten-forward": "ten-on",
+}  # fmt: skip
+"""Names in standard terms that `[keys]` accepts besides the released names of these commands."""
 _USUAL_KEYS: Final = {
     name: frozenset((*command.keys.split(","), command.shown))
     for name, command in BY_NAME.items()
@@ -143,13 +149,19 @@ def _keymap(table: Table) -> Mapping[str, str]:
     keys = table.table_of("keys")
     if keys is None:
         return {}
-    keys.refuse_unknown(BY_NAME)
-    own = {name: _keys_of(keys, name) for name in keys.values}
+    keys.refuse_unknown({*BY_NAME, *COMMAND_ALIASES})
+    for alias, name in COMMAND_ALIASES.items():
+        if alias in keys.values and name in keys.values:
+            raise keys.bad(name, f"is the same command as {alias}. Remove one of the two")
+    written = {COMMAND_ALIASES.get(name, name): name for name in keys.values}
+    own = {name: _keys_of(keys, typed) for name, typed in written.items()}
     for name, key in own.items():
         for other, taken in {
             **_USUAL_KEYS,
             **{each: frozenset(own[each].split(",")) for each in own},
         }.items():
             if other != name and taken.intersection(key.split(",")):
-                raise keys.bad(name, f"{key} is already bound to {other}. Bind {other} to a different key")
+                raise keys.bad(
+                    written[name], f"{key} is already bound to {other}. Bind {other} to a different key"
+                )
     return own

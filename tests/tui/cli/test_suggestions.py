@@ -106,7 +106,6 @@ async def test_names_are_fetched_only_for_a_missing_name(
     fetched: list[str],
     meant: str | None,
     monkeypatch: pytest.MonkeyPatch,
-    capsys: pytest.CaptureFixture[str],
 ) -> None:
     asked: list[str] = []
 
@@ -117,9 +116,9 @@ async def test_names_are_fetched_only_for_a_missing_name(
     monkeypatch.setattr(missing_names, "_existing", existing)
     with parse(line.split()) as context:
         context.meta[TARGET] = object()
-        await missing_names.suggest_after(RequestError(code, code.name, f"Cannot find {named}."))
+        question = await missing_names.suggestion_for(RequestError(code, code.name, f"Cannot find {named}."))
     assert asked == fetched
-    assert capsys.readouterr().err == (f"ktui: Did you mean '{meant}'?\n" if meant else "")
+    assert question == (f"Did you mean '{meant}'?" if meant else "")
 
 
 async def test_a_slow_lookup_is_abandoned(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -128,4 +127,4 @@ async def test_a_slow_lookup_is_abandoned(monkeypatch: pytest.MonkeyPatch) -> No
     with parse(["tail", "ordres"]) as context:
         context.meta[TARGET] = object()
         with pytest.raises(TimeoutError):
-            await missing_names.suggest_after(RequestError(NO_TOPIC, NO_TOPIC.name, "Cannot find ordres."))
+            await missing_names.suggestion_for(RequestError(NO_TOPIC, NO_TOPIC.name, "Cannot find ordres."))

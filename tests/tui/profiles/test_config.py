@@ -17,7 +17,8 @@ from ktui.adapters.common.masking import Masks
 from ktui.adapters.common.schema_file import SchemaFile
 from ktui.adapters.common.secret import Secret
 from ktui.adapters.records.decoding.decoder import Decoder
-from ktui.tui.profiles.config import Config, read_config
+from ktui.tui.actions.commands import BY_NAME
+from ktui.tui.profiles.config import COMMAND_ALIASES, Config, read_config
 from ktui.tui.profiles.key_names import key_name
 from ktui.tui.profiles.profile import Profile
 
@@ -106,7 +107,8 @@ metrics = { 1 = "http://b1:7071/metrics" }
         ("[profiles.a]\nzookeeper='h:1'\nschema_registry = 'h:1'", "line 3: profiles.a.schema_registry: "),
         ("[profiles.a]\nzookeeper='h:1'\nschemas = {x = '#A'}",
          "line 3: profiles.a.schemas.x: the file name is missing"),
-        ("[profiles.a]\nzookeeper='h:1'\nschemas = {x = true}", "line 3: profiles.a.schemas.x: must be a non-empty string"),
+        ("[profiles.a]\nzookeeper='h:1'\nschemas = {x = true}",
+         "line 3: profiles.a.schemas.x: must be a non-empty string"),
         ("[profiles.a]\nzookeeper='h:1'\nread_only=true\nallow_writes=true", "line 4: profiles.a.allow_writes: cannot"),
         ("[profiles.a]\nzookeeper='h:1'\nprotected_topics = [1]", "line 3: profiles.a.protected_topics: must be"),
     ],
@@ -294,7 +296,8 @@ def test_blanks_and_commas_do_not_switch_a_mask_off(file: Path, written: str) ->
         ("sasl.username = 'ann'", "line 5: profiles.p.client.sasl.username: sasl.password is missing"),
         ("sasl.password = { command = 'echo x' }", "line 5: profiles.p.client.sasl.password: sasl.username is missing"),
         (f"{'a.' * 2000}b = 1", "unknown setting"),
-        ("ssl.crl.location = 'revoked.pem'", "line 5: profiles.p.client.ssl.crl.location: ktui does not check certificate revocation"),
+        ("ssl.crl.location = 'revoked.pem'",
+         "line 5: profiles.p.client.ssl.crl.location: ktui does not check certificate revocation"),
     ],
 )  # fmt: skip
 def test_a_setting_that_would_do_nothing_is_told(file: Path, setting: str, sentence: str) -> None:
@@ -328,3 +331,15 @@ client.rack = "eu-1a"
 )  # fmt: skip
 def test_keys_are_known_as_people_write_them(typed: str, key: str) -> None:
     assert ",".join(str(key_name(one)) for one in ([typed] if typed == "," else typed.split(","))) == key
+
+
+@pytest.mark.parametrize(("alias", "released"), COMMAND_ALIASES.items())
+def test_keys_accept_an_alias_or_the_released_name_but_not_both(
+    file: Path, alias: str, released: str
+) -> None:
+    assert released in BY_NAME
+    assert alias not in BY_NAME
+    for name in (alias, released):
+        assert read(file, f"[keys]\n{name} = 'f20'").keymap == {released: "f20"}
+    with pytest.raises(ConfigError, match=f"line 3: keys.{released}: is the same command as {alias}"):
+        read(file, f"[keys]\n{alias} = 'f20'\n{released} = 'f21'")

@@ -68,7 +68,7 @@ async def show_plan(operator: Operator, change: Change, *, then: str) -> int:
         complain(f"note: {safe(warning)}")
     for refusal in plan.refusals:
         complain(f"note: this change would be blocked: {safe(refusal.sentence)}")
-    complain(f"note: nothing was changed. {then}")
+    complain(f"note: nothing was changed; {then}")
     return Exit.DONE
 
 

@@ -72,7 +72,7 @@ async def reset_groups(
         for change in changes:
             if len(changes) > 1:
                 print_lines((f"{safe(change.group)}:",))
-            codes.append(await show_plan(operator, change, then="Add --execute to reset the offsets."))
+            codes.append(await show_plan(operator, change, then="add --execute to reset the offsets."))
         return max(codes)
 
 

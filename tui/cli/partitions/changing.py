@@ -81,7 +81,7 @@ async def reassign(
         try:
             if not is_real:
                 return await show_plan(
-                    cluster.operator, change, then="Add --execute to start the reassignment."
+                    cluster.operator, change, then="add --execute to start the reassignment."
                 )
             return await carry_out(cluster.operator, change, tells_moves=True)
         except NothingToDo as nothing:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
 from dataclasses import replace
@@ -38,7 +39,7 @@ def test_each_problem_says_since_when_what_it_does_and_what_helps() -> None:
         "IMPACT",
         "NEXT",
     ]
-    assert row.split("  ")[1:] == [
+    assert re.split(" {2,}", row)[1:] == [
         "red",
         "broker 2 is missing",
         "41s",

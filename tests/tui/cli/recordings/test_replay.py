@@ -53,7 +53,7 @@ def test_without_a_terminal_the_end_is_printed_in_utc(path: Path) -> None:
     assert done.stdout.startswith(
         "Recording   2023-11-14T22:13:21+00:00 to 2023-11-14T22:16:40+00:00, here 2023-11-14T22:16:40+00:00\n"
     )
-    assert "\n\n1 thing is wrong\n" in done.stdout
+    assert "\n\n1 problem\n" in done.stdout
     assert "  broker 2 is missing  1m   " in done.stdout
     assert "2 of 3 up" in done.stdout
     assert "Controller  101" in done.stdout
@@ -77,13 +77,13 @@ def test_a_moment_of_which_nothing_was_recorded_is_not_printed_as_known(tmp_path
 @pytest.mark.thorough
 def test_a_moment_is_read_in_utc_too(path: Path) -> None:
     done = ktui("replay", str(path), "--from", "22:14", TZ="America/New_York")
-    assert ", here 2023-11-14T22:14:00+00:00\n" in done.stdout
+    assert ", showing 2023-11-14T22:14:00+00:00\n" in done.stdout
 
 
 def test_a_moment_outside_the_recording_is_told(path: Path) -> None:
     done = ktui("replay", str(path), "--from", "-1h", TZ="UTC")
     assert "2023-11-14 21:16:40 UTC is before the recording begins: 2023-11-14 22:13:21 UTC." in done.stderr
-    assert ", here 2023-11-14T22:13:21+00:00\n" in done.stdout
+    assert ", showing 2023-11-14T22:13:21+00:00\n" in done.stdout
 
 
 def test_a_folder_of_the_metadata_log_is_told_how_to_play(tmp_path: Path) -> None:

@@ -88,7 +88,7 @@ def test_the_environment_does_not_count_for_profiles_that_are_named(
         (["-p", "c"], "profile not found"),
         (["-p", ""], "profile not found"),
         (["--listen", "9308"], "has no port"),
-        (["--alert", "alertmanager:9093"], "expected a URL such as"),
+        (["--alert", "alertmanager:9093"], "give an address such as"),
         (["--alert-command", "no-such-program x"], "no-such-program is not a program here"),
         (["--alert-command", "'open"], "a quote in the command is not closed"),
     ],
