@@ -47,11 +47,13 @@ class Defaults:
 
 
 class TopicWriter(Protocol):
-    """Writes records to one topic; what it raises and promises: `adapters/records/writing/producer.py`."""
+    """Writes records to one topic; what it raises and promises: `records/writing/buffered_writer.py`."""
 
-    first_unwritten: int | None
     largest_batch: int | None
     """max.message.bytes of the topic; None: not known."""
+
+    @property
+    def first_unwritten(self) -> int | None: ...
 
     @property
     def landed(self) -> Mapping[int, ProduceResult]: ...

@@ -5,8 +5,9 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
-from typing import Final, Protocol, TypeVar
+from typing import Final, TypeVar
 
+from ktui import old_names_of
 from ktui.adapters.changes.admin import Defaults, Identity, TopicWriter
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.extras import best_effort, or_none
@@ -16,9 +17,9 @@ from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.client import KafkaClient, LinkPool, before_change, known_values
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.connection import Connection
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.leaders import LeaderMap
+from ktui.adapters.client.producer import Producer
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.api_versions import api_versions, mode_of
@@ -46,6 +47,7 @@ from ktui.adapters.common.errors import (
 from ktui.adapters.common.steps import in_steps
 from ktui.adapters.groups.requests.describe_groups import group_operations
 from ktui.adapters.polling.releases import release_of
+from ktui.adapters.records.writing.buffered_writer import BufferedWriter
 
 _WITNESSES: Final = 8
 """Brokers that are asked whether a change has reached them; they learn of it one after the other."""
@@ -62,18 +64,12 @@ _DEFAULT_KEYS: Final = (
 T = TypeVar("T")
 
 
-class AdminLinks(LinkPool, Protocol):
-    """The pool, which also opens the connections of the producer."""
-
-    async def open(self, broker: int, *, timeout_s: float) -> Connection: ...
-
-
 class BrokerAdmin:
     """Implements `AdminClient`. Remembers nothing of the cluster."""
 
     def __init__(
         self,
-        pool: AdminLinks,
+        pool: LinkPool,
         *,
         timeout_s: float = 10.0,
         pending_deletions: Callable[[], Awaitable[Collection[str] | None]] | None = None,
@@ -84,7 +80,7 @@ class BrokerAdmin:
 
         `known_size`: bytes of a topic's leaders as the feed knows them; without it the leaders are asked.
 
-        `guard`: the pool's guard. The producer needs it, because it sends requests on connections of its own.
+        `guard`: the pool's guard, which `confirm` informs.
         """
         self.client = KafkaClient(pool, timeout_s=timeout_s)
         self._pool = pool
@@ -194,20 +190,8 @@ class BrokerAdmin:
         return await self.client.on_controller(send, timeout_s)
 
     async def writer(self, topic: TopicDescription) -> TopicWriter:
-        from ktui.adapters.records.writing.producer import RecordWriter  # aiokafka's producer takes a while
-
-        header, largest = await asyncio.gather(
-            self.client.metadata(), best_effort(self._largest_batch(topic.name))
-        )
-        return RecordWriter(
-            partial(self._pool.open, timeout_s=self._timeout_s),
-            [broker.id for broker in header.brokers],
-            topic.name,
-            {partition.index: partition.leader >= 0 for partition in topic.partitions},
-            timeout_s=self._timeout_s,
-            largest_batch=or_none(largest),
-            guard=self._guard,
-        )
+        largest = or_none(await best_effort(self._largest_batch(topic.name)))
+        return BufferedWriter(Producer(self.client, timeout_s=self._timeout_s), topic, largest_batch=largest)
 
     async def _largest_batch(self, name: str) -> int | None:
         """Set on the topic or, as most often, on the brokers."""
@@ -304,3 +288,6 @@ def _defaults(values: Mapping[str, ConfigValue]) -> Defaults:
         is_auto_create_on=is_on("auto.create.topics.enable"),
         is_deletion_on=is_on("delete.topic.enable"),
     )
+
+
+__getattr__ = old_names_of(__name__)

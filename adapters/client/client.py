@@ -222,7 +222,7 @@ class KafkaClient:
             send_to,
             partial(self._refresh, leaders),
             # A leader can lose its role after it has applied a change, so no error code proves that it has not.
-            was_not_sent if lane is Lane.ADMIN else may_repeat_read,
+            was_not_sent if lane.carries_changes else may_repeat_read,
             retry,
         )
         results = await request.run(wanted)
@@ -324,7 +324,10 @@ class KafkaClient:
             await self._update(leaders, topics, min(self._timeout_s, _REFRESH_S))
 
     async def _resolved_link(self, node: int | Address, lane: Lane) -> Link:
-        """Return a link, after looking up the broker's address if it is unknown or a change depends on it."""
+        """Return a link, after looking up the broker's address if it is unknown or a change depends on it.
+
+        The produce lane skips the second case, which would add a round trip to every batch.
+        """
         if lane is Lane.ADMIN or self._pool.address_of(node) is None:
             await before_change(self.metadata())
         return self._link(node, lane)

@@ -29,7 +29,7 @@ _LANES: Final = {api: lane for lane, apis in _READS.items() for api in apis}
 
 
 def lane_for(api: ApiKey, *, is_large: bool = False) -> Lane:
-    """Return the lane for a request. All but the known reads use the admin lane, the only one that never resends."""
+    """Return the lane for a request. All but the known reads use a lane that never resends."""
     if api not in _LANES:
-        return Lane.ADMIN
+        return Lane.PRODUCE if api is ApiKey.PRODUCE else Lane.ADMIN
     return Lane.WHOLE if is_large else _LANES[api]

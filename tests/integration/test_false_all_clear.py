@@ -6,10 +6,8 @@ from collections.abc import Iterator
 
 import pytest
 
-from ktui.adapters.changes.dead_letters.writer import BatchWriter
-from ktui.adapters.changes.operation import ApplyContext
-from ktui.adapters.changes.watch import Patience
 from ktui.adapters.client.connections.config import ConnectionConfig
+from ktui.adapters.client.producer import Producer
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.common.errors import RequestError
 from ktui.adapters.live.one_round import open_cluster
@@ -49,6 +47,6 @@ async def test_a_transactional_producer_says_why_there_is_no_coordinator(node: L
     )
     async with open_cluster(target) as cluster:
         await cluster.reached()
-        context = ApplyContext(cluster.operator.admin, Patience(), SERVER_PATIENCE_S, lambda _: None)
+        producer = Producer(cluster.operator.admin.client, "ktui-test", timeout_s=SERVER_PATIENCE_S)
         with pytest.raises(RequestError, match=r"transaction\.state\.log\.replication\.factor is 3"):
-            await BatchWriter(context, {}, "ktui-test").start()
+            await producer.start()

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 import json
-import time
 from collections.abc import Iterator
 from contextlib import closing
 from datetime import timedelta
@@ -14,11 +13,10 @@ from uuid import uuid4
 import pytest
 from confluent_kafka import Consumer, Producer, TopicPartition
 
-from ktui.adapters.changes.dead_letters.requests import add_partitions, new_producer, produce
+from ktui.adapters.client.batches.builder import BatchBuilder, ProducerId
 from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.requests.produce import add_partitions, init_producer_id, produce
 from ktui.adapters.live.one_round import open_cluster
-from ktui.adapters.records.writing.batch_bytes import ProducerId, batch_bytes
-from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.sandbox.spec import Mode
 from tests.integration.secured import PLAINTEXT, Secured
 from tests.support.clients.independent import wait_until
@@ -69,12 +67,14 @@ async def hang(broker: Secured, topic: str, *, is_known: bool, is_busy: bool = F
     async with open_cluster(broker.target(PLAINTEXT, None)) as cluster:
         await cluster.snapshot()
         link = cluster.pool.link(1, Lane.ADMIN, timeout_s=SERVER_PATIENCE_S)
-        producer = await new_producer(link, topic, TIMEOUT) if is_known else ProducerId(UNISSUED_ID, 0)
-        batch = batch_bytes([NewRecord(b"v")], producer, 0, round(time.time() * 1000), is_transactional=True)
-        await produce(link, topic, (topic, 0), batch, TIMEOUT)
+        producer = await init_producer_id(link, topic, TIMEOUT) if is_known else ProducerId(UNISSUED_ID, 0)
+        records = BatchBuilder()
+        records.append(None, b"v")
+        batch = records.build(producer, 0, is_transactional=True)
+        assert (await produce(link, topic, {(topic, 0): batch}, TIMEOUT)).partitions[topic, 0].code == 0
         if is_busy:
             await add_partitions(link, topic, producer, [(topic, 1)])
-            await produce(link, topic, (topic, 1), batch, TIMEOUT)
+            assert (await produce(link, topic, {(topic, 1): batch}, TIMEOUT)).partitions[topic, 1].code == 0
 
 
 def run(broker: Secured, *words: str, as_guest: bool = False) -> Any:

@@ -172,8 +172,13 @@ def test_refusals_have_a_sentence_and_a_code_and_create_nothing(own_topic: OwnTo
     cases = [
         ((b"v",), {"topic": "never-there"}, 1, "There is no topic never-there"),
         ((b"v", "--partition", "9"), {}, 2, "has 4 partitions (0 to 3), not 9"),
-        ((b"x" * 2_000_000,), {}, 1, " takes 1,048,588 (max.message.bytes)"),
-        ((b'{"value":"a"}\nnonsense', "--json"), {}, 2, "line 2: not JSON"),
+        (
+            (random.randbytes(2_000_000).hex().encode(),),
+            {},
+            1,
+            " at most 1,048,588 bytes (max.message.bytes)",
+        ),
+        ((b'{"value":"a"}\nnonsense', "--json"), {}, 2, "line 2: invalid JSON"),
     ]
     for (data, *words), where, code, sentence in cases:
         done = own_topic.produce(data, *words, **where)  # type: ignore[arg-type]

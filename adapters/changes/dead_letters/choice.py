@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+import time
 from collections import Counter
 from collections.abc import AsyncIterable, Mapping, Set
 from dataclasses import dataclass, field, replace
@@ -33,7 +35,7 @@ from ktui.adapters.dead_letters.originals import Originals, has_same_bytes
 from ktui.adapters.records.partitioning.learner import EarlierCount
 from ktui.adapters.records.record import Record
 from ktui.adapters.records.writing.new_records import NewRecord
-from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT, batch_size
+from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT, batch_size, fits_compressed
 from ktui.frozen import frozen
 
 RATE: Final = 100
@@ -287,10 +289,8 @@ async def outgoing(change: SendBack, choice: Choice, letter: Letter, originals: 
     at = source.timestamp if change.keeps_timestamp and source.timestamp >= 0 else None
     record = NewRecord(source.value, source.key, headers, timestamp_ms=at)
     size = batch_size(record)
-    if target.largest_batch is None and size > JAVA_LIMIT:
-        return f"larger than {JAVA_LIMIT:,} bytes, and max.message.bytes of {name} could not be read"
-    if target.largest_batch is not None and size > target.largest_batch:
-        return f"larger than the {target.largest_batch:,} bytes that {name} takes (max.message.bytes)"
+    if (reason := await _why_rejected(target, record, size)) is not None:
+        return reason
     partition = target.partition_for(source.key, _source_partition(letter, name), letter.record.offset)
     if partition is None:
         return f"no known partitioner matches the keys in {name}. Choose one with --partitioner"
@@ -325,6 +325,21 @@ def _target_for(change: SendBack, choice: Choice, letter: Letter) -> TargetTopic
 def _shortened(name: str) -> str:
     """Return a topic name from a header, cut to the longest name that Kafka allows."""
     return name if len(name) <= _LONGEST_NAME else f"{name[:_LONGEST_NAME]}…"
+
+
+async def _why_rejected(target: TargetTopic, record: NewRecord, size: int) -> str | None:
+    """Return why the target would reject the record's timestamp or size, or None if it would accept both."""
+    name, limit = target.topic.name, target.largest_batch or JAVA_LIMIT
+    if record.timestamp_ms is not None and (
+        reason := target.timestamp_limits.violation(name, record.timestamp_ms, time.time_ns() // 1_000_000)
+    ):
+        return f"{reason}. Omit --keep-timestamp to use the current time"
+    if size <= limit or await asyncio.to_thread(fits_compressed, record, limit):
+        return None
+    too_large = f"the record exceeds {limit:,} bytes even when compressed"
+    if target.largest_batch is None:
+        return f"{too_large}, and ktui could not read max.message.bytes for {name}"
+    return f"{too_large}, which is the limit of {name} (max.message.bytes)"
 
 
 def _loses_mask(masks: Masks, letter: Letter, target: str) -> str | None:

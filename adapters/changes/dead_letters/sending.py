@@ -10,12 +10,20 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.changes.dead_letters.choice import Choice, Outgoing, SendBack, outgoing
+from ktui.adapters.changes.dead_letters.delivery import Delivery, deliver
 from ktui.adapters.changes.dead_letters.trial import TrialWatch
-from ktui.adapters.changes.dead_letters.writer import BatchWriter
 from ktui.adapters.changes.extras import WITHIN_S, best_effort
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.topic_checks import counted, topic_there
-from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError, UnknownOutcome
+from ktui.adapters.client.producer import Producer
+from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
+from ktui.adapters.common.errors import (
+    AdapterError,
+    ConfigError,
+    NoResponseError,
+    RequestError,
+    UnknownOutcome,
+)
 from ktui.adapters.dead_letters.journal import Batch, Ending, Journal, Written, ending_of
 from ktui.adapters.dead_letters.letter import SENT_BACK, Cause, Letter, LetterId, letter_of
 from ktui.adapters.dead_letters.logs import TopicLog
@@ -24,7 +32,12 @@ from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
 
 _MOST_IN_BATCH: Final = 500
 _BATCHES_A_SECOND: Final = 4
-GOES_ON: Final = "The same command goes on with the rest."
+_NAMED_RECORDS: Final = 5
+GOES_ON: Final = "Run the same command again to send the rest."
+_NO_COORDINATOR: Final = (
+    "Try again when all brokers are up, or use --no-transactions, in which case an interrupted run may send "
+    "records twice."
+)
 
 
 def batch_length(rate: int) -> int:
@@ -38,10 +51,18 @@ class Sending:
     def __init__(self, context: ApplyContext, change: SendBack, choice: Choice, journal: Journal) -> None:
         self._context, self._change, self._choice, self._journal = context, change, choice, journal
         self._tally = change.tally
-        targets = choice.written_to
-        logs = {target.topic.name: TopicLog(context.admin, target.topic) for target in targets}
-        self._writer = BatchWriter(context, logs, change.transactional_id if choice.in_transactions else None)
-        self._most_bytes = min(JAVA_LIMIT, *(target.largest_batch or JAVA_LIMIT for target in targets))
+        self._targets = {
+            target.topic.name: (target.topic, target.largest_batch or JAVA_LIMIT)
+            for target in choice.written_to
+        }
+        self._producer = Producer(
+            context.admin.client,
+            change.transactional_id if choice.in_transactions else None,
+            timeout_s=context.timeout_s,
+            retry_s=context.patience.wait_s,
+        )
+        self._most_bytes = min(JAVA_LIMIT, *(limit for _, limit in self._targets.values()))
+        self._rejected: dict[str, tuple[RequestError, list[LetterId]]] = {}
         self._waiting: list[Outgoing] = []
         self._waiting_bytes = 0
         self._tried: set[Cause] = set()
@@ -56,7 +77,7 @@ class Sending:
         """AdapterError; UnknownOutcome where a batch may be stored or not."""
         admin = self._context.admin
         await self._note(partial(self._journal.renew, self._choice.firsts))
-        await self._writer.start()
+        await self._start_producer()
         await self._settle_last()
         letters = self._choice.unsent(self._journal.sent)
         self.due = len(letters)
@@ -73,9 +94,30 @@ class Sending:
                 else:
                     await self._take(made)
         await self._flush()
-        self.notes += [f"{counted(count, 'dead letter')} stayed: {why}." for why, count in self.left.items()]
+        self._report_unsent()
         if self._tally.sent < self.due and (faults := log.fault_sentences()):
             raise NoResponseError(" ".join(faults))
+
+    async def _start_producer(self) -> None:
+        try:
+            await self._producer.start()
+        except RequestError as error:
+            if error.code != ErrorCode.COORDINATOR_NOT_AVAILABLE:
+                raise
+            raise refusal(error.code, f"{str(error).rstrip('.')}. {_NO_COORDINATOR}") from None
+
+    def _report_unsent(self) -> None:
+        """Add a note for each reason why records were not sent. Raises RequestError if brokers rejected them all."""
+        for why, count in self.left.items():
+            if why in self._rejected:
+                letters = self._rejected[why][1]
+                which = f"{counted(count, 'dead letter')} from {self._change.topic} ({_positions(letters)})"
+                self.notes.append(f"The broker rejected {which}: {why}.")
+            else:
+                self.notes.append(f"{counted(count, 'dead letter')} could not be sent: {why}.")
+        if self._rejected and not self._tally.sent:
+            error, _ = next(iter(self._rejected.values()))
+            raise refusal(error.code, " ".join(("Nothing was sent back.", *self.notes)))
 
     async def _settle_last(self) -> None:
         """Of an earlier run that was broken off."""
@@ -85,8 +127,10 @@ class Sending:
         ending = await self._ending_of(last)
         was_told = self._choice.broken_off == (len(last.letters), Ending.UNTOLD)
         if ending is Ending.OPEN or (ending is Ending.UNTOLD and not was_told):
-            batch = f"the last batch of the run before ({counted(len(last.letters), 'record')})"
-            raise NoResponseError(f"Whether {batch} was committed is not known: {ending.value}. Try again.")
+            batch = f"the previous run's last batch ({counted(len(last.letters), 'record')})"
+            raise NoResponseError(
+                f"Cannot determine whether {batch} was committed: {ending.value}. Try again."
+            )
         await self._note(partial(self._journal.end, is_stored=ending is Ending.COMMITTED))
 
     async def _ending_of(self, batch: Batch) -> Ending:
@@ -114,15 +158,16 @@ class Sending:
         self._waiting.append(made)
         written = await self._flush()
         if written is None:
+            self._tried.discard(made.letter.cause)  # If it was rejected, the next record is the trial.
             return
         wait_s = self._change.wait_s
         self._context.waiting(
-            f"Sent the first of cause {made.letter.cause.id}; waiting {wait_s} s for it to fail again."
+            f"Sent the first record for cause {made.letter.cause.id}. Waiting {wait_s}s to see if it fails again."
         )
         if await watch.sees(lambda letter: _is_return(letter, made, written), wait_s, self._tally.stop):
             self._tally.came_back.append(made.letter.cause)
         elif self.due == 1 and not self._tally.stop.is_set():
-            self.notes.append(f"It has not come back within {wait_s} s.")
+            self.notes.append(f"The record did not fail again within {wait_s}s.")
 
     async def _flush(self) -> Written | None:
         """Send what waits, as soon as the rate allows; None: nothing was sent."""
@@ -142,43 +187,61 @@ class Sending:
         self._context.waiting(f"Sent back {self._tally.sent:,} of {self.due:,}.")
         return written
 
-    async def _store(self, batch: Sequence[Outgoing]) -> Written:
-        is_plain = self._writer.transactional_id is None
-        written = await (self._store_plainly if is_plain else self._store_in_transaction)(batch)
-        self._tally.sent += len(batch)
-        await self._note(partial(self._journal.end, is_stored=True))
-        return written
+    async def _store(self, batch: Sequence[Outgoing]) -> Written | None:
+        is_plain = self._producer.transactional_id is None
+        delivery = await (self._store_plainly if is_plain else self._store_in_transaction)(batch)
+        for each, error in delivery.rejected:
+            self.left[str(error)] += 1
+            self._rejected.setdefault(str(error), (error, []))[1].append(each.letter.id)
+        return delivery.written
 
-    async def _store_plainly(self, batch: Sequence[Outgoing]) -> Written:
+    async def _store_plainly(self, batch: Sequence[Outgoing]) -> Delivery:
         await self._note(partial(self._journal.begin, _journal_batch(batch)))
-        try:
-            return await self._writer.write(batch)
-        except AdapterError as error:
-            raise _unknown(error, batch, "The same command sends them again, and then the rest.") from None
+        delivery = await deliver(self._producer, batch, self._targets)
+        self._tally.sent += len(delivery.stored)
+        if len(delivery.stored) < len(batch):  # The new entry replaces the one above.
+            await self._note(partial(self._journal.begin, _journal_batch(delivery.stored)))
+        await self._note(partial(self._journal.end, is_stored=True))
+        if delivery.failure is None:
+            return delivery
+        if not delivery.uncertain:
+            raise _failure(*delivery.failure)
+        await self._note(partial(self._journal.begin, _journal_batch(delivery.uncertain)))
+        advice = "Run the same command again to resend that batch and the rest."
+        raise _unknown(delivery.failure[1], delivery.uncertain, advice)
 
-    async def _store_in_transaction(self, batch: Sequence[Outgoing]) -> Written:
+    async def _store_in_transaction(self, batch: Sequence[Outgoing]) -> Delivery:
         try:
-            written = await self._writer.write(batch)
-            await self._note(partial(self._journal.begin, _journal_batch(batch, written)))
+            delivery = await deliver(self._producer, batch, self._targets)
+            if delivery.failure is not None:
+                raise _failure(*delivery.failure)
+            if not delivery.stored:
+                await self._producer.abort()
+                return delivery
+            entry = _journal_batch(delivery.stored, delivery.written)
+            await self._note(partial(self._journal.begin, entry))
         except AdapterError:
-            await self._writer.abort()
+            await self._producer.abort()
             raise
         try:
-            await self._writer.commit()
+            await self._producer.commit()
         except AdapterError as error:
             within_s = self._context.patience.wait_s + self._context.timeout_s
-            ending = await best_effort(self._ending_of(_journal_batch(batch, written)), within_s=within_s)
+            ending = await best_effort(self._ending_of(entry), within_s=within_s)
             if ending is Ending.ABORTED:
                 raise
             if ending is not Ending.COMMITTED:
-                raise _unknown(error, batch, "The same command finds that out, and goes on.") from None
-        return written
+                advice = "Run the same command again to check that batch and continue."
+                raise _unknown(error, delivery.stored, advice) from None
+        self._tally.sent += len(delivery.stored)
+        await self._note(partial(self._journal.end, is_stored=True))
+        return delivery
 
     async def _note(self, write: Callable[[], None]) -> None:
         try:
             await asyncio.to_thread(write)
         except OSError as error:
-            raise ConfigError(f"{self._choice.journal} cannot be written: {error.strerror}.") from None
+            raise ConfigError(f"Cannot write the journal {self._choice.journal}: {error.strerror}.") from None
 
 
 def _journal_batch(batch: Sequence[Outgoing], written: Written | None = None) -> Batch:
@@ -187,7 +250,21 @@ def _journal_batch(batch: Sequence[Outgoing], written: Written | None = None) ->
 
 def _unknown(error: AdapterError, batch: Sequence[Outgoing], then: str) -> UnknownOutcome:
     last = f"the last batch ({counted(len(batch), 'record')})"
-    return UnknownOutcome(f"{str(error).rstrip('.')}. Whether {last} is stored is not known. {then}")
+    return UnknownOutcome(f"{str(error).rstrip('.')}. It is unknown whether {last} was stored. {then}")
+
+
+def _failure(failed: Outgoing, error: AdapterError) -> AdapterError:
+    """Return the error, with the record's position if a broker rejected it."""
+    if not isinstance(error, RequestError):
+        return error
+    message = f"Cannot send back the dead letter at {_positions([failed.letter.id])}: {error}"
+    return type(error)(error.code, error.name, message)
+
+
+def _positions(letters: Sequence[LetterId]) -> str:
+    named = [f"partition {partition}, offset {offset}" for partition, offset, _ in letters[:_NAMED_RECORDS]]
+    more = len(letters) - len(named)
+    return "; ".join(named) + (f"; and {more:,} more" if more else "")
 
 
 def _spans_of(letters: Collection[LetterId]) -> Mapping[int, range]:

@@ -21,6 +21,7 @@ from ktui.adapters.dead_letters.logs import TopicLog
 from ktui.adapters.records.partitioning.learner import EarlierCount, Fit, Learner
 from ktui.adapters.records.partitioning.partitioners import partition_of
 from ktui.adapters.records.record import Record
+from ktui.adapters.records.writing.timestamp_limits import TimestampLimits
 from ktui.frozen import frozen
 
 _DEFAULT_PARTITIONER: Final = "murmur2"
@@ -50,6 +51,7 @@ class TargetTopic:
     """The partition of the newest record of each sampled key."""
     grown_from: int | None = None
     """The earlier partition count that explains where the dead letters came from, if there is one."""
+    timestamp_limits: TimestampLimits = field(default_factory=TimestampLimits)
 
     def with_samples(self, newest: Sequence[Record]) -> TargetTopic:
         """Return a copy with what the topic's newest records, newest first, reveal about its partitioner."""
@@ -119,6 +121,7 @@ async def target_of(admin: AdminClient, topic: TopicDescription) -> TargetTopic:
         is_sampled=newest is not UNKNOWN,
         is_unreadable=AclOperation.READ in denied,
         is_unwritable=AclOperation.WRITE in denied,
+        timestamp_limits=TimestampLimits.of(values),
     )
     return target if newest is UNKNOWN else target.with_samples(newest)
 

@@ -207,7 +207,8 @@ async def _write(change: Produce, writer: TopicWriter, limit: SizeLimit) -> None
                 await writer.flush()
                 continue
             _check_partition(change.topic, record, count)
-            limit.check(record)
+            if limit.needs_compression(record):
+                await asyncio.to_thread(limit.check, record)
             await writer.put(record)
     except (ConfigError, RecordTooLarge):
         await writer.flush()

@@ -22,16 +22,17 @@ from ktui.adapters.changes.change import (
 )
 from ktui.adapters.changes.dead_letters import words
 from ktui.adapters.changes.dead_letters.choice import RATE, WAIT_S, Choice, SendBack, Tally, choose
-from ktui.adapters.changes.dead_letters.requests import may_use
 from ktui.adapters.changes.dead_letters.sending import GOES_ON, Sending
 from ktui.adapters.changes.endings import Evidence, acknowledged
 from ktui.adapters.changes.extras import best_effort, or_none
 from ktui.adapters.changes.groups.readers import readers_of
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangeStage, Draft, Plan
-from ktui.adapters.changes.topic_checks import topic_there
+from ktui.adapters.changes.topic_checks import counted, topic_there
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
+from ktui.adapters.client.requests.produce import is_authorized_for
 from ktui.adapters.common.errors import (
     AdapterError,
     ConfigError,
@@ -181,8 +182,10 @@ class SendBackOperation(Operation[SendBack]):
         faults = log.fault_sentences()
         if not choice.letters:
             raise _nothing_to_send(change, choice, faults)
-        ask = partial(may_use, transactional_id=change.transactional_id)
-        choice.in_transactions = not change.without_transactions and await admin.at_any(ask)
+        ask = partial(is_authorized_for, transactional_id=change.transactional_id)
+        choice.in_transactions = not change.without_transactions and await admin.client.on_any_broker(
+            ApiKey.INIT_PRODUCER_ID, ask
+        )
         readers = {
             target.topic.name: or_none(
                 await best_effort(readers_of(admin, target.topic), within_s=context.target.timeout_s)
@@ -319,6 +322,9 @@ def _all_sent(change: SendBack, notes: tuple[str, ...]) -> Evidence:
     if change.choice.unread:
         sentence = f"{_sent(change)}, but there may be more. {' '.join(change.choice.unread)}"
         return acknowledged(sentence, is_whole=False, notes=notes)
+    if change.choice.left and len(change.choice.letters) != change.first:
+        others = counted(change.choice.left.total(), "other dead letter")
+        return acknowledged(f"{_sent(change)}. {others} could not be sent.", is_whole=False, notes=notes)
     return acknowledged(f"{_sent(change)}.", notes=notes)
 
 

@@ -269,7 +269,7 @@ class Connection:
 
     @property
     def transport(self) -> AIOKafkaConnection:
-        """For aiokafka's own producer, which sends its requests by itself."""
+        """The underlying aiokafka connection."""
         return self._transport
 
     def abort(self) -> None:

@@ -126,7 +126,7 @@ class LaneConnection:
                 return await self._exchange(call)
             except ConnectionBroke:
                 is_late = asyncio.get_running_loop().time() >= call.deadline
-                if is_late or not was_open or self._lane is Lane.ADMIN:
+                if is_late or not was_open or self._lane.carries_changes:
                     raise
             return await self._exchange(call)
 
@@ -201,7 +201,7 @@ class LaneConnection:
             raise
         except BaseException as error:
             self.close()
-            if self._lane is Lane.ADMIN and isinstance(error, ConnectionBroke | ProtocolError):
+            if self._lane.carries_changes and isinstance(error, ConnectionBroke | ProtocolError):
                 raise NoResponseError(str(error)) from None  # the change itself was not sent
             raise
 
@@ -248,7 +248,7 @@ class LaneConnection:
             raise
         log.debug("connected to %s", self._address)
         self._back_off.reset()
-        if self._lane is Lane.ADMIN:
+        if self._lane.carries_changes:
             connection.require_changes()
         self._traffic.connections += 1
         self._connection, self._muted_until = connection, 0.0

@@ -37,6 +37,13 @@ class Lane(StrEnum):
     """The metadata log of a controller: an answer may take seconds to come, and is a `bytearray` too."""
     ADMIN = "admin"
     """Changes."""
+    PRODUCE = "produce"
+    """Records. A broker that enforces a produce quota ignores this connection for a while."""
+
+    @property
+    def carries_changes(self) -> bool:
+        """Whether requests on this lane change the cluster, so that the lane must never resend one."""
+        return self in (Lane.ADMIN, Lane.PRODUCE)
 
 
 class Link(Protocol):

@@ -15,6 +15,8 @@ from ktui.adapters.common.errors import NotSupported, ProtocolError
 
 MOST_INFLATED: Final = 64 << 20
 """Bytes that a batch may become: what is larger is passed over, as memory has an end."""
+GZIP: Final = 1
+ZSTD: Final = 4
 _GZIP_BITS: Final = zlib.MAX_WBITS | 16
 _CANNOT: Final = "a compressed batch cannot be read"
 _NO_ROOM: Final = "whole buffer"
@@ -28,6 +30,11 @@ class TooLarge(ProtocolError):
         super().__init__(
             f"a compressed batch of {size:,} bytes would unpack to more than {MOST_INFLATED >> 20} MiB"
         )
+
+
+def compress(codec: int, data: bytes | bytearray) -> bytes:
+    """Compress a batch's records with GZIP or ZSTD, at a higher level than Kafka's clients use by default."""
+    return bytes({GZIP: cramjam.gzip, ZSTD: cramjam.zstd}[codec].compress(data, level=7))
 
 
 def decompress(codec: int, data: memoryview) -> bytes:

@@ -40,7 +40,7 @@ _OF_KCAT: Final = {"payload", "tstype"}
 _MOST_PARTITION: Final = 2**31 - 1
 _MOST_TIMESTAMP: Final = 2**63 - 1
 _BASE64: Final = "base64"
-_AS_IT_IS: Final = "or write its bytes as they are with --keep-bytes"
+_AS_IT_IS: Final = "or use --keep-bytes to write the bytes unchanged"
 
 
 @frozen
@@ -70,8 +70,8 @@ class TextLines:
             line = _plain(line, number, _AS_IT_IS)
             if number == 1 and b"\r" in line:
                 raise ConfigError(
-                    "the first line has carriage returns in it, as spreadsheets on a Mac end lines. Make them line "
-                    f"ends, for example with `tr '\\r' '\\n'`, {_AS_IT_IS}"
+                    "the first line contains carriage returns, which some Mac spreadsheets use as line endings. "
+                    f"Convert them to newlines, for example with `tr '\\r' '\\n'`, {_AS_IT_IS}"
                 )
         key, text = self.key, line
         if not line.strip() and self.encoders is not None and self.encoders.value is not None:
@@ -82,7 +82,7 @@ class TextLines:
                 return None
             if not found:
                 separator = self.separator.decode(errors="backslashreplace")
-                raise ConfigError(f"line {number}: there is no key separator {separator!r} in it")
+                raise ConfigError(f"line {number}: the key separator {separator!r} is missing")
         key = None if key == self.null else key
         value = None if text == self.null else text
         headers = self.headers
@@ -126,12 +126,10 @@ class JsonLines:
         except FieldTwice as error:
             raise ConfigError(f"line {number}: {error}") from None
         except (ValueError, RecursionError) as error:
-            reason = (
-                "a whole record stands on one line, as `jq -c` writes it" if line.strip() == b"{" else error
-            )
-            raise ConfigError(f"line {number}: not JSON: {reason}") from None
+            reason = "each record must be on a single line (use `jq -c`)" if line.strip() == b"{" else error
+            raise ConfigError(f"line {number}: invalid JSON: {reason}") from None
         if not isinstance(given, dict):
-            raise ConfigError(f"line {number}: not a JSON object as `ktui tail --json` writes it")
+            raise ConfigError(f"line {number}: expected a JSON object in the format of `ktui tail --json`")
         try:
             return self._record(given, number)
         except ValueError as error:
@@ -162,22 +160,22 @@ class JsonLines:
         """ValueError for a line that is not a record, or not the whole of one."""
         if given.keys() >= _OF_KCAT:
             raise ValueError(
-                "kcat -J wrote it; `jq -c '{key, value: .payload}'` makes it a record, without headers"
+                "this is `kcat -J` output. Convert it with `jq -c '{key, value: .payload}'`, which drops the headers"
             )
         strange = next((name for name in given if name not in _FIELDS), None)
         if strange is not None:
             raise ValueError(
-                f"`ktui tail --json` writes no field {json.dumps(strange)}, and it would be lost; to write the "
-                "whole line as a value, leave --json out"
+                f"the field {json.dumps(strange)} is not part of the `ktui tail --json` format and would be lost. "
+                "To write the whole line as the value, omit --json"
             )
         if "value" not in given:
-            raise ValueError('"value" is missing; null stands for a record without one')
+            raise ValueError('"value" is missing. Use null for a tombstone')
         masked = str(given.get("masked") or "")
         for part in RecordPart:
             if part in masked and (part is RecordPart.VALUE or self.key is None):
                 raise ValueError(
-                    f"the {part} was masked when it was read, and what is hidden would be lost; "
-                    "a profile without `masks` reads it whole"
+                    f"the {part} was masked when it was read, so the hidden data would be lost. "
+                    "Read the record again using a profile without `masks`"
                 )
 
     def _key(
@@ -207,16 +205,18 @@ def _advice(line: bytes) -> str:
     except (ValueError, RecursionError):
         return ""
     is_record = isinstance(given, dict) and "value" in given and given.keys() <= _FIELDS
-    return ". With --json a line has the key and headers beside the value" if is_record else ""
+    return ". If each line is a whole record with a key, value and headers, use --json" if is_record else ""
 
 
 def parse_header(text: str) -> Header:
     """`name=value`; ConfigError without a name or an equals sign."""
     name, equals, value = text.partition("=")
     if not equals or not name:
-        raise ConfigError(f"Header {text!r}: write NAME=VALUE.")
+        raise ConfigError(f"Invalid header {text!r}: expected NAME=VALUE.")
     if name != name.strip():
-        raise ConfigError(f"Header {text!r}: write {name.strip()}=VALUE, or the blank is a part of the name.")
+        raise ConfigError(
+            f"Invalid header {text!r}: the name starts or ends with a space. Use {name.strip()}=VALUE."
+        )
     return name, value.encode("utf-8", "surrogateescape")
 
 
@@ -240,29 +240,29 @@ def _bytes_of(value: object, what: str) -> bytes | None:
         try:
             return value.encode()
         except UnicodeEncodeError:
-            raise ValueError(f"{what} has half of a surrogate pair, which is not text") from None
+            raise ValueError(f"{what} contains an unpaired surrogate, which is not valid Unicode") from None
     if isinstance(value, dict) and value.keys() == {_BASE64} and isinstance(value[_BASE64], str):
         try:
             return base64.b64decode(value[_BASE64], validate=True)
         except binascii.Error as error:
-            raise ValueError(f"{what} is not base64: {error}") from None
+            raise ValueError(f"{what} is not valid base64: {error}") from None
     raise ValueError(f'{what} must be a string, null or {{"base64": "…"}}')
 
 
 def _headers(given: object) -> Iterable[Header]:
-    wrong = '"headers" must be a list of pairs [name, value]'
+    wrong = '"headers" must be a list of [name, value] pairs'
     if not isinstance(given, list | tuple):
         raise ValueError(wrong)
     for pair in given:
         if not isinstance(pair, list) or len(pair) != 2:
             raise ValueError(wrong)
-        name = _bytes_of(pair[0], "the name of a header")
+        name = _bytes_of(pair[0], "a header name")
         if name is None:
             raise ValueError("a header has no name")
         try:
-            yield name.decode(), _bytes_of(pair[1], "the value of a header")
+            yield name.decode(), _bytes_of(pair[1], "a header value")
         except UnicodeDecodeError:
-            raise ValueError("the name of a header is not UTF-8, which Kafka asks of names") from None
+            raise ValueError("a header name is not valid UTF-8, which Kafka requires") from None
 
 
 def _whole(given: Mapping[str, Any], name: str, most: int) -> int | None:
@@ -273,5 +273,5 @@ def _whole(given: Mapping[str, Any], name: str, most: int) -> int | None:
         # Kafka writes -1 for "no timestamp": then there is none to keep.
         if name == "timestamp" and value == -1:
             return None
-        raise ValueError(f'"{name}" must be a whole number from 0 to {most}')
+        raise ValueError(f'"{name}" must be an integer from 0 to {most}')
     return value

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import struct
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
 from uuid import UUID, uuid4
@@ -44,6 +44,10 @@ class LittleLetters:
     transactions: int = 0
     written: dict[tuple[Place, int, int], int] = field(default_factory=dict)
     """Offsets by place, epoch and sequence: what comes twice is stored once."""
+    rejects: Callable[[Any], int] = lambda _: 0
+    """Returns the error code for a record that makes the leader reject its batch, or 0."""
+    names_invalid_records: bool = True
+    max_bytes: int = 1 << 24
 
     def __post_init__(self) -> None:
         self.admin.cluster_id = uuid4().hex  # What was sent back on another one does not count.
@@ -144,7 +148,11 @@ class LittleLetters:
         }
 
     def _find(self, request: Any) -> Mapping[str, Any]:
-        return {"node_id": 1, "error_code": self.errors.get(ApiKey.FIND_COORDINATOR, (0, None))[0]}
+        return {
+            "coordinators": [
+                {"node_id": 1, "error_code": self.errors.get(ApiKey.FIND_COORDINATOR, (0, None))[0]}
+            ]
+        }
 
     def _init(self, request: Any) -> Mapping[str, Any]:
         if request.transactional_id is not None and not self.allows_transactions:
@@ -167,21 +175,34 @@ class LittleLetters:
         return {"results_by_topic_v3_and_below": [{"name": "orders", "results_by_partition": parts}]}
 
     def _produce(self, request: Any) -> Mapping[str, Any]:
-        (topic,) = request.topic_data
-        (part,) = topic.partition_data
-        place, data = (topic.name, part.index), bytes(part.records)
+        state = "committed" if request.transactional_id is None else "open"
+        return {
+            "responses": [
+                {
+                    "name": topic.name,
+                    "partition_responses": [
+                        self._store((topic.name, part.index), bytes(part.records), state)
+                        for part in topic.partition_data
+                    ],
+                }
+                for topic in request.topic_data
+            ]
+        }
+
+    def _store(self, place: Place, data: bytes, state: str) -> Mapping[str, Any]:
         assert DefaultRecordBatch(data).validate_crc()
         producer, epoch, sequence = struct.unpack_from(">qhi", data, 43)
-        code = self._code(ApiKey.PRODUCE, epoch)
-        if not code and (place, epoch, sequence) not in self.written:
-            state = "committed" if request.transactional_id is None else "open"
+        invalid = {at: code for at, one in enumerate(DefaultRecordBatch(data)) if (code := self.rejects(one))}
+        code = ErrorCode.MESSAGE_TOO_LARGE if len(data) > self.max_bytes else next(iter(invalid.values()), 0)
+        code = code or self._code(ApiKey.PRODUCE, None if producer < 0 else epoch)
+        if not code and (producer < 0 or (place, epoch, sequence) not in self.written):
             self.written[place, epoch, sequence] = self._append(place, data, producer, state)
-        told = {
-            "index": part.index,
+        return {
+            "index": place[1],
             "error_code": code,
             "base_offset": self.written.get((place, epoch, sequence), -1),
+            "record_errors": [{"batch_index": at} for at in invalid if self.names_invalid_records],
         }
-        return {"responses": [{"name": topic.name, "partition_responses": [told]}]}
 
     def _end(self, request: Any) -> Mapping[str, Any]:
         code = self._code(ApiKey.END_TXN, request.producer_epoch)

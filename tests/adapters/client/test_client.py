@@ -196,7 +196,7 @@ async def test_a_change_follows_a_leader_only_if_it_was_not_sent(
     await asyncio.gather(
         client.on_leader(ApiKey.PRODUCE, ("orders", 1), send, leaders), return_exceptions=True
     )
-    assert send.sent == [(broker, Lane.ADMIN) for broker in receivers]
+    assert send.sent == [(broker, Lane.PRODUCE) for broker in receivers]
 
 
 async def test_kraft_brokers_forward_to_the_controller(cluster: FakeCluster, client: KafkaClient) -> None:

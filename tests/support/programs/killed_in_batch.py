@@ -8,13 +8,13 @@ import sys
 from itertools import count
 from typing import Any, Final
 
-from ktui.adapters.changes.dead_letters.writer import BatchWriter
+from ktui.adapters.client.producer import Producer
 from ktui.adapters.dead_letters.journal import Journal
 from ktui.tui.cli.root import run
 
 STEPS: Final = {
     "written, not noted": (Journal, "begin"),
-    "noted, not committed": (BatchWriter, "commit"),
+    "noted, not committed": (Producer, "commit"),
     "committed, not noted": (Journal, "end"),
 }
 """The method that it does not come to call."""

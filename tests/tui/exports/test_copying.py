@@ -338,7 +338,7 @@ def test_masked_records_are_not_copied() -> None:
     line = record_line(record(value=b'{"card": {"number": "4711"}, "sum": 1}'), decoder)
     assert json.loads(line)["value"] == '{"card":{"number":"***"},"sum":1}'
     with pytest.raises(
-        ConfigError, match="line 1: the value was masked when it was read, and what is hidden would"
+        ConfigError, match="line 1: the value was masked when it was read, so the hidden data would"
     ):
         JsonLines().record(line.encode(), 1)
     open_ = record(value=b'{"id": 1.10}')

@@ -62,7 +62,9 @@ class InputRecords:
 
     def _check_length(self, kept: bytearray, number: int) -> None:
         limit = self.tally.limit
-        longest = LONGEST_LINE if limit is None else min(LONGEST_LINE, self.lines.longest(limit.bytes))
+        longest = (
+            LONGEST_LINE if limit is None else min(LONGEST_LINE, self.lines.longest(limit.uncompressed_bytes))
+        )
         if len(kept) <= longest:
             return
         if limit is None or longest == LONGEST_LINE:

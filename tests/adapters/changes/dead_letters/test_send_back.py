@@ -89,7 +89,7 @@ class Stage:
 
         with self.patch.context() as patch:
             patch.setattr(link, "request", request)
-            with pytest.raises(UnknownOutcome, match=r"last batch \(2 records\) is stored is not known"):
+            with pytest.raises(UnknownOutcome, match=r"last batch \(2 records\) was stored"):
                 self.apply(plan)
 
 
@@ -138,8 +138,10 @@ def test_the_plan_warns_of_a_compacted_target_and_names_a_retry_topic(stage: Sta
 def test_a_letter_that_the_target_would_not_take_stays(stage: Stage) -> None:
     LittleCluster(stage.little.admin, topics={"orders": {"max.message.bytes": "200"}})
     stage.little.admin.link.answer(ApiKey.LIST_OFFSETS, stage.little.list_offsets)
-    stage.little.fail(6, besides=[("long", b"x" * 200)])
-    assert "cannot be sent: larger than the 200 bytes that orders takes" in " ".join(stage.plan().warnings)
+    stage.little.fail(6, besides=[("long", os.urandom(200))])
+    assert "cannot be sent: the record exceeds 200 bytes even when compressed" in " ".join(
+        stage.plan().warnings
+    )
 
 
 @pytest.mark.parametrize("masked", ["orders", DLQ])
@@ -254,7 +256,7 @@ def test_without_transactions_no_more_than_the_last_batch_comes_twice(stage: Sta
     stage.break_off(ApiKey.PRODUCE, has_effect=True)
     assert "so it may be duplicated." in " ".join(stage.plan().warnings)
     stage.send()
-    assert stage.seen == [b"v0", *ALL]
+    assert stage.seen == sorted([*ALL[:2], *ALL])
 
 
 def test_who_may_not_read_the_target_is_not_promised_once(stage: Stage) -> None:
@@ -352,7 +354,7 @@ def test_what_cannot_be_sent_stays_and_the_plan_says_why(stage: Stage) -> None:
     little.fail(6, besides=[("ktui-sent-back", b"1")])
     little.fail(7, besides=[("ktui-sent-back", b"2")])
     little.put((DLQ, 0), b"k", b"no headers")
-    little.put((DLQ, 0), b"k", b"x" * (1 << 20), connect_headers("orders", 0, 1, "X", "large"))
+    little.put((DLQ, 0), b"k", os.urandom(1 << 20), connect_headers("orders", 0, 1, "X", "large"))
     little.put((DLQ, 0), b"k", b"v", connect_headers("gone", 0, 1, "X", "no"))
     pointer = [
         (f"__dlq.errors.{name}", value)
@@ -367,7 +369,8 @@ def test_what_cannot_be_sent_stays_and_the_plan_says_why(stage: Stage) -> None:
     ] == [
         "already sent back twice, and failed again both times.",
         "no header identifies the source topic. Choose a target topic with --to.",
-        "larger than 1,048,576 bytes, and max.message.bytes of orders could not be read.",
+        "the record exceeds 1,048,576 bytes even when compressed, and ktui could not read max.message.bytes for "
+        "orders.",
         "topic gone does not exist.",
         "the key or value is missing, and the original record is no longer in its topic.",
     ]

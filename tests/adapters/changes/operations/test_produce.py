@@ -2,6 +2,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+import os
 from collections.abc import AsyncIterator
 from pathlib import Path
 from unittest.mock import AsyncMock
@@ -89,8 +90,10 @@ async def test_what_stands_before_a_bad_record_is_written(state: Producing) -> N
 
 async def test_a_record_that_the_topic_would_not_take_is_not_sent(state: Producing) -> None:
     state.writer.largest_batch = 1_000
-    records = [*numbered(2), NewRecord(b"v" * 2_000, number=3), NewRecord(b"v", number=4)]
-    told = r"^line 3: a record of 2,070 bytes is too large: orders takes 1,000 .*\. Wrote 2 records before that\.$"
+    records = [*numbered(2), NewRecord(os.urandom(2_000), number=3), NewRecord(b"v", number=4)]
+    told = (
+        r"^line 3: a record of 2,070 bytes is too large.* at most 1,000 .*\. Wrote 2 records before that\.$"
+    )
     with pytest.raises(RequestError, match=told):
         await state.write(Given(*records))
     assert state.writer.stored == records[:2]

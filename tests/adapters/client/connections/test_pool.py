@@ -199,10 +199,11 @@ async def test_closed_instead_of_an_answer_reads_are_sent_once_more() -> None:
         assert stub.keys() == [METADATA] * 3
 
 
-async def test_changes_are_never_sent_twice() -> None:
+@pytest.mark.parametrize("lane", [Lane.ADMIN, Lane.PRODUCE])
+async def test_changes_are_never_sent_twice(lane: Lane) -> None:
     stub = answering()
     async with pool_of(stub) as pool:
-        link = pool.link(stub.address, Lane.ADMIN, timeout_s=5)
+        link = pool.link(stub.address, lane, timeout_s=5)
         await ask(link, CREATE_TOPICS)
         stub.closes_at = CREATE_TOPICS
         with pytest.raises(ConnectionBroke):

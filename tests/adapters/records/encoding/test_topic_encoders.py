@@ -79,7 +79,7 @@ def test_what_was_decoded_is_written_by_the_schema_of_this_topic(stub: StubRegis
         (b'{"id": "\\ud800"}', "line 3: id: expected int"),
         (
             b'{"key": "a", "value": {"id": 1}}',
-            "line 3: key: Order has no such field. With --json a line has the key",
+            "line 3: key: Order has no such field. If each line is a whole record",
         ),
     ],
 )

@@ -18,7 +18,7 @@ def test_the_first_separator_ends_the_key() -> None:
     lines = TextLines(separator=b"::", headers=(("a", b"1"),), partition=4)
     assert lines.record(b"k::v::w", 7) == NewRecord(b"v::w", b"k", (("a", b"1"),), 4, number=7)
     assert lines.record(b"::v", 1) == NewRecord(b"v", b"", (("a", b"1"),), 4)
-    with pytest.raises(ConfigError, match="line 8: there is no key separator '::' in it"):
+    with pytest.raises(ConfigError, match="line 8: the key separator '::' is missing"):
         lines.record(b"value", 8)
 
 
@@ -33,7 +33,7 @@ def test_what_windows_adds_to_lines_is_no_part_of_a_record() -> None:
 
 def test_lines_of_a_mac_are_not_written_as_one_record() -> None:
     with pytest.raises(
-        ConfigError, match=r"as spreadsheets on a Mac end lines\. .* `tr '\\r' '\\n'`, or write"
+        ConfigError, match=r"Mac spreadsheets use as line endings\. .* `tr '\\r' '\\n'`, or use"
     ):
         TextLines().record(b"a;1\rb;2\rc;3\r", 1)
     assert TextLines(keeps_bytes=True).record(b"a\rb", 1) == NewRecord(b"a\rb")
@@ -107,30 +107,30 @@ def test_blank_lines_are_passed_over() -> None:
 @pytest.mark.parametrize(
     ("line", "why"),
     [
-        (b"{", "a whole record stands on one line, as `jq -c` writes it"),
-        (b'{"a": ', "not JSON"),
+        (b"{", "each record must be on a single line .use `jq -c`"),
+        (b'{"a": ', "invalid JSON"),
         (
             b'{"topic": "t", "tstype": "create", "ts": 1, "headers": [], "key": "k", "payload": "v"}',
-            r"kcat -J wrote it; `jq -c '\{key, value: \.payload\}'` makes",
+            r"`kcat -J` output\. Convert it with `jq -c '\{key, value: \.payload\}'`",
         ),
         (written(masked=["value"]), "the value was masked when it was read"),
-        (b"[" * 100_000, "not JSON"),
-        (b"[1]", "not a JSON object"),
-        (b"\xff", "not JSON"),
+        (b"[" * 100_000, "invalid JSON"),
+        (b"[1]", "expected a JSON object"),
+        (b"\xff", "invalid JSON"),
         (b"{}", '"value" is missing'),
-        (b'{"value": "100", "currency": "EUR"}', 'writes no field "currency", and it would be lost'),
+        (b'{"value": "100", "currency": "EUR"}', 'field "currency" is not part of .* and would be lost'),
         (b'{"value": "1", "value": "2"}', 'the field "value" is there twice'),
         (written(value=1), '"value" must be a string, null or'),
-        (written(value={"base64": "*"}), "is not base64"),
+        (written(value={"base64": "*"}), "is not valid base64"),
         (written(value={"base64": "aaaa", "x": 1}), '"value" must be a string'),
         (written(key=[]), '"key" must be a string'),
-        (written(value="\ud800"), "half of a surrogate pair"),
-        (written(headers={"a": "b"}), '"headers" must be a list of pairs'),
-        (written(headers=[["a"]]), '"headers" must be a list of pairs'),
+        (written(value="\ud800"), "an unpaired surrogate"),
+        (written(headers={"a": "b"}), '"headers" must be a list of .name, value. pairs'),
+        (written(headers=[["a"]]), '"headers" must be a list of .name, value. pairs'),
         (written(headers=[[None, "b"]]), "a header has no name"),
-        (written(headers=[[{"base64": "/w=="}, "b"]]), "not UTF-8"),
-        (written(partition=-1), '"partition" must be a whole number'),
-        (written(timestamp=True), '"timestamp" must be a whole number'),
+        (written(headers=[[{"base64": "/w=="}, "b"]]), "not valid UTF-8"),
+        (written(partition=-1), '"partition" must be an integer'),
+        (written(timestamp=True), '"timestamp" must be an integer'),
     ],
 )
 def test_says_which_line_is_wrong_and_why(line: bytes, why: str) -> None:
@@ -145,6 +145,6 @@ def test_headers_of_the_command_line() -> None:
         with pytest.raises(ConfigError, match="NAME=VALUE"):
             parse_header(wrong)
     with pytest.raises(
-        ConfigError, match="'trace = 1': write trace=VALUE, or the blank is a part of the name"
+        ConfigError, match=r"'trace = 1': the name starts or ends with a space\. Use trace=VALUE"
     ):
         parse_header("trace = 1")

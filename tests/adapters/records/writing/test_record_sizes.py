@@ -1,5 +1,7 @@
 from __future__ import annotations
 
+import os
+
 import pytest
 from aiokafka.producer.message_accumulator import BatchBuilder
 
@@ -21,13 +23,21 @@ def test_a_record_has_the_size_of_the_batch_that_is_sent(length: int) -> None:
 
 def test_the_limit_is_the_last_size_that_is_taken() -> None:
     limit = limit_of("orders", 1_000, otherwise=5)
-    limit.check(NewRecord(b"v" * 930, number=7))
+    limit.check(NewRecord(os.urandom(930), number=7))
     with pytest.raises(RecordTooLarge) as caught:
-        limit.check(NewRecord(b"v" * 931, number=7))
+        limit.check(NewRecord(os.urandom(931), number=7))
     assert str(caught.value) == (
-        "line 7: a record of 1,001 bytes is too large: orders takes 1,000 (max.message.bytes)"
+        "line 7: a record of 1,001 bytes is too large, even when compressed: "
+        "orders accepts at most 1,000 bytes (max.message.bytes)"
     )
     with pytest.raises(RecordTooLarge, match=r"^a record of"):
-        limit.check(NewRecord(b"v" * 931, number=0))
-    with pytest.raises(RecordTooLarge, match="could not be read, and --max-record-size is 99"):
-        limit_of("orders", None, otherwise=99).check(NewRecord(b"", headers=(("a", b"v" * 40),)))
+        limit.check(NewRecord(os.urandom(931), number=0))
+    with pytest.raises(RecordTooLarge, match=r"99 bytes \(--max-record-size\), because ktui could not read"):
+        limit_of("orders", None, otherwise=99).check(NewRecord(b"", headers=(("a", os.urandom(40)),)))
+
+
+def test_the_limit_applies_after_compression_up_to_the_size_that_ktui_can_read_back() -> None:
+    limit = limit_of("orders", 1 << 20, otherwise=5)
+    limit.check(NewRecord(b"v" * (2 << 20)))
+    with pytest.raises(RecordTooLarge, match="bytes is too large: orders accepts"):
+        limit.check(NewRecord(bytes(limit.uncompressed_bytes)))

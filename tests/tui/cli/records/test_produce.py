@@ -9,6 +9,7 @@ from collections.abc import Iterable
 import pytest
 
 from ktui.adapters.changes.operations.produce import Tally
+from ktui.adapters.client.protocol.compression import MOST_INFLATED
 from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.records.writing.lines import JsonLines, TextLines
 from ktui.adapters.records.writing.new_records import NewRecord
@@ -86,10 +87,11 @@ async def test_numbers_count_lines_that_are_passed_over() -> None:
 
 
 async def test_no_more_is_read_of_a_line_than_a_record_may_have() -> None:
-    pieces = iter([b"one\n", *[b"x" * 60] * 9])
+    pieces = iter([b"one\n", *[b"x" * (MOST_INFLATED * 3 // 5)] * 9])
     records = InputRecords(TextLines(), lambda _: next(pieces), Tally(limit=limit_of("t", 100, 0)))
     with pytest.raises(
-        RecordTooLarge, match=r"^line 2: a line of more than 104 bytes is too large: t takes 100 \(max"
+        RecordTooLarge,
+        match=r"^line 2: a line of more than 67,108,868 bytes is too large: t accepts at most 100 ",
     ):
         await values(records)
     assert len([*pieces]) == 6  # one is read ahead

@@ -24,5 +24,5 @@ def test_a_file_with_the_schema_of_the_topic_writes_it(tmp_path: Path) -> None:
 
 def test_a_record_of_the_form_is_no_line() -> None:
     values = {"key": "k", "kind": VALUE_KINDS[0], "value": "v" * 200, "headers": "", "partition": ""}
-    with pytest.raises(RecordTooLarge, match=r"^a record of 271 bytes is too large: orders takes 100 "):
-        limit_of("orders", 100, 0).check(record_of(values))
+    with pytest.raises(RecordTooLarge, match=r"^a record of 271 bytes is too large, even .* at most 70 "):
+        limit_of("orders", 70, 0).check(record_of(values))

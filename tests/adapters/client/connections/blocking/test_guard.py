@@ -8,20 +8,20 @@ import os
 import sys
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager, suppress
-from functools import partial
 from pathlib import Path
 
 import pytest
 
+from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.blocking import guard
 from ktui.adapters.client.connections.blocking.guard import Registrations, allow_retry, unanswered_brokers
 from ktui.adapters.client.connections.blocking.slots import Slot, Unanswered
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.connections.pool import BrokerPool
+from ktui.adapters.client.producer import Producer
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 from ktui.adapters.common.errors import AdapterError, ConnectionBroke, NoResponseError, RequestWithheld
-from ktui.adapters.records.writing.producer import RecordWriter
 from tests.adapters.client.connections.blocking.zookeeper_brokers import StubCluster, stub_cluster, text
 from tests.support.patience import PROCESS_PATIENCE_S
 
@@ -175,14 +175,8 @@ async def test_a_producer_asks_an_old_broker_for_its_id_only_through_the_guard()
     async with stub_cluster() as cluster, pool_for(cluster) as pool:
         cluster.is_before_3_6 = cluster.has_internal_topics = True
         await abandon_request(cluster)
-        writer = RecordWriter(
-            partial(pool.open, timeout_s=PROCESS_PATIENCE_S), [1], "internal", {}, timeout_s=1
-        )
-        try:
-            with pytest.raises(RequestWithheld, match="InitProducerId not sent"):
-                await writer.start()
-        finally:
-            await writer.close()
+        with pytest.raises(RequestWithheld, match="InitProducerId not sent"):
+            await Producer(KafkaClient(pool, timeout_s=1), timeout_s=1).start()
         assert cluster.count(ApiKey.INIT_PRODUCER_ID) == 0
 
 

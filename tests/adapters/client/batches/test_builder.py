@@ -4,15 +4,23 @@ from __future__ import annotations
 
 import random
 
+import pytest
 from aiokafka.record.default_records import DefaultRecordBatch
 
+from ktui.adapters.client.batches.builder import BatchBuilder, ProducerId
 from ktui.adapters.client.batches.plain_records import plain_records
 from ktui.adapters.client.batches.walk import walk
-from ktui.adapters.records.writing.batch_bytes import ProducerId, batch_bytes
 from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.adapters.records.writing.record_sizes import batch_size
 
 NOW = 1_798_000_000_000
+
+
+def batch_of(*records: NewRecord) -> BatchBuilder:
+    builder = BatchBuilder()
+    for record in records:
+        assert builder.append(record.key, record.value, record.headers, record.timestamp_ms or NOW)
+    return builder
 
 
 def test_aiokafka_reads_what_was_written() -> None:
@@ -27,7 +35,7 @@ def test_aiokafka_reads_what_was_written() -> None:
         )
         for _ in range(200)
     ]
-    batch = DefaultRecordBatch(batch_bytes(records, ProducerId(7, 2), 40, NOW, is_transactional=True))
+    batch = DefaultRecordBatch(batch_of(*records).build(ProducerId(7, 2), 40, is_transactional=True))
     assert batch.validate_crc()
     assert (batch.producer_id, batch.producer_epoch, batch.base_sequence, batch.is_transactional) == (
         7,
@@ -42,6 +50,30 @@ def test_aiokafka_reads_what_was_written() -> None:
 
 def test_the_name_of_a_header_keeps_bytes_that_are_no_text() -> None:
     record = NewRecord(b"v", headers=(("\udcff", b"1"),))
-    data = batch_bytes([record], ProducerId(7, 0), 0, NOW, is_transactional=False)
+    data = batch_of(record).build(ProducerId(7, 0), 0, is_transactional=False)
     assert len(data) == batch_size(record)
     assert [one.headers for one in plain_records(data, walk(data, 0, len(data))[0])] == [[*record.headers]]
+
+
+def test_a_full_batch_accepts_no_more_but_an_empty_one_accepts_anything() -> None:
+    builder = BatchBuilder(100)
+    assert [builder.append(None, b"v" * 200), builder.append(None, b""), builder.count] == [True, False, 1]
+
+
+NOISE = random.Random(1).randbytes(50_000)
+
+
+@pytest.mark.parametrize(
+    ("value", "codec"),
+    [(b"v" * 200_000, 1), (NOISE * 4, 4), (NOISE, 0)],
+    ids=["gzip", "zstd where repeats are too far apart for gzip", "incompressible"],
+)
+def test_compression_uses_the_most_compatible_codec_that_fits(value: bytes, codec: int) -> None:
+    builder = batch_of(NewRecord(value))
+    builder.compress(60_000)
+    data = builder.build(ProducerId(7, 0), 0, is_transactional=True)
+    assert len(data) == builder.size <= 60_000
+    assert DefaultRecordBatch(data).validate_crc()
+    batch = DefaultRecordBatch(data)
+    assert (batch.compression_type, batch.is_transactional) == (codec, True)
+    assert [one.value for one in batch] == [value]

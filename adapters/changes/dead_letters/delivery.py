@@ -1,0 +1,85 @@
+"""Writes one batch of dead letters to its target partitions, and reports what happened to each record."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Final
+
+from ktui.adapters.changes.dead_letters.choice import Outgoing
+from ktui.adapters.client.batches.builder import BatchBuilder
+from ktui.adapters.client.producer import Producer, ProducerBatch
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.client.types import TopicDescription, TopicPartition
+from ktui.adapters.common.errors import AdapterError, RequestError
+from ktui.adapters.dead_letters.journal import Written
+
+_CAUSED_BY_A_RECORD: Final = frozenset({
+    ErrorCode.INVALID_RECORD, ErrorCode.INVALID_TIMESTAMP, ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE,
+})  # fmt: skip
+_UNKNOWN_OFFSET: Final = -1
+
+
+@dataclass
+class Delivery:
+    """The result of `deliver`."""
+
+    stored: list[Outgoing] = field(default_factory=list)
+    written: Written | None = None
+    """The position of the first stored record."""
+    rejected: list[tuple[Outgoing, RequestError]] = field(default_factory=list)
+    """The records that their topic does not accept. Sending them again would fail in the same way."""
+    uncertain: list[Outgoing] = field(default_factory=list)
+    """The records that were sent but not acknowledged."""
+    failure: tuple[Outgoing, AdapterError] | None = None
+    """The first record that failed for a reason unrelated to its content, and the error."""
+
+
+async def deliver(
+    producer: Producer, letters: Sequence[Outgoing], targets: Mapping[str, tuple[TopicDescription, int]]
+) -> Delivery:
+    """Write the records in order, and skip those that are rejected. `targets` has each topic and its size limit.
+
+    Raises AdapterError only if the producer or its transaction could not be started.
+    """
+    queues: dict[TopicPartition, list[list[Outgoing]]] = {}
+    for each in letters:
+        queues.setdefault((each.topic, each.partition), [[]])[0].append(each)
+    delivery, producer_id = Delivery(), await producer.start()
+    while queues and delivery.failure is None:
+        groups = [queue.pop(0) for queue in queues.values()]
+        batches = [_batch_of(group, *targets[group[0].topic]) for group in groups]
+        await producer.send(batches)
+        for queue, group, batch in zip(queues.values(), groups, batches, strict=True):
+            queue[:0] = _settle(delivery, group, batch, producer_id.id)
+        queues = {place: queue for place, queue in queues.items() if queue}
+    return delivery
+
+
+def _batch_of(group: Sequence[Outgoing], topic: TopicDescription, max_bytes: int) -> ProducerBatch:
+    records = BatchBuilder()
+    for each in group:
+        records.append(each.record.key, each.record.value, each.record.headers, each.record.timestamp_ms)
+    return ProducerBatch(topic, group[0].partition, records, max_bytes)
+
+
+def _settle(
+    delivery: Delivery, group: list[Outgoing], batch: ProducerBatch, producer_id: int
+) -> list[list[Outgoing]]:
+    """Add a batch's result to the delivery, and return the groups of its records that are still to be sent."""
+    error = batch.error
+    if error is None:
+        offset = _UNKNOWN_OFFSET if batch.base_offset is None else batch.base_offset
+        delivery.written = delivery.written or Written(*batch.topic_partition, offset, producer_id)
+        delivery.stored += group
+        return []
+    if batch.may_be_stored or not isinstance(error, RequestError) or error.code not in _CAUSED_BY_A_RECORD:
+        delivery.uncertain += group if batch.may_be_stored else []
+        delivery.failure = delivery.failure or (group[0], error)
+        return []
+    invalid = {0} if len(group) == 1 else {*batch.invalid_records} & {*range(len(group))}
+    if not invalid:  # The broker did not name the record, so bisect.
+        return [group[: len(group) // 2], group[len(group) // 2 :]]
+    delivery.rejected += [(group[index], error) for index in sorted(invalid)]
+    rest = [each for index, each in enumerate(group) if index not in invalid]
+    return [rest] if rest else []

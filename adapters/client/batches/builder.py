@@ -1,0 +1,118 @@
+"""Builds record batches in message format 2. Sources: DefaultRecordBatch.java, DefaultRecord.java.
+
+aiokafka's builder is not used: it rejects header names that are not UTF-8, and it cannot compress a batch afterwards.
+"""
+
+from __future__ import annotations
+
+import struct
+import time
+from collections.abc import Sequence
+from typing import Final, NamedTuple
+
+from ktui.adapters.client.connections.lean_aiokafka import calc_crc32c
+from ktui.adapters.client.protocol.compression import GZIP, ZSTD, compress
+from ktui.adapters.client.protocol.primitive_types import uvarint_bytes
+
+BATCH_HEADER_BYTES: Final = 61
+_MAGIC: Final = 2
+_TRANSACTIONAL: Final = 0x10
+_NO_LEADER_EPOCH: Final = -1
+_NULL: Final = b"\x01"
+"""The length -1 as a varint."""
+
+
+class ProducerId(NamedTuple):
+    """The ID and epoch by which brokers detect duplicate batches and assign batches to a transaction."""
+
+    id: int
+    epoch: int
+
+
+NO_PRODUCER_ID: Final = ProducerId(-1, -1)
+
+
+class BatchBuilder:
+    """The records of one batch. Append all of them, then compress the batch if necessary, then build it."""
+
+    def __init__(self, capacity: int | None = None) -> None:
+        """`capacity` is the uncompressed size at which the batch is full. An empty batch accepts any record."""
+        self.count = 0
+        self.size = BATCH_HEADER_BYTES
+        """The size that brokers compare with max.message.bytes."""
+        self.is_compressed = False
+        self._capacity = capacity
+        self._codec = 0
+        self._records = bytearray()
+        self._first_timestamp = self._max_timestamp = -1
+
+    def append(
+        self,
+        key: bytes | None,
+        value: bytes | None,
+        headers: Sequence[tuple[str, bytes | None]] = (),
+        timestamp_ms: int | None = None,
+    ) -> bool:
+        """Add a record, or return False if the batch is full. The default timestamp is the current time."""
+        if timestamp_ms is None:
+            timestamp_ms = time.time_ns() // 1_000_000
+        if not self.count:
+            self._first_timestamp = timestamp_ms
+        parts = [
+            b"\0",
+            _varint(timestamp_ms - self._first_timestamp),
+            uvarint_bytes(self.count << 1),
+            _sized(key),
+            _sized(value),
+            uvarint_bytes(len(headers) << 1),
+        ]
+        for name, header_value in headers:
+            parts += (_sized(name.encode("utf-8", "surrogateescape")), _sized(header_value))
+        record = _sized(b"".join(parts))
+        size = self.size + len(record)
+        if self.count and self._capacity is not None and size > self._capacity:
+            return False
+        self._records += record
+        self.size = size
+        self._max_timestamp = max(self._max_timestamp, timestamp_ms)
+        self.count += 1
+        return True
+
+    def compress(self, limit: int | None = None) -> None:
+        """Compress the batch with gzip, which every consumer can read, or with zstd if only that fits the limit.
+
+        The batch stays uncompressed if that is smaller. This can take seconds, so call it in a thread.
+        """
+        assert not self.is_compressed
+        codec, records = GZIP, compress(GZIP, self._records)
+        if limit is not None and BATCH_HEADER_BYTES + len(records) > limit:
+            smaller = compress(ZSTD, self._records)
+            if BATCH_HEADER_BYTES + len(smaller) <= limit:
+                codec, records = ZSTD, smaller
+        if len(records) < len(self._records):
+            self._codec, self._records, self.is_compressed = codec, bytearray(records), True
+            self.size = BATCH_HEADER_BYTES + len(records)
+
+    def build(self, producer: ProducerId, sequence: int, *, is_transactional: bool) -> bytes:
+        """Return the batch. `sequence` is the number of records that the producer has written to the partition."""
+        header = struct.pack(
+            ">hiqqqhii",
+            self._codec | (_TRANSACTIONAL if is_transactional else 0),
+            self.count - 1,
+            self._first_timestamp,
+            self._max_timestamp,
+            *producer,
+            sequence,
+            self.count,
+        )
+        checked = header + self._records
+        counted = struct.pack(">ibI", _NO_LEADER_EPOCH, _MAGIC, calc_crc32c(checked)) + checked
+        return struct.pack(">qi", 0, len(counted)) + counted
+
+
+def _sized(data: bytes | None) -> bytes:
+    return _NULL if data is None else uvarint_bytes(len(data) << 1) + data
+
+
+def _varint(number: int) -> bytes:
+    return uvarint_bytes(number << 1 ^ number >> 63)

@@ -1,0 +1,187 @@
+"""Writes a stream of records to one topic: chooses their partitions, fills batches, and counts what was stored."""
+
+from __future__ import annotations
+
+import asyncio
+from collections import deque
+from collections.abc import Callable, Mapping
+from typing import Final, NamedTuple
+
+from ktui.adapters.client.batches.builder import BatchBuilder
+from ktui.adapters.client.producer import Producer, ProducerBatch
+from ktui.adapters.client.types import TopicDescription
+from ktui.adapters.common.errors import AdapterError, UnknownOutcome
+from ktui.adapters.records.partitioning.partitioners import partition_of
+from ktui.adapters.records.writing.new_records import NOTHING_LANDED, NewRecord, ProduceResult
+from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
+
+BATCH_BYTES: Final = 64 << 10
+_MAX_BUFFERED_BYTES: Final = 16 << 20
+_MAX_QUEUED_BATCHES: Final = 2
+"""For each partition, including the batch in flight. Few enough to be flushed quickly after Ctrl-C."""
+_COMPRESSION_OVERHEAD: Final = 128
+"""How much a full batch of incompressible data can grow if the broker compresses it."""
+
+
+class _Queued(NamedTuple):
+    batch: ProducerBatch
+    first_number: int
+    """The `NewRecord.number` of its first record."""
+    size: int
+
+
+class BufferedWriter:
+    """Writes records to each partition in the order given. Call `start` first and `close` last, on one event loop.
+
+    Every method except `close` raises RequestError if the cluster rejected records, UnknownOutcome if records may or
+    may not have been stored, and another AdapterError if they could not be sent. After an error nothing more is sent,
+    and `landed` and `first_unwritten` show how far the writer got.
+    """
+
+    def __init__(
+        self,
+        producer: Producer,
+        topic: TopicDescription,
+        *,
+        batch_bytes: int = BATCH_BYTES,
+        largest_batch: int | None = None,
+    ) -> None:
+        """`largest_batch` is the topic's max.message.bytes, if it is known."""
+        self.largest_batch = largest_batch
+        self._producer = producer
+        self._topic = topic
+        self._limit = largest_batch or JAVA_LIMIT
+        self._batch_bytes = min(batch_bytes, self._limit - _COMPRESSION_OVERHEAD)
+        self._count = len(topic.partitions)
+        self._keyless = sorted({*range(self._count)} - {*topic.leaderless}) or range(self._count)
+        self._turn = 0
+        self._filling: dict[int, tuple[BatchBuilder, int]] = {}
+        self._queues: dict[int, deque[_Queued]] = {}
+        self._buffered_bytes = 0
+        self._sender: asyncio.Task[None] | None = None
+        self._landed: dict[int, ProduceResult] = {}
+        self._error: AdapterError | None = None
+
+    @property
+    def landed(self) -> Mapping[int, ProduceResult]:
+        """The acknowledged records, by partition."""
+        return dict(self._landed)
+
+    @property
+    def first_unwritten(self) -> int | None:
+        """The number of the first record that is not known to be stored, or None if all are stored."""
+        filling = (number for _, number in self._filling.values())
+        queued = (queue[0].first_number for queue in self._queues.values())
+        return min((*filling, *queued), default=None)
+
+    async def start(self) -> None:
+        """Obtain a producer ID."""
+        await self._producer.start()
+
+    async def put(self, record: NewRecord) -> None:
+        """Add a record to its partition's batch. Waits while too many batches are unacknowledged."""
+        if self._error is not None:
+            raise self._error
+        partition = self._partition_of(record)
+        while not self._append(partition, record):
+            await self._wait_for_room(partition)
+            self._enqueue(partition)
+            partition = self._partition_of(record)
+        if self._buffered_bytes > _MAX_BUFFERED_BYTES:
+            await self.flush()
+
+    async def send(self) -> None:
+        """Start sending the batches that are not full yet."""
+        for partition in [*self._filling]:
+            self._enqueue(partition)
+
+    async def flush(self) -> None:
+        """Wait until every record is acknowledged."""
+        await self.send()
+        await self._wait_until(lambda: not self._queues)
+
+    async def close(self) -> None:
+        """Stop at once, and give up on unacknowledged records."""
+        sender, self._sender = self._sender, None
+        self._collect()
+        if sender is not None:
+            sender.cancel()
+            await asyncio.wait([sender])
+
+    def _partition_of(self, record: NewRecord) -> int:
+        if record.partition is not None:
+            return record.partition
+        if record.key is not None:
+            return partition_of("murmur2", record.key, self._count)
+        return self._keyless[self._turn % len(self._keyless)]
+
+    def _append(self, partition: int, record: NewRecord) -> bool:
+        if partition in self._filling:
+            builder, _ = self._filling[partition]
+            size_before = builder.size
+        else:
+            builder, size_before = BatchBuilder(self._batch_bytes), 0
+            self._filling[partition] = builder, record.number
+        is_added = builder.append(record.key, record.value, record.headers, record.timestamp_ms)
+        self._buffered_bytes += builder.size - size_before
+        return is_added
+
+    def _enqueue(self, partition: int) -> None:
+        builder, first_number = self._filling.pop(partition)
+        batch = ProducerBatch(self._topic, partition, builder, self._limit)
+        self._queues.setdefault(partition, deque()).append(_Queued(batch, first_number, builder.size))
+        self._turn += 1
+        if self._sender is None:
+            self._send_next()
+
+    async def _wait_for_room(self, partition: int) -> None:
+        await self._wait_until(lambda: len(self._queues.get(partition, ())) < _MAX_QUEUED_BATCHES)
+
+    async def _wait_until(self, condition: Callable[[], bool]) -> None:
+        """Wait for responses. Cancelling the caller does not cancel the requests, so their results still count."""
+        while self._error is None and not condition():
+            assert self._sender is not None, "the writer is closed"
+            await asyncio.shield(self._sender)
+        if self._error is not None:
+            raise self._error
+
+    def _send_next(self) -> None:
+        is_due = self._queues and self._error is None
+        self._sender = asyncio.create_task(self._send_oldest_batches()) if is_due else None
+
+    async def _send_oldest_batches(self) -> None:
+        try:
+            await self._producer.send([queue[0].batch for queue in self._queues.values()])
+        except AdapterError as error:
+            self._error = error
+        self._collect()
+        self._send_next()
+
+    def _collect(self) -> None:
+        """Count the acknowledged batches, and keep the most important error."""
+        failed: list[_Queued] = []
+        for partition, queue in [*self._queues.items()]:
+            batch = queue[0].batch
+            if batch.is_acknowledged:
+                landed = self._landed.get(partition, NOTHING_LANDED)
+                self._landed[partition] = landed.plus(batch.base_offset, batch.records.count)
+                self._buffered_bytes -= queue.popleft().size
+                if not queue:
+                    del self._queues[partition]
+            elif batch.error is not None:
+                failed.append(queue[0])
+        if failed and self._error is None:
+            # A rejection must not hide that other records may have been stored.
+            self._error = _error_of(
+                min(failed, key=lambda q: (not q.batch.may_be_stored, q.first_number)).batch
+            )
+
+
+def _error_of(batch: ProducerBatch) -> AdapterError:
+    assert batch.error is not None
+    if not batch.may_be_stored:
+        return batch.error
+    return UnknownOutcome(
+        f"Records were sent to {batch.topic.name} but not acknowledged ({str(batch.error).rstrip('.')}). "
+        "They may or may not have been stored."
+    )

@@ -1,0 +1,48 @@
+"""Which record timestamps a topic accepts. Source: LogValidator.java and LogConfig.java."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final, NamedTuple
+
+from ktui.frozen import frozen
+
+_UNLIMITED: Final = 2**63 - 1
+
+
+class _Limit(NamedTuple):
+    config: str
+    ms: int
+
+
+@frozen
+class TimestampLimits:
+    """How far a timestamp may be before and after the broker's time. None if there is no known limit."""
+
+    before: _Limit | None = None
+    after: _Limit | None = None
+
+    @staticmethod
+    def of(configs: Mapping[str, str]) -> TimestampLimits:
+        """Read the limits from a topic's configs."""
+        if configs.get("message.timestamp.type") == "LogAppendTime":
+            return TimestampLimits()
+        # Kafka 3.6 split this config in two. Until 4.0 it applies wherever the newer one sets no limit.
+        both = _limit(configs, "message.timestamp.difference.max.ms")
+        return TimestampLimits(
+            _limit(configs, "message.timestamp.before.max.ms") or both,
+            _limit(configs, "message.timestamp.after.max.ms") or both,
+        )
+
+    def violation(self, topic: str, timestamp_ms: int, now_ms: int) -> str | None:
+        """Return why the topic would reject the timestamp, or None if it would accept it."""
+        if self.before is not None and now_ms - timestamp_ms > self.before.ms:
+            return f"the timestamp is older than {topic} accepts ({self.before.config}={self.before.ms})"
+        if self.after is not None and timestamp_ms - now_ms > self.after.ms:
+            return f"the timestamp is further in the future than {topic} accepts ({self.after.config}={self.after.ms})"
+        return None
+
+
+def _limit(configs: Mapping[str, str], name: str) -> _Limit | None:
+    value = configs.get(name, "")
+    return _Limit(name, int(value)) if value.isdecimal() and int(value) < _UNLIMITED else None

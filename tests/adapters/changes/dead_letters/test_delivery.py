@@ -1,0 +1,119 @@
+"""Sending back records that their target rejects, or accepts only when they are compressed."""
+
+from __future__ import annotations
+
+import os
+import time
+from typing import Any
+
+import pytest
+
+from ktui.adapters.changes.plan import OutcomeState
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import RequestError, UnknownOutcome
+from tests.adapters.changes.dead_letters.test_send_back import ALL, Stage, stage
+from tests.adapters.changes.little_cluster import LittleCluster
+from tests.adapters.changes.little_letters import DLQ, NOW_MS
+from tests.support.clients.dead_letters import connect_headers
+
+__all__ = ["stage"]
+both_modes = pytest.mark.parametrize("plain", [False, True], ids=["transactions", "no transactions"])
+
+
+def configure(stage: Stage, configs: dict[str, str]) -> None:
+    LittleCluster(stage.little.admin, topics={"orders": configs})
+    stage.little.admin.link.answer(ApiKey.LIST_OFFSETS, stage.little.list_offsets)
+
+
+def reject(stage: Stage, value: bytes, code: int) -> None:
+    stage.little.rejects = lambda record: code if record.value == value else 0
+
+
+@both_modes
+@pytest.mark.parametrize("names_records", [True, False])
+def test_a_rejected_record_is_named_and_blocks_no_other(
+    stage: Stage, plain: bool, names_records: bool
+) -> None:
+    reject(stage, b"v3", ErrorCode.INVALID_TIMESTAMP)
+    stage.little.names_invalid_records = names_records
+    options: dict[str, Any] = {"rate": 100, "without_transactions": plain}
+    outcome = stage.send(**options)
+    assert outcome.state is OutcomeState.INCOMPLETE
+    reason = f"The broker rejected 1 dead letter from {DLQ} (partition 0, offset 3): orders: the record's timestamp"
+    assert reason in " ".join(outcome.notes)
+    for _ in range(2):
+        with pytest.raises(RequestError, match=r"\(partition 0, offset 3\)"):
+            stage.send(**options)
+    assert [one.value for one in stage.little.read("orders", None)] == [b"v0", b"v2", b"v4", b"v1", b"v5"]
+    stage.little.rejects = lambda _: 0
+    assert stage.send(**options).is_done
+    assert stage.seen == ALL
+
+
+@both_modes
+def test_a_partition_that_refuses_writes_causes_no_duplicates(stage: Stage, plain: bool) -> None:
+    reject(stage, b"v1", ErrorCode.NOT_ENOUGH_REPLICAS)
+    if plain:
+        outcome = stage.send(without_transactions=True)
+        assert outcome.state is OutcomeState.INCOMPLETE
+        assert stage.seen == [b"v0"]
+    with pytest.raises(RequestError, match=r"dead letter at partition 0, offset 1: .* min\.insync\.replicas"):
+        stage.send(without_transactions=plain, only=(0, 1))
+    assert "earlier run" not in " ".join(stage.plan().warnings)
+    stage.little.rejects = lambda _: 0
+    assert stage.send(without_transactions=plain).is_done
+    assert stage.seen == ALL
+
+
+def test_only_the_unacknowledged_partition_has_an_unknown_outcome(stage: Stage) -> None:
+    reject(stage, b"v1", ErrorCode.REQUEST_TIMED_OUT)
+    with pytest.raises(UnknownOutcome, match=r"Sent 1 of 6 .* \(1 record\)"):
+        stage.send(without_transactions=True)
+    stage.little.rejects = lambda _: 0
+    stage.send(without_transactions=True)
+    assert stage.seen == ALL
+
+
+def test_the_next_record_is_the_trial_if_the_first_is_rejected(stage: Stage) -> None:
+    reject(stage, b"v0", ErrorCode.INVALID_RECORD)
+    progress: list[str] = []
+    stage.apply(stage.plan(wait_s=5), lambda report: progress.append(report.sentence))
+    assert "Waiting 5s" in progress[progress.index("Sent back 1 of 6.") + 1]
+
+
+def test_the_plan_checks_kept_timestamps(stage: Stage) -> None:
+    configure(stage, {"message.timestamp.before.max.ms": "1000"})
+    stage.patch.setattr(time, "time_ns", lambda: (NOW_MS + 1_002) * 1_000_000)
+    reason = "the timestamp is older than orders accepts (message.timestamp.before.max.ms=1000)"
+    assert reason not in " ".join(stage.plan().warnings)
+    plan = stage.plan(keeps_timestamp=True)
+    assert reason in " ".join(plan.warnings)
+    assert stage.apply(plan).state is OutcomeState.INCOMPLETE
+    assert stage.seen == ALL[2:]
+
+
+@pytest.mark.parametrize("is_limit_readable", [True, False])
+def test_a_record_that_fits_only_compressed_is_sent(stage: Stage, is_limit_readable: bool) -> None:
+    stage.little.max_bytes = 20_000
+    if is_limit_readable:
+        configure(stage, {"max.message.bytes": "20000"})
+    value = b"in stock, " * 4_000
+    stage.little.put((DLQ, 0), b"k", value, connect_headers("orders", 0, 9, "X", "no"))
+    assert stage.send().is_done
+    assert stage.seen == [value, *ALL]
+
+
+def test_a_run_is_incomplete_if_a_requested_record_stays(stage: Stage) -> None:
+    configure(stage, {"max.message.bytes": "2000"})
+    stage.little.put((DLQ, 0), b"k", os.urandom(2_000), connect_headers("orders", 0, 9, "X", "no"))
+    assert stage.send(first=2).is_done
+    outcome = stage.send()
+    assert outcome.state is OutcomeState.INCOMPLETE
+    assert outcome.sentence.endswith("1 other dead letter could not be sent.")
+
+
+def test_no_transactions_is_suggested_only_with_its_consequence(stage: Stage) -> None:
+    stage.little.errors[ApiKey.FIND_COORDINATOR] = (ErrorCode.COORDINATOR_NOT_AVAILABLE, None)
+    with pytest.raises(RequestError, match=r"Try again .* --no-transactions, .* may send records twice"):
+        stage.send()

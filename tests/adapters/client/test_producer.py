@@ -1,0 +1,262 @@
+"""The producer and the buffered writer under the faults that real brokers do not produce on demand."""
+
+from __future__ import annotations
+
+import asyncio
+import os
+import struct
+import time
+from collections.abc import Awaitable, Callable, Mapping
+from datetime import timedelta
+from typing import Any, TypeVar
+
+import pytest
+
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.producer import Producer
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    ConnectFailed,
+    NoResponseError,
+    RequestError,
+    UnknownOutcome,
+)
+from ktui.adapters.records.writing.buffered_writer import BufferedWriter
+from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_letters import LittleLetters
+from tests.support.virtual_time import run_virtual
+
+T = TypeVar("T")
+
+
+class Cluster:
+    """Topic `t`, whose partitions 0 and 1 are on brokers 1 and 2. Time is virtual."""
+
+    def __init__(self, patch: pytest.MonkeyPatch) -> None:
+        self.patch = patch
+        self.admin = FakeAdmin()
+        self.logs = LittleLetters(self.admin)
+        self.admin.put("t", ((1,), (2,)))
+
+    def writer(self, **options: Any) -> BufferedWriter:
+        return BufferedWriter(Producer(self.admin.client, timeout_s=1), self.admin.topics["t"], **options)
+
+    def run(self, work: Awaitable[T]) -> T:
+        return run_virtual(work, self.patch)
+
+    def write(self, writer: BufferedWriter, *records: NewRecord) -> None:
+        async def write() -> None:
+            try:
+                await writer.start()
+                for record in records:
+                    await writer.put(record)
+                await writer.flush()
+            finally:
+                await writer.close()
+
+        self.run(write())
+
+    def respond(self, change: Callable[[int, Mapping[str, Any]], Mapping[str, Any]]) -> None:
+        """Pass each Produce response, with its number from 1, through `change` after the batch is stored."""
+        own = self.admin.link.answers[ApiKey.PRODUCE]
+        self.admin.link.answer(ApiKey.PRODUCE, lambda request: change(len(self.batches), own(request)))
+
+    def deny_producer_id(self) -> None:
+        self.logs.errors[ApiKey.INIT_PRODUCER_ID] = (ErrorCode.CLUSTER_AUTHORIZATION_FAILED, None)
+
+    @property
+    def batches(self) -> list[bytes]:
+        requests = (request for api, request in self.admin.link.sent if api is ApiKey.PRODUCE)
+        return [bytes(part.records) for each in requests for part in each.topic_data[0].partition_data]
+
+    @property
+    def values(self) -> list[bytes]:
+        return [record.value for record in self.logs.read("t")]
+
+
+@pytest.fixture
+def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
+    return Cluster(monkeypatch)
+
+
+def record(number: int, partition: int = 0, value: bytes | None = None) -> NewRecord:
+    return NewRecord(value or b"%d" % number, partition=partition, number=number)
+
+
+def with_code(code: int) -> Mapping[str, Any]:
+    part = {"index": 0, "error_code": code, "base_offset": -1}
+    return {"responses": [{"name": "t", "partition_responses": [part]}]}
+
+
+AFTER_APPEND = [
+    ErrorCode.REQUEST_TIMED_OUT,
+    ErrorCode.NOT_LEADER_OR_FOLLOWER,
+    ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+]
+
+
+@pytest.mark.parametrize("code", AFTER_APPEND)
+def test_retries_keep_the_order_and_store_each_record_once(cluster: Cluster, code: int) -> None:
+    cluster.respond(lambda number, response: with_code(code) if number % 2 else response)
+    writer = cluster.writer(batch_bytes=100)
+    cluster.write(writer, *map(record, range(1, 31)))
+    assert cluster.values == [b"%d" % number for number in range(1, 31)]
+    assert (writer.landed, writer.first_unwritten) == ({0: ProduceResult(30, 0, 29)}, None)
+
+
+def test_a_duplicate_sequence_number_is_an_acknowledgement(cluster: Cluster) -> None:
+    cluster.respond(lambda *_: with_code(ErrorCode.DUPLICATE_SEQUENCE_NUMBER))
+    cluster.write(writer := cluster.writer(), record(1))
+    assert writer.landed == {0: ProduceResult(1, None, None)}
+
+
+def test_lost_responses_end_in_an_unknown_outcome(cluster: Cluster) -> None:
+    cluster.admin.link.breaks.add(ApiKey.PRODUCE)
+    with pytest.raises(UnknownOutcome, match=r"closed the connection.*may or may not have been stored"):
+        cluster.write(writer := cluster.writer(), record(1))
+    assert (cluster.values, writer.landed, writer.first_unwritten) == ([b"1"], {}, 1)
+    assert len(cluster.batches) > 1
+
+
+def test_a_rejection_after_a_possible_append_is_an_unknown_outcome(cluster: Cluster) -> None:
+    codes = {1: ErrorCode.REQUEST_TIMED_OUT}
+    cluster.respond(lambda number, _: with_code(codes.get(number, ErrorCode.NOT_ENOUGH_REPLICAS)))
+    with pytest.raises(UnknownOutcome):
+        cluster.write(cluster.writer(), record(1))
+
+
+def test_too_few_replicas_is_a_rejection(cluster: Cluster) -> None:
+    cluster.logs.errors[ApiKey.PRODUCE] = (ErrorCode.NOT_ENOUGH_REPLICAS, None)
+    with pytest.raises(RequestError, match=r"^t: .* min\.insync\.replicas requires \(retried for 3s\)$"):
+        cluster.write(cluster.writer(), record(1))
+
+
+@pytest.mark.parametrize("error", [ConnectFailed, NoResponseError])
+def test_records_for_an_unreachable_or_missing_leader_are_not_sent(
+    cluster: Cluster, error: type[AdapterError]
+) -> None:
+    cluster.admin.dead.add(2)
+    cluster.admin.put("t", ((1,), (2,)), leaderless=(1,) if error is NoResponseError else ())
+    with pytest.raises(error):
+        cluster.write(writer := cluster.writer(), record(1), record(2, 1), record(3))
+    assert (writer.landed, writer.first_unwritten) == ({0: ProduceResult(2, 0, 1)}, 2)
+
+
+def test_a_moved_leader_is_followed(cluster: Cluster) -> None:
+    writer = cluster.writer()
+    cluster.admin.dead.add(2)
+    cluster.admin.put("t", ((1,), (3,)))
+    cluster.write(writer, record(1, 1))
+    assert cluster.values == [b"1"]
+
+
+def test_a_retry_does_not_write_to_a_recreated_topic(cluster: Cluster) -> None:
+    writer = cluster.writer()
+    cluster.admin.dead.add(2)
+    cluster.admin.put("t", ((1,), (3,)), topic_id=b"x" * 16)
+    with pytest.raises(RequestError, match="deleted and created again"):
+        cluster.write(writer, record(1, 1))
+    assert cluster.values == []
+
+
+def test_nothing_is_sent_after_a_rejection_and_buffered_records_count_as_unwritten(cluster: Cluster) -> None:
+    cluster.logs.rejects = lambda _: ErrorCode.INVALID_RECORD
+    writer = cluster.writer(batch_bytes=100)
+    with pytest.raises(RequestError, match="a compacted topic requires a key"):
+        cluster.write(writer, record(1), *(record(number, 1) for number in range(2, 50)))
+    assert (writer.first_unwritten, len(cluster.batches)) == (1, 1)
+
+
+def test_acknowledgements_count_while_another_leader_is_down(cluster: Cluster) -> None:
+    cluster.admin.dead.add(2)
+    writer = cluster.writer()
+
+    async def interrupt() -> None:
+        await writer.put(record(1))
+        await writer.put(record(2, 1))
+        with pytest.raises(TimeoutError):
+            await asyncio.wait_for(writer.flush(), 0.5)
+        await writer.close()
+
+    cluster.run(interrupt())
+    assert (writer.landed, writer.first_unwritten) == ({0: ProduceResult(1, 0, 0)}, 2)
+
+
+def test_the_writer_stops_accepting_records_while_a_leader_is_down(cluster: Cluster) -> None:
+    cluster.admin.dead.add(1)
+    writer, accepted = cluster.writer(batch_bytes=100), []
+
+    async def fill() -> None:
+        for number in range(1_000):
+            await writer.put(record(number, value=b"x" * 30))
+            accepted.append(number)
+
+    with pytest.raises(ConnectFailed):
+        cluster.run(fill())
+    assert len(accepted) == 3
+
+
+def test_without_a_producer_id_only_rejected_batches_are_resent(cluster: Cluster) -> None:
+    cluster.deny_producer_id()
+    codes = [ErrorCode.NOT_ENOUGH_REPLICAS]
+    cluster.logs.rejects = lambda _: codes.pop() if codes else 0
+    cluster.write(cluster.writer(), record(1))
+    assert [struct.unpack_from(">qhi", batch, 43) for batch in cluster.batches] == [(-1, -1, -1)] * 2
+    cluster.admin.link.breaks.add(ApiKey.PRODUCE)
+    with pytest.raises(UnknownOutcome):
+        cluster.write(cluster.writer(), record(2))
+    assert cluster.values == [b"1", b"2"]
+
+
+@pytest.mark.parametrize("code", AFTER_APPEND)
+def test_without_a_producer_id_a_possible_append_is_not_retried(cluster: Cluster, code: int) -> None:
+    cluster.deny_producer_id()
+    cluster.respond(lambda *_: with_code(code))
+    with pytest.raises(UnknownOutcome):
+        cluster.write(cluster.writer(), record(1))
+    assert cluster.values == [b"1"]
+
+
+def test_a_missing_permission_is_named(cluster: Cluster) -> None:
+    cluster.deny_producer_id()
+    cluster.logs.errors[ApiKey.PRODUCE] = (ErrorCode.TOPIC_AUTHORIZATION_FAILED, None)
+    with pytest.raises(AuthorizationError, match=r"Write on topic t\b"):
+        cluster.write(cluster.writer(), record(1))
+
+
+def test_a_topic_in_an_old_format_names_its_config(cluster: Cluster) -> None:
+    cluster.logs.errors[ApiKey.PRODUCE] = (ErrorCode.UNSUPPORTED_FOR_MESSAGE_FORMAT, None)
+    with pytest.raises(RequestError, match=r"message\.format\.version is older than 0\.11.* every consumer"):
+        cluster.write(cluster.writer(), record(1))
+
+
+def test_throttling_is_waited_out_however_long_it_lasts(cluster: Cluster) -> None:
+    times = []
+
+    def throttle(_: int, response: Mapping[str, Any]) -> Mapping[str, Any]:
+        times.append(time.monotonic())
+        return {**response, "throttle_time": timedelta(seconds=60)}
+
+    cluster.respond(throttle)
+    cluster.write(cluster.writer(batch_bytes=1), record(1), record(2), record(3))
+    assert [round(at - times[0]) for at in times] == [0, 60, 120]
+
+
+@pytest.mark.parametrize("known_limit", [1_000, None])
+def test_only_a_batch_that_does_not_fit_is_compressed(cluster: Cluster, known_limit: int | None) -> None:
+    cluster.logs.max_bytes = 1_000
+    values = [b"a" * 900, b"b" * 70_000]
+    cluster.write(cluster.writer(largest_batch=known_limit), *(record(1, value=value) for value in values))
+    assert cluster.values == values
+    assert [stored.data[22] & 7 for stored in cluster.logs.logs["t", 0]] == [0, 1]
+    assert len(cluster.batches) == (2 if known_limit else 3)
+
+
+def test_a_batch_that_does_not_fit_even_compressed_is_rejected(cluster: Cluster) -> None:
+    cluster.logs.max_bytes = 1_000
+    with pytest.raises(RequestError, match=r"exceeds the topic's max\.message\.bytes"):
+        cluster.write(cluster.writer(), record(1, value=os.urandom(2_000).hex().encode()))
+    assert len(cluster.batches) == 2

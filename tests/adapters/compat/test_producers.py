@@ -1,0 +1,120 @@
+"""The released producers and their helpers, called by their released names."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from datetime import timedelta
+from importlib import import_module
+from types import SimpleNamespace
+from typing import Any
+
+import pytest
+from aiokafka.record.default_records import DefaultRecordBatch
+
+from ktui.adapters.changes.operation import ApplyContext
+from ktui.adapters.changes.watch import Patience
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import Lane, Link, VersionRange
+from ktui.adapters.client.connections.request_frames import RawRequest
+from ktui.adapters.client.protocol.error_codes import ErrorCode
+from ktui.adapters.common.errors import RequestError
+from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
+from tests.adapters.changes.fake_admin import FakeAdmin
+from tests.adapters.changes.little_letters import LittleLetters, with_letters
+from tests.adapters.client.fake_cluster import FakeCluster
+from tests.support.patience import PROCESS_PATIENCE_S
+
+TIMEOUT = timedelta(seconds=5)
+
+
+def released(module: str) -> Any:
+    return import_module(f"ktui.adapters.{module}")
+
+
+@dataclass
+class FakeConnection:
+    link: Link
+    versions: Mapping[int, VersionRange]
+    is_open: bool = True
+    renew_at: None = None
+
+    async def exchange(self, request: RawRequest) -> bytes:
+        return await self.link.request(request.api_key, request.version, request.body, is_flexible=False)
+
+    def require_changes(self) -> None:
+        pass
+
+    def abort(self) -> None:
+        self.is_open = False
+
+    async def closed(self) -> None:
+        pass
+
+
+@pytest.mark.parametrize("module", ["records.writing.producer", "kafka.producer"])
+async def test_record_writer_writes_over_the_callers_connections_with_metadata_7_or_later(
+    module: str,
+) -> None:
+    logs, opened = LittleLetters(FakeAdmin()), list[FakeConnection]()
+    answers = logs.admin.link.answers
+    cluster = FakeCluster(
+        handlers={
+            ApiKey.INIT_PRODUCER_ID: lambda _, request: answers[ApiKey.INIT_PRODUCER_ID](request),
+            ApiKey.PRODUCE: lambda _, request: answers[ApiKey.PRODUCE](request),
+        }
+    )
+
+    async def open_(broker: int) -> FakeConnection:
+        link = cluster.link(broker, Lane.READ, timeout_s=PROCESS_PATIENCE_S)
+        opened.append(FakeConnection(link, {**await link.versions(), ApiKey.METADATA: VersionRange(7, 11)}))
+        return opened[-1]
+
+    partitions = dict.fromkeys(range(3), True)
+    writer = released(module).RecordWriter(open_, [1], "orders", partitions, timeout_s=PROCESS_PATIENCE_S)
+    await writer.start()
+    await writer.put(NewRecord(b"v", partition=2))
+    await writer.send()
+    await writer.flush()
+    await writer.close()
+    assert (writer.landed, writer.first_unwritten) == ({2: ProduceResult(1, 0, 0)}, None)
+    assert (logs.offsets, cluster.receivers(ApiKey.PRODUCE)) == ([b"v"], [3])
+    assert not any(connection.is_open for connection in opened)
+
+
+async def test_batch_writer_commits_aborts_and_raises() -> None:
+    logs = with_letters(FakeAdmin(), 0)
+    context = ApplyContext(logs.admin, Patience(), 5, lambda _: None)
+    writer = released("changes.dead_letters.writer").BatchWriter(context, logs.admin.topics, "id")
+    for value, end in ((b"kept", writer.commit), (b"dropped", writer.abort)):
+        written = await writer.write([SimpleNamespace(topic="orders", partition=1, record=NewRecord(value))])
+        await end()
+    assert (written, logs.offsets) == (("orders", 1, 1, 7), [b"kept"])
+    logs.rejects = lambda _: ErrorCode.INVALID_TIMESTAMP
+    with pytest.raises(RequestError, match="timestamp"):
+        await writer.write([SimpleNamespace(topic="orders", partition=1, record=NewRecord(b"v"))])
+
+
+async def test_the_requests_make_a_transaction() -> None:
+    logs = with_letters(FakeAdmin(), 0)
+    link, requests = logs.admin.link, released("changes.dead_letters.requests")
+    assert await requests.may_use(link, "id")
+    assert await requests.coordinator_of(link, "id") == 1
+    producer = await requests.new_producer(link, "id", lasts=TIMEOUT)
+    await requests.add_partitions(link, "id", producer, [("orders", 0)])
+    build = released("records.writing.batch_bytes").batch_bytes
+    batch = build([NewRecord(b"v")], producer, 0, now_ms=5, is_transactional=True)
+    assert [record.timestamp for record in DefaultRecordBatch(batch)] == [5]
+    assert await requests.produce(link, "id", place=("orders", 0), batch=batch, within=TIMEOUT) == 0
+    await requests.end_transaction(link, "id", producer, commits=True)
+    assert logs.offsets == [b"v"]
+    logs.errors[ApiKey.PRODUCE] = (ErrorCode.NOT_ENOUGH_REPLICAS, None)
+    with pytest.raises(RequestError, match=r"min\.insync\.replicas"):
+        await requests.produce(link, "id", ("orders", 0), batch, TIMEOUT)
+
+
+def test_refusal_of_names_the_topic_and_the_time() -> None:
+    refusal_of = released("records.writing.producer").refusal_of
+    error = refusal_of(ErrorCode.NOT_ENOUGH_REPLICAS, "orders", within="within 30 s")
+    assert str(error).startswith("orders: ")
+    assert "within 30 s" in str(error)
