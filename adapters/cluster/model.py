@@ -140,7 +140,7 @@ CLUSTER_MISMATCH: Final = "cluster mismatch"
 """The `what` of the fault that an address leads to another cluster. Its `where` is that address."""
 NO_ZOOKEEPER: Final = ("connection", "zookeeper")
 """What and where of the fault that ZooKeeper does not answer."""
-ZOOKEEPER_IS_SILENT: Final = "ZooKeeper does not answer; "
+ZOOKEEPER_IS_SILENT: Final = "ZooKeeper is not responding; "
 """How the reason of that fault begins where ZooKeeper answered before."""
 MIN_ISR: Final = "min.insync.replicas"
 """The `what` of the fault that the settings of topics cannot be read."""

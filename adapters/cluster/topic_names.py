@@ -23,15 +23,15 @@ _ILLEGAL: Final = re.compile(r"[^a-zA-Z0-9._-]")
 def name_fault(name: str) -> str | None:
     """Why Kafka would not take this name, as a sentence; None when it would."""
     if not name:
-        return "A topic needs a name."
+        return "A topic name is required."
     if name in (".", ".."):
-        return f"A topic cannot be called {name!r}."
+        return f"A topic cannot be named {name!r}."
     if len(name) > MAX_LENGTH:
-        return f"The name has {len(name)} characters; a topic's name has at most {MAX_LENGTH}."
+        return f"The topic name is {len(name)} characters long, but the limit is {MAX_LENGTH}."
     illegal = list(dict.fromkeys(_ILLEGAL.findall(name)))
     if illegal:
         shown = " ".join("space" if char == " " else ascii(char) for char in illegal[:5])
-        return f"A topic's name has only ASCII letters, digits, '.', '_' and '-'; this one has {shown}."
+        return f"Topic names can contain only ASCII letters, digits, '.', '_' and '-'. Found: {shown}."
     return None
 
 
@@ -42,7 +42,7 @@ def collision_fault(name: str, existing: Iterable[str]) -> str | None:
         return None
     for other in existing:
         if other != name and _folded(other) == folded:
-            return f"{name} collides with the topic {other}: in Kafka's metrics '.' and '_' are the same."
+            return f"{name} collides with existing topic {other}: Kafka's metric names treat '.' and '_' as the same."
     return None
 
 

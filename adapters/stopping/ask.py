@@ -124,7 +124,7 @@ class StopCheck:
         has_answered = await asyncio.gather(*map(ask, up))
         answering = frozenset(broker for broker, is_heard in zip(up, has_answered, strict=True) if is_heard)
         if not answering:
-            raise NoResponseError("no broker answers")
+            raise NoResponseError("no broker is responding")
         topics = await asyncio.to_thread(told.put_on, snapshot.topics)
         return replace(snapshot, topics=topics), answering, told.names
 

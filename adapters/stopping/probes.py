@@ -115,7 +115,7 @@ class Probes:
             async with asyncio.timeout(self._timeout_s):
                 await zookeeper.registrations()
         except (AdapterError, TimeoutError) as error:
-            return zookeeper_is_down(zookeeper.last_error() or str(error) or "no response in time")
+            return zookeeper_is_down(zookeeper.last_error() or str(error) or "the request timed out")
         doubt = zookeeper.last_error()
         return VERIFIED if doubt is None else unverified(Unseen.ZOOKEEPER, doubt)
 

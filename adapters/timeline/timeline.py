@@ -147,7 +147,7 @@ class Timeline:
         """Another cluster answers: what epochs and brokers were says nothing of it."""
         self._controller.doubt()
         self.elections = Elections()
-        self.gap(stamp, "another cluster answers at this address")
+        self.gap(stamp, "a different cluster is now responding at this address")
 
     def controller_changed(self, stamp: Stamp, controller: Controller | None, *, is_absent: bool) -> None:
         """What the best witness says."""

@@ -41,7 +41,7 @@ Key: TypeAlias = tuple[str, int, int]
 """Topic, partition and producer ID."""
 _TOO_OLD: Final = "the brokers do not support ListTransactions (Kafka 3.0 and later do)"
 _HIDDEN: Final = (
-    "its transactional ID may be hidden from this principal (needs Describe on TransactionalId *)"
+    "its transactional ID may be hidden from this principal (requires Describe on TransactionalId *)"
 )
 
 

@@ -122,7 +122,7 @@ def test_what_they_cost(twenty: list[str], in_trouble: list[str], tmp_path: Path
     told: set[str] = set()
 
     def are_all_told(lines: list[str]) -> bool:
-        told.update(line[3:].split()[0] for line in lines if f"{GROUPS} well" in line)
+        told.update(line[3:].split()[0] for line in lines if f"{GROUPS} ok" in line)
         return len(told) == REAL
 
     with Terminal(ktui(), columns=160, rows=45, env=configured(tmp_path, *twenty, *in_trouble)) as terminal:
@@ -138,7 +138,7 @@ def test_what_they_cost(twenty: list[str], in_trouble: list[str], tmp_path: Path
         f"< {CORE_PERCENT:.0f} %",
     )
     report("twenty clusters: memory", f"{resident:.0f} MB", f"< {MOST_MB:.0f} MB")
-    assert screen.count(f"{GROUPS} well") + screen.count(f" of {GROUPS} ") == REAL, screen
+    assert screen.count(f"{GROUPS} ok") + screen.count(f" of {GROUPS} ") == REAL, screen
     assert usual < CORE_PERCENT
     assert resident < MOST_MB
 

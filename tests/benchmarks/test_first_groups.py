@@ -32,7 +32,7 @@ COMMITTED: Final = 3
 ROUNDS: Final = 10
 PAGE_S: Final = 1.0
 NAME: Final = re.compile(r"group-\d{5}")
-WHOLE_ROW: Final = re.compile(rf"group-\d{{5}} +(Empty|NOBODY READS) +\d+[smh] +{RECORDS - COMMITTED} .* 0 ")
+WHOLE_ROW: Final = re.compile(rf"group-\d{{5}} +(Empty|NO CONSUMERS) +\d+[smh] +{RECORDS - COMMITTED} .* 0 ")
 """Name, state, time behind, lag, members."""
 
 

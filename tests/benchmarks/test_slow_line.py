@@ -19,7 +19,13 @@ pytestmark = pytest.mark.bench
 
 CONSOLE: Final = (sys.executable, "-m", "tests.tui.moving_console", "overview")
 ENV: Final = {"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", "SSH_CONNECTION": "1 2 3 4"}
-TITLES: Final = {"2": "Brokers", "3": "Topics", "4": "Partitions", "5": "Problems", "1": "Messages a second"}
+TITLES: Final = {
+    "2": "Brokers",
+    "3": "Topics",
+    "4": "Partitions",
+    "5": "Problems",
+    "1": "Messages per second",
+}
 ROUNDS: Final = 4
 PAUSE_S: Final = 1.0
 """Between two keys of a person who looks at what came."""
@@ -45,7 +51,7 @@ def told(found: list[float]) -> str:
 def test_every_key_is_answered(report: Report) -> None:
     with SlowTerminal(CONSOLE, columns=100, rows=30, env=ENV) as terminal:
         terminal.wait_for("● OK", 60)
-        terminal.wait_for("Messages a second", 30)
+        terminal.wait_for("Messages per second", 30)
         waits(terminal)  # the first visit of a screen makes it
         still = waits(terminal)
         is_over = threading.Event()

@@ -137,7 +137,7 @@ def test_by_keyboard_a_principal_with_few_rights_is_told_before(guarded: Guarded
     real = Real(None, tmp_path, None)  # type: ignore[arg-type]
     command = ktui("-b", guarded.login, "-c", str(guarded.properties))
     with Terminal(command, columns=80, rows=24, env=real.env) as terminal:
-        terminal.wait_for("OK as far as known", 60)
+        terminal.wait_for("OK so far", 60)
         terminal.press(":")
         terminal.type(f"group {GROUP}")
         terminal.press("enter")

@@ -64,7 +64,7 @@ def test_into_a_cluster_and_back(cluster: Sandbox, tmp_path: Path) -> None:
         assert "locked" not in terminal.screen_text()[0]
         terminal.send(b":clusters\r")
         terminal.wait_for(lambda lines: sum(" 3/3 " in line for line in lines) == 2)
-        terminal.wait_for("enter logs in")
+        terminal.wait_for("press enter to log in")
         terminal.send(b":second\r")
         terminal.wait_for(lambda lines: " second " in lines[0] and "locked" in lines[0] and "3/3" in lines[0])
         terminal.send(b":clusters\r")
@@ -127,13 +127,13 @@ def test_three_incidents_are_told_in_their_order_without_a_key(
             report(f"all clusters: {what}, at both sizes", f"{took_s:.1f} s", f"< {limit_s:.0f} s")
             assert took_s < limit_s, terminals[-1].screen()
 
-        told("all are well", 60, "all well", "● away", "● loses", "● sticks")
+        told("all are well", 60, "all healthy", "● away", "● loses", "● sticks")
         loses.fault(Fault.KILL, "broker-2")
         told("a broker dies", TOLD_S, "broker 2 is missing", "▲ loses", "● away", "● sticks")
         groups.fill(group, {0: 40})
         stuck = f"a group stands still (stuck after {STANDS_S:.0f} s)"
         told(stuck, STUCK_S, "is stuck", "✕ sticks", "▲ loses", "● away")
         away.down(at_once=True)
-        told("a cluster goes away", TOLD_S, "no answer since", "✕ sticks", "▲ loses", "? away")
+        told("a cluster goes away", TOLD_S, "not responding since", "✕ sticks", "▲ loses", "? away")
         away.up()
-        told("it is back", TOLD_S, "well again", "✕ sticks", "▲ loses", "● away")
+        told("it is back", TOLD_S, "healthy again", "✕ sticks", "▲ loses", "● away")

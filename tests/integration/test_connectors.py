@@ -107,7 +107,7 @@ def test_each_state_is_on_the_screen(connect: WithConnect, console: Terminal) ->
         console.wait_for(row(SINK, state))
     connect.fail_connector("lost-its-file")
     console.wait_for(row("lost-its-file", "failed"))
-    console.wait_for(header("more wrong"))
+    console.wait_for(header(" more)"))
 
 
 def test_a_sink_that_fails_is_understood_and_mended(connect: WithConnect) -> None:

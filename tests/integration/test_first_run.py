@@ -68,7 +68,7 @@ def test_from_a_clone_to_a_deleted_topic_in_three_minutes(shell: Terminal, repor
     assert not shell.shows("not this one")
 
     shell.send(f":delete {TOPIC}\r".encode())
-    shell.wait_for("Its definition will be saved", 15)
+    shell.wait_for("definition will be saved", 15)
     shell.send(TOPIC.encode())
     shell.press("enter")
     whole = shell.wait_for(f"Deleted {TOPIC}", 60, since=began)

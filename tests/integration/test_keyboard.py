@@ -143,7 +143,7 @@ def open_dialog(terminal: Terminal, name: str) -> None:
     terminal.wait_for(lambda lines: lines[2].startswith("Topics  1 of ") and name in lines[4], 15)
     terminal.press("ctrl+d")
     terminal.wait_for(DIALOG, 15)
-    terminal.wait_for("Its definition will be saved", 15)
+    terminal.wait_for("definition will be saved", 15)
 
 
 @pytest.mark.both_kinds

@@ -139,7 +139,7 @@ def test_by_keyboard(cut: Cut) -> None:
         terminal.wait_for("[partitions]", 60)
         terminal.wait_for("● OK", 60)
         terminal.press("ctrl+d")
-        terminal.wait_for("Its definition will be saved", 30)
+        terminal.wait_for("definition will be saved", 30)
         cut.proxy.cut(DELETE_TOPICS, stays_dark=True)
         terminal.type(cut.kept)
         terminal.wait_for(f"> {cut.kept}", 30)

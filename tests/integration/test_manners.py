@@ -28,16 +28,16 @@ FOR_EVER_S: Final = 3600.0
 """A time-out: whoever waits for such an answer is not patient but stuck."""
 COLOUR: Final = re.compile(rb"\x1b\[(?:\d+;)*(?:3[0-8]|4[0-8]|9[0-7]|10[0-7])(?:;\d+)*m")
 MANY_COLOURS: Final = re.compile(rb"\x1b\[(?:\d+;)*[34]8[;:]")
-TRAFFIC: Final = "Messages a second"
-WRONG: Final = "wrong"
-"""In `1 thing is wrong` and `Nothing is wrong`."""
+TRAFFIC: Final = "Messages per second"
+WRONG: Final = "problem"
+"""In `1 problem` and `No problems found`."""
 SCREENS: Final = {
     "1": TRAFFIC,
     "2": "Brokers",
     "3": "Topics",
     "4": "Partitions",
     "5": WRONG,
-    "9": "Controllers",
+    "9": "Quorum  ",
 }
 
 

@@ -95,6 +95,6 @@ def test_who_decides_and_how_far_the_copy_is(migrating: Sandbox) -> None:
         Librdkafka(servers).create(name, 2, 2)
         terminal.wait_for(name, 30)
         terminal.press("9")
-        terminal.wait_for("Dual write  ZooKeeper has offset", 30)
+        terminal.wait_for("Dual write  ZooKeeper is at offset", 30)
         terminal.wait_for("1, 2 in ZooKeeper mode", 30)
         terminal.wait_for("101 voter", 30)

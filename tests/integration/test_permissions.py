@@ -126,7 +126,7 @@ PROBES: Final[Mapping[str, Callable[[Guest], str | None]]] = {
     "SCRAM users": seen_in("guest", "user", "list"),
     "quotas": seen_in("", "quota", "list"),
     "records": seen_in("a record", "tail", TOPIC),
-    "dead letters": seen_in("no header says why", "dlq", "causes", TOPIC),
+    "dead letters": seen_in("no cause in the headers", "dlq", "causes", TOPIC),
 }
 WITHOUT_WORDS: Final = {
     "topics, leaders, in-sync replicas, throughput",
@@ -249,7 +249,7 @@ def name_of(grant: NeededRight) -> str:
 
 
 SCREENS_WITHOUT: Final = {
-    "1": ("without topics", NO_TOPIC_SEEN),
+    "1": ("(unknown: topics", NO_TOPIC_SEEN),
     "2": ("log dirs, broker 1: needs Describe on Cluster",),
     "3": (NO_TOPIC_SEEN,),
     "4": (NO_TOPIC_SEEN,),
@@ -258,8 +258,8 @@ SCREENS_WITHOUT: Final = {
     ":acls": ("Access rules could not be read: needs Describe on Cluster",),
     ":users": ("SCRAM users could not be read: needs Describe on Cluster",),
     ":quotas": ("Quotas could not be read: needs DescribeConfigs on Cluster",),
-    ":moves": ("The moves could not be read: needs Describe on Cluster",),
-    f":topic {TOPIC}": ("or this principal may not see it",),
+    ":moves": ("Cannot list reassignments: needs Describe on Cluster",),
+    f":topic {TOPIC}": ("or you are not authorized to describe it",),
     f":group {GROUP}": ("or this principal may not see it",),
     f":tail {TOPIC}": ("needs Describe on topic orders",),
 }
@@ -280,14 +280,14 @@ def test_every_screen_says_what_is_missing(guest: Guest) -> None:
     with Terminal(
         ktui(*guest.secured.words(listener, config)), columns=110, rows=34, env=guest.secured.env
     ) as terminal:
-        terminal.wait_for("without topics", 60)
+        terminal.wait_for("(unknown: topics", 60)
         for where, sentences in SCREENS_WITHOUT.items():
             go(terminal, where)
             for sentence in sentences:
                 terminal.wait_for(lambda lines, one=sentence: one in joined(lines), 30)
         if guest.secured.mode is Mode.KRAFT:
             go(terminal, "9")
-            terminal.wait_for("The quorum is not known: needs Describe on Cluster", 30)
+            terminal.wait_for("The quorum state is unknown: needs Describe on Cluster", 30)
 
 
 def joined(lines: list[str]) -> str:
@@ -310,7 +310,7 @@ def test_with_all_of_it_nothing_is_missing(guest: Guest) -> None:
             if where != "2":
                 terminal.wait_for(what, 30)
             assert "needs " not in terminal.screen(), where
-            assert "no right" not in terminal.screen(), where
+            assert "denied" not in terminal.screen(), where
 
 
 def test_rights_that_come_are_used_at_once(guest: Guest) -> None:
@@ -320,9 +320,9 @@ def test_rights_that_come_are_used_at_once(guest: Guest) -> None:
     with Terminal(
         ktui(*guest.secured.words(listener, config)), columns=110, rows=34, env=guest.secured.env
     ) as terminal:
-        terminal.wait_for("without topics", 60)
+        terminal.wait_for("(unknown: topics", 60)
         guest.rights.set((DESCRIBE_TOPIC,))
-        terminal.wait_gone("without topics", 30)
+        terminal.wait_gone("(unknown: topics", 30)
         terminal.press("3")
         terminal.wait_for(TOPIC, 30)
         guest.rights.set((DESCRIBE_TOPIC, NeededRight(AclOperation.DESCRIBE, ResourceKind.CLUSTER)))

@@ -44,9 +44,9 @@ def test_a_broker_by_keyboard(real: Real) -> None:
         terminal.wait_for(has("live"), 60)
         go(terminal, "broker 2", "leaving")
         terminal.press("d")
-        terminal.wait_for("set while running", PATIENCE_S)
+        terminal.wait_for("set dynamically", PATIENCE_S)
         terminal.press("e")
-        terminal.wait_for("Only what you name changes", PATIENCE_S)
+        terminal.wait_for("Only the configs that you specify are changed", PATIENCE_S)
         terminal.press("ctrl+u")
         terminal.type("log.retention.ms")
         terminal.wait_for("log.retention.ms is", PATIENCE_S)
@@ -59,7 +59,7 @@ def test_a_broker_by_keyboard(real: Real) -> None:
         go(terminal, "broker 2", "leaving")
         terminal.press("M")
         # The form starts with the topic under the cursor, which may be one that another test left.
-        ask(terminal, "Move partitions", "tab", "tab", "ctrl+u", "leaving")
+        ask(terminal, "Reassign partitions", "tab", "tab", "ctrl+u", "leaving")
         answer(terminal, "leaving-0", "yes", "Moved 2 partitions")
         real.wait_for_replicas("leaving", {0: {1, 3}, 1: {1, 3}})
 

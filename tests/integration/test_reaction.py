@@ -259,11 +259,11 @@ def test_without_a_quorum_the_screen_says_so(healed: Sandbox, report: Report) ->
     asked = f"{healed.bootstrap_servers},{healed.bootstrap_controllers}"
     leader = quorum_leader(asked)
     with Terminal(ktui("-b", healed.bootstrap_servers)) as terminal:
-        terminal.wait_for(f"◆ {leader.id} leads", 20)
+        terminal.wait_for(f"◆ {leader.id} leader", 20)
         for node in (101, 102, 103):
             healed.fault(Fault.KILL, f"controller-{node}")
         killed_at = time.monotonic()
-        took = terminal.wait_for("there is no controller", 20, since=killed_at)
+        took = terminal.wait_for("no active controller", 20, since=killed_at)
         pressed = terminal.press("3")
         answered = terminal.wait_for("Topics ", 5, since=pressed)
     note(

@@ -162,7 +162,7 @@ def test_a_topic_made_anew_while_its_dialog_is_open_survives(filled: FilledTopic
     with filled.console() as terminal:
         is_ready(terminal)
         terminal.press("ctrl+d")
-        terminal.wait_for("Its definition will be saved", PATIENCE_S)
+        terminal.wait_for("definition will be saved", PATIENCE_S)
         client.delete(filled.topic)
         wait_until(lambda: is_taken(client, filled.topic, 2), WITHIN_S, "made anew")
         terminal.type(filled.topic)
@@ -193,7 +193,7 @@ def test_a_deletion_that_waits_for_a_broker_is_never_told_as_done(healed: Sandbo
         assert not terminal.shows("Deleted stuck")
         terminal.press("escape")
         terminal.wait_gone("╭", PATIENCE_S)
-        go(terminal, "problems", has("stuck waits to be deleted", "broker 2 is missing"))
+        go(terminal, "problems", has("stuck is pending deletion", "broker 2 is missing"))
         assert "stuck" in plain.queued_deletions()
         healed.fault(Fault.RESTART, "broker-2")
         wait_until(lambda: "stuck" not in plain.queued_deletions(), WITHIN_S, "it finishes by itself")

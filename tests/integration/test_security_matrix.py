@@ -231,7 +231,7 @@ def test_the_end_of_certificates_is_told_by_doctor_and_console(secured: Secured)
     ]
     config = secured.way("tls")
     with Terminal(ktui(*secured.words("ENDING", config)), columns=100, rows=30, env=secured.env) as terminal:
-        terminal.wait_for("▲ the certificate of", 60)
+        terminal.wait_for("▲ certificate expiry:", 60)
         terminal.wait_for(f"▲ certificate, {secured.at('ENDING')}: expires in 4 days, on 20", 30)
 
 

@@ -28,7 +28,7 @@ def test_the_replica_that_stopped_last_is_started_first(healed: Sandbox, tmp_pat
             )
         lines = real.ktui("status").stdout.splitlines()
         stale = next(line for line in lines if "broker 2 is missing" in line or "broker 2 is fenced" in line)
-        assert "start broker 3 first" in stale or "start the broker that stopped last first" in stale
+        assert "start broker 3 first" in stale or "start with the broker that stopped last" in stale
     finally:
         healed.up()
         real.client.delete(name)

@@ -114,7 +114,7 @@ def test_the_definition_of_a_deleted_topic_makes_the_same_topic(real: Real) -> N
     [
         (["create", "big", "--replication-factor", "5"], 1, "replication factor 5 is refused"),
         (["create", "taken"], 1, "A topic taken exists already"),
-        (["create", "taken.too"], 1, "collides with the topic taken_too"),
+        (["create", "taken.too"], 1, "collides with existing topic taken_too"),
         (["create", "bad name"], 2, "has space"),
         (["create", "odd", "--config", "retention.ms=soon"], 1, "configuration is refused"),
         (["create", "odd", "--config", "no.such.thing=1"], 1, "configuration is refused"),

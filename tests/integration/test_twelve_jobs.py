@@ -73,7 +73,7 @@ class Hands:
     def home(self) -> None:
         """Back to the overview; no job begins elsewhere."""
         self.terminal.press("1")
-        self.terminal.wait_for("Messages a second", SERVER_PATIENCE_S)
+        self.terminal.wait_for("Messages per second", SERVER_PATIENCE_S)
 
 
 @pytest.fixture
@@ -133,7 +133,7 @@ def test_the_twelve_jobs_take_fewer_keys_than_before(
         hands.begin("what broke")
         real.cluster.fault(Fault.KILL, "broker-3")
         hands.press(until="✕ Broker 3 left")
-        hands.press(until="a copy is missing")
+        hands.press(until="under-replicated")
         hands.begin("another cluster")
         hands.type(":clusters", ":clusters")
         hands.press("enter", until="Choose a cluster")
@@ -203,7 +203,7 @@ def change_topics(hands: Hands, real: Real) -> None:
     real.client.wait_for_settings("fresh", settings)
 
     hands.begin("its retention")
-    hands.press("e", until="Settings of fresh")
+    hands.press("e", until="Edit configs of fresh")
     hands.name("retention.ms")
     hands.press("tab", "tab", until="retention.ms is")
     hands.type("14d")
@@ -211,7 +211,7 @@ def change_topics(hands: Hands, real: Real) -> None:
     hands.confirm("Type yes", "Changed fresh")
 
     hands.begin("delete it")
-    hands.press("ctrl+d", until="Its definition will be saved")
+    hands.press("ctrl+d", until="definition will be saved")
     hands.name("fresh")
     hands.press("enter", until="Deleted fresh")
     wait_until(lambda: not real.client.topic("fresh"), SERVER_PATIENCE_S, "it is gone")

@@ -48,7 +48,7 @@ def writing_goes_on(watcher: Watcher, topic: str) -> None:
     """The console says so, and it is true."""
     stopped = standstill(watcher.live.snapshot, Times(is_utc=True))
     assert stopped is not None
-    assert "Goes on    reading and writing" in plain(stopped.lines(200)[0])
+    assert "Working    producing and consuming" in plain(stopped.lines(200)[0])
     _, end = watcher.real.bounds(topic)
     watcher.real.produce(topic, 1)
     assert watcher.real.bounds(topic)[1] == end + 1

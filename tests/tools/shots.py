@@ -154,7 +154,7 @@ async def kraft_shots(sandbox: Sandbox, studio: Studio) -> None:
     await studio.take("problems", "5")
     await studio.take("events", "7", "enter", after_s=2.0)
     await studio.take("chart", "1", "c")
-    await studio.take("may-it-stop-broker-missing", "2", "B", "g", showing="away", after_s=TAIL_S)
+    await studio.take("may-it-stop-broker-missing", "2", "B", "g", showing="already down", after_s=TAIL_S)
     await all_clusters(sandbox.bootstrap_servers)
 
 

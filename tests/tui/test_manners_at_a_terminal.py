@@ -56,7 +56,7 @@ def test_a_storm_of_resizes_then_suspended_and_resumed_then_lost(console: Termin
     assert console.shows(TITLE)
     assert console.shows("payments")
     console.press("1")
-    console.wait_for("Messages a second")
+    console.wait_for("Messages per second")
 
     group = os.getpgid(console.pid)
     console.hang_up()

@@ -30,7 +30,7 @@ def test_little_is_sent_at_the_start_little_by_a_change_and_nothing_while_nothin
 ) -> None:
     with moving as terminal:
         terminal.wait_for("● OK", 30)
-        terminal.wait_for("Messages a second")
+        terminal.wait_for("Messages per second")
         terminal.wait_quiet(1.2)
         assert 0 < terminal.bytes_received < START_BYTES
         before = terminal.bytes_received

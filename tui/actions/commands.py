@@ -28,7 +28,7 @@ COMMANDS: Final = (
     Command("problems-only", "z", "problems only", "rows that are not well, or all again", HelpGroup.SHOWING,
             is_local=True),
     Command("put-off", "x", "not now", "the problem here: until it heals, or for 2h", HelpGroup.SHOWING,
-            words=("not-now",), argument=Argument("[time]"), is_local=True, in_replay=False),
+            words=("snooze", "not-now"), argument=Argument("[time]"), is_local=True, in_replay=False),
     Command("scale", "equals_sign", "own scales", "each sparkline its own scale, or one for all", HelpGroup.SHOWING,
             shown="=", words=("scale",)),
     Command("export", "ctrl+e", "export", "what is shown, into files of this folder", HelpGroup.SHOWING, shown="^e"),

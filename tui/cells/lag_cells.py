@@ -28,16 +28,16 @@ STATUS_TONE: Final = {
     LagStatus.BEYOND_END: Tone.BAD,
 }
 STATUS_WORDS: Final = {
-    LagStatus.OK: "keeps up",
-    LagStatus.WARNING: "TOO SLOW",
-    LagStatus.REWIND: "WENT BACK",
+    LagStatus.OK: "keeping up",
+    LagStatus.WARNING: "FALLING BEHIND",
+    LagStatus.REWIND: "REWOUND",
     LagStatus.OPEN_TRANSACTION: "OPEN TRANSACTION",
     LagStatus.STALLED: "STUCK",
-    LagStatus.STOPPED: "NOBODY READS",
+    LagStatus.STOPPED: "NO CONSUMERS",
     LagStatus.BEYOND_END: "BEYOND END",
 }
-CATCHES_UP: Final = "catches up"
-LATE: Final = "late"
+CATCHES_UP: Final = "catching up"
+LATE: Final = "lagging"
 NO_MEMBERS: Final = "no members"
 
 

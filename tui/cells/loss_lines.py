@@ -12,11 +12,11 @@ from ktui.widgets.text.cells import Align, Line, Run, Tone
 from ktui.widgets.text.fitting import cell_width, fit, text_width
 
 LOSSES: Final = {
-    Loss.OFFLINE: ("cannot be read or written", Tone.BAD, "no in-sync replica is available"),
-    Loss.NO_WRITES: ("refuse writes (acks=all)", Tone.BAD, "fewer copies in sync than min ISR"),
-    Loss.WRITES_AT_RISK: ("one loss from no writes", Tone.WARN, "just as many copies in sync as min ISR"),
-    Loss.LAST_COPY: ("one copy left", Tone.WARN, "one more loss: offline"),
-    Loss.COPY_MISSING: ("a copy is missing", Tone.NORMAL, "enough are left"),
+    Loss.OFFLINE: ("offline", Tone.BAD, "cannot be read or written"),
+    Loss.NO_WRITES: ("under min ISR", Tone.BAD, "acks=all writes are rejected"),
+    Loss.WRITES_AT_RISK: ("at min ISR", Tone.WARN, "one more failure blocks acks=all writes"),
+    Loss.LAST_COPY: ("at min ISR, last replica", Tone.WARN, "offline after one more failure"),
+    Loss.COPY_MISSING: ("under-replicated", Tone.NORMAL, "still above min ISR"),
 }
 _WORDS: Final = 25
 _COUNT: Final = 7
@@ -30,9 +30,10 @@ def loss_line(damage: Damage, loss: Loss, width: int) -> Line:
         Run(fit(words, _WORDS), tone),
         Run(f"{damage.count(loss):>{_COUNT},}   ", Tone.TITLE),
     )
-    meaning = meaning if width >= _HAS_MEANINGS else ""
-    room = width - cell_width(start) - (text_width(meaning) + 3 if meaning else 0)
+    room = width - cell_width(start) - (text_width(meaning) + 3 if width >= _HAS_MEANINGS else 0)
     names = tuple(_names(damage.of[loss], room))
+    if cell_width((*start, *names)) + text_width(meaning) > width:
+        meaning = ""
     return (*start, *names, Run(fit(meaning, width - cell_width((*start, *names)), Align.RIGHT), Tone.MUTED))
 
 

@@ -129,7 +129,7 @@ def health_cell(topic: Topic, partition: Partition) -> Run:
         return Run(NOT_LOADED_WORD, Tone.MUTED)
     which = topic.class_of(partition)
     if which is PartitionClass.OK and partition.index in topic.moving:
-        return Run("ok, moving", Tone.MUTED)
+        return Run("reassigning", Tone.MUTED)
     return Run(CLASS_WORD[which], CLASS_TONE[which])
 
 
@@ -143,8 +143,8 @@ def blame(partition: Partition, which: PartitionClass, states: BrokerStates, top
     if not out:
         return "RF below min ISR"
     if down and behind:
-        return f"{ids(down)} not up, {ids(behind)} {_lag(behind)}"
-    return f"{_brokers(down)} not up" if down else f"{_brokers(behind)} {_lag(behind)}"
+        return f"{ids(down)} down, {ids(behind)} lagging"
+    return f"{_brokers(down)} down" if down else f"{_brokers(behind)} lagging"
 
 
 def consequence(partition: Partition, which: PartitionClass, states: BrokerStates, topic: str = "") -> str:
@@ -152,10 +152,10 @@ def consequence(partition: Partition, which: PartitionClass, states: BrokerState
     if which is PartitionClass.OFFLINE:
         return blame(partition, which, states, topic)
     if which is PartitionClass.UNDER_MIN_ISR:
-        return "writes are refused"
+        return "acks=all writes rejected"
     if which is PartitionClass.AT_MIN_ISR:
-        return "one more loss: offline" if len(partition.isr) == 1 else "one more loss: no writes"
-    return "a copy is missing" if which is PartitionClass.UNDER_REPLICATED else ""
+        return "next failure: offline" if len(partition.isr) == 1 else "next failure blocks writes"
+    return "replica out of sync" if which is PartitionClass.UNDER_REPLICATED else ""
 
 
 def _needed_brokers(partition: Partition, states: BrokerStates, topic: str) -> str:
@@ -173,10 +173,6 @@ def _needed_brokers(partition: Partition, states: BrokerStates, topic: str) -> s
     if not stale:
         return words
     return f"{words}; {ids(stale)} {'is' if len(stale) == 1 else 'are'} up but out of sync"
-
-
-def _lag(broker_ids: list[int]) -> str:
-    return "lags" if len(broker_ids) == 1 else "lag"
 
 
 def _brokers(broker_ids: list[int]) -> str:

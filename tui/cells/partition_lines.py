@@ -76,7 +76,7 @@ def _class_of(topic: Topic, index: int) -> PartitionClass:
 
 def _header(width: int) -> Line:
     titles = _row([Run(column.title, Tone.MUTED) for column in _COLUMNS], width)
-    return (*titles, Run("WHAT IT MEANS", Tone.MUTED))
+    return (*titles, Run("IMPACT", Tone.MUTED))
 
 
 def _line(topic: Topic, index: int, states: BrokerStates, width: int, means: str | None) -> Line:

@@ -50,8 +50,8 @@ _ORDERS: Final[Mapping[str, Callable[[Glance], Any]]] = {
     ),
 }
 _HINTS: Final = (
-    ("enter", "open"), ("n", "new cluster"), ("e", "its settings"), ("x", "hide"), ("o", "others"), ("/", "filter"),
-    ("s", "sort"), ("r", "ask again"), ("y", "copy as text"), (":", "go"), ("?", "help"), ("q", "quit"),
+    ("enter", "open"), ("n", "new cluster"), ("e", "edit profile"), ("x", "hide"), ("o", "others"), ("/", "filter"),
+    ("s", "sort"), ("r", "refresh"), ("y", "copy as text"), (":", "go"), ("?", "help"), ("q", "quit"),
 )  # fmt: skip
 _FEW_HINTS: Final = ("enter", "n", "o", "/", "r", "?", "q")
 
@@ -196,7 +196,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         remarks = (
             place.filter and f"/{safe(place.filter)}",
             place.order,
-            left_out and f"{left_out} left out",
+            left_out and f"{left_out} hidden",
         )
         self._facts = replace(
             facts, shown=shown, selected=selected, remarks=[str(one) for one in remarks if one]
@@ -275,15 +275,17 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         if name in self._known.config.profiles:
             self.exit(EditProfile(str(name)))
         elif name is not None:
-            self.refuse(f"{name} has no profile: n makes one.")
+            self.refuse(f"{name} has no profile. Press n to create one.")
 
     def action_hide(self) -> None:
         name = self._facts.selected
         if name is not None:
             self._known.hide(name)
             has_profile = name in self._known.config.profiles
-            for_good = " To hide it for good, set all_clusters = false in its profile." if has_profile else ""
-            self.remark(f"{name} is hidden until ktui ends.{for_good}")
+            for_good = (
+                " To hide it permanently, set all_clusters = false in its profile." if has_profile else ""
+            )
+            self.remark(f"{name} is hidden until ktui exits.{for_good}")
             self._look()
 
     def action_others(self) -> None:
@@ -298,7 +300,7 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         """Only one login is tried again: many profiles may share an account, which too many refusals lock."""
         for name, cluster in self._known.by_name.items():
             cluster.ask_again(with_login=name == self._facts.selected)
-        self.remark("Asking all clusters now.")
+        self.remark("Refreshing all clusters.")
 
     def action_copy(self) -> None:
         facts = self._facts
@@ -360,4 +362,4 @@ class ClustersApp(SpeakingApp, ThemedApp[Next]):
         elif found:
             self.refuse(f"Did you mean {' or '.join(found[:5])}?")
         else:
-            self.refuse(f"No cluster of this list is called {event.text}; o shows the others.")
+            self.refuse(f"No cluster named {event.text} is listed. Press o for other clusters.")

@@ -23,8 +23,8 @@ _CELLS: Final = {
 """Of several in one cell the last one counts. None: nobody looked."""
 _WEIGHT: Final = {state: weight for weight, state in enumerate(_CELLS)}
 LEGEND: Final[Line] = (
-    _CELLS[State.RED], Run(" wrong   ", Tone.MUTED), _CELLS[State.WELL],
-    Run(" well   ╌ partly known   · not known", Tone.MUTED),
+    _CELLS[State.RED], Run(" problem   ", Tone.MUTED), _CELLS[State.WELL],
+    Run(" healthy   ╌ partial data   · unknown", Tone.MUTED),
 )  # fmt: skip
 _LABEL_CELLS: Final = 9
 

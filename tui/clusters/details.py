@@ -26,7 +26,7 @@ def cluster_panel(
     width, rows = size
     about = ", ".join(filter(None, (safe(glance.environment or ""), glance.guard)))
     head = (Run(safe(glance.name), Tone.TITLE), Run(f"   {about}" if about else "", Tone.ACCENT))
-    notes = (Run(LOGS_IN if glance.health is Health.NEEDS_LOGIN else "enter opens it", Tone.MUTED),)
+    notes = (Run(LOGS_IN if glance.health is Health.NEEDS_LOGIN else "press enter to open", Tone.MUTED),)
     step = _step(glance, key)
     last = [*((day,) if day else ()), *(((Run("Next: ", Tone.TITLE), *step),) if step else ())]
     room = max(0, rows - len(last))
@@ -52,7 +52,7 @@ def _wrong(glance: Glance, most: int) -> list[Line]:
     """Besides the worst, which its row names."""
     lines = [_problem(problem) for problem in glance.problems.wrong[1 : 1 + most]]
     if glance.problems.not_known:
-        lines.append((Run(f"Not known: {gaps(glance.problems)}", Tone.MUTED),))
+        lines.append((Run(f"Unknown: {gaps(glance.problems)}", Tone.MUTED),))
     return lines[:most]
 
 
@@ -64,7 +64,7 @@ def _problem(problem: Problem) -> Line:
 def _happened(glance: Glance, times: Times, now: float, most: int) -> Iterator[Line]:
     timeline = glance.picture.timeline
     if most > 0 and not timeline.stories and timeline.since is not None:
-        yield (Run(f"Nothing has happened since {times.short(timeline.since, now)}.", Tone.MUTED),)
+        yield (Run(f"No events since {times.short(timeline.since, now)}.", Tone.MUTED),)
     for story in timeline.stories[-most:] if most > 0 else ():
         then = ", ".join(filter(None, (consequences(story), outcome(story, now))))
         at = Run(f"{times.short(story.started_at, now):<10}", Tone.MUTED)
@@ -83,8 +83,8 @@ def _step(glance: Glance, key: KeyOf) -> Line:
         return first if worst.next is Act.LOOK else (*first, Run(" and "), *next_runs(worst, key))
     if glance.health in (Health.SILENT, Health.BAD_PROFILE):
         return (
-            Run("r", Tone.KEY), Run(" asks again, "), Run("e", Tone.KEY), Run(" changes its settings, "),
-            Run("x", Tone.KEY), Run(" hides it"),
+            Run("r", Tone.KEY), Run(" to retry, "), Run("e", Tone.KEY), Run(" to edit the profile, "),
+            Run("x", Tone.KEY), Run(" to hide"),
         )  # fmt: skip
     return ()
 
@@ -94,9 +94,11 @@ def others_panel(others: Sequence[Glance], key: KeyOf, *, size: tuple[int, int],
     steps = [(safe(one.name), step) for one in others if (step := _step(one, key))]
     names = min(max((text_width(name) for name, _ in steps), default=0), width // 4)
     lines: list[Line] = [(Run(f"{fit(name, names)}  ", Tone.TITLE), *step) for name, step in steps][:rows]
-    remarks = ["Each is asked with its own login. Nothing is changed from this list."]
-    remarks += [] if has_watcher else ["ktui watch keeps the last day while this list is closed."]
+    remarks = ["Each cluster uses its own credentials. This list is read-only."]
+    remarks += (
+        [] if has_watcher else ["Run ktui watch to keep 24 hours of history while this list is closed."]
+    )
     said = [part for remark in remarks for part in wrap_line((Run(remark, Tone.MUTED),), width)]
     if len(lines) + len(said) < rows:
         lines += [*([()] if lines else []), *said]
-    return Panel((Run("Also", Tone.TITLE),), (), tuple(map(PanelRow, lines)))
+    return Panel((Run("Other clusters", Tone.TITLE),), (), tuple(map(PanelRow, lines)))

@@ -13,7 +13,7 @@ from ktui.adapters.watching.day import Day, State, Stretch
 from ktui.frozen import frozen
 
 OF_GROUPS: Final = (Kind.GROUP_STUCK, Kind.GROUP_LOSING_RECORDS, Kind.GROUP_BEHIND, Kind.OPEN_TRANSACTION)
-NEEDS_LOGIN: Final = "needs a login"
+NEEDS_LOGIN: Final = "authentication required"
 FIRST_LOOK_S: Final = 15.0
 """How long a cluster that has begun to answer is asked at the pace of a console, at most."""
 FOUND_OUT_S: Final = 180.0

@@ -10,27 +10,27 @@ from ktui.widgets.forms.confirm import Notice
 from ktui.widgets.text.cells import Run, Tone, line
 
 _MEANINGS: Final = {
-    Health.RED: "somebody cannot read or write",
-    Health.AMBER: "the next failure does harm, or it gets worse",
-    Health.SILENT: "it does not answer from here, or needs a login",
-    Health.PARTLY_KNOWN: "nothing is wrong with what could be looked at",
-    Health.WELL: "well; 2h+ means: for two hours at least",
+    Health.RED: "critical: clients cannot read or write",
+    Health.AMBER: "warning: at risk from another failure, or getting worse",
+    Health.SILENT: "not responding, or authentication required",
+    Health.PARTLY_KNOWN: "no problems found, but some checks were not possible",
+    Health.WELL: "healthy (2h+ means for at least two hours)",
 }
 _KEYS: Final = {
-    "enter": "opens it; :clusters comes back here",
-    "esc": "clears the filter, or goes back to the console",
-    "n": "makes a profile of a new cluster",
-    "e": "opens its profile in your editor",
-    "x": "hides it until ktui ends (for good: all_clusters = false)",
-    "o": "others: those left out, an address, the sandbox, the demo",
-    "/ s": "filters by name, environment or verdict; sorts",
-    "r": "asks all now, and tries the login of this one again",
-    "y U": "copies the list as text; switches to UTC and back",
-    ":": "opens a cluster by its name",
+    "enter": "open the cluster (:clusters returns to this list)",
+    "esc": "clear the filter, or return to the console",
+    "n": "create a profile for a new cluster",
+    "e": "open its profile in your editor",
+    "x": "hide it until ktui exits (permanently: all_clusters = false)",
+    "o": "open a hidden profile, an address, the sandbox or the demo",
+    "/ s": "filter by name, environment or status; sort",
+    "r": "refresh all clusters and retry authentication for this one",
+    "y U": "copy the list as text; toggle UTC",
+    ":": "open a cluster by name",
 }
 
 
 def clusters_help() -> Notice:
     signs = (line(SIGNS[health], f"      {words}") for health, words in _MEANINGS.items())
     keys = (line(Run(f"{key:<7}", Tone.KEY), words) for key, words in _KEYS.items())
-    return Notice("Help", "All clusters, the worst first. Nothing is changed from here.", (*signs, (), *keys))
+    return Notice("Help", "All clusters, worst first. This list is read-only.", (*signs, (), *keys))

@@ -29,7 +29,7 @@ WIDE: Final = 120
 LEAST_PANEL: Final = 6
 MOST_PANEL: Final = 10
 _AROUND_DAYS: Final = 3
-_DAY_LABEL: Final = "last day  "
+_DAY_LABEL: Final = "last 24h  "
 
 
 @frozen
@@ -90,7 +90,7 @@ def _table(
         for glance in facts.shown
         for line in rows.cluster_lines(glance, placed, facts.times, facts.now)
     ]
-    empty = "No cluster fits the filter." if facts.everything else "No cluster is left: n adds one."
+    empty = "No clusters match the filter." if facts.everything else "No clusters. Press n to add one."
     return table or [PageLine((Run(f"   {empty}", Tone.MUTED),))], placed
 
 
@@ -121,11 +121,11 @@ def _title(facts: Facts, width: int) -> Line:
         words = f"{len(unwell)} {'needs' if len(unwell) == 1 else 'need'} attention   "
         right.append(Run(words, Tone.BAD if Health.RED in unwell else Tone.WARN))
     if unknown := sum(Health.SILENT <= one.health <= Health.NEEDS_LOGIN for one in everything):
-        right.append(Run(f"{unknown} not known   "))
+        right.append(Run(f"{unknown} unknown   "))
     if everything and all(one.health is Health.WELL for one in everything):
-        right.append(Run("all well   ", Tone.GOOD))
+        right.append(Run("all healthy   ", Tone.GOOD))
     if width >= WIDE:
-        right.append(Run(f"asked every {PERIOD_S:g}s   ", Tone.MUTED))
+        right.append(Run(f"polled every {PERIOD_S:g}s   ", Tone.MUTED))
     right.append(Run(f"{facts.times.moment(facts.now):%H:%M %Z}", Tone.MUTED))
     return (*fit_line(left, max(0, width - cell_width(tuple(right)) - 1)), Run(" "), *right)
 
@@ -133,7 +133,9 @@ def _title(facts: Facts, width: int) -> Line:
 def _days(facts: Facts, names: int, width: int) -> Iterator[Line]:
     cells = max(1, width - rows.GUTTER - names - 3)
     yield ()
-    yield _head(PlacedPanel(Panel((Run("The last day", Tone.TITLE),), LEGEND), Region(0, 0, width, 1), False))
+    yield _head(
+        PlacedPanel(Panel((Run("Last 24 hours", Tone.TITLE),), LEGEND), Region(0, 0, width, 1), False)
+    )
     for glance in facts.shown:
         tone = Tone.TITLE if glance.name == facts.selected else Tone.MUTED
         name = fit(cut_start(safe(glance.name), names), names)

@@ -47,7 +47,7 @@ def columns(names: int, width: int, *, with_day: bool) -> tuple[Placed, ...]:
         ColumnSpec("rate", "MSG/S", 5, Align.RIGHT, rank=3),
         ColumnSpec("disk", "DISK", 5, Align.RIGHT, rank=8),
         ColumnSpec("kafka", " KAFKA", 15, rank=9),
-        *((ColumnSpec("day", "THE LAST DAY", DAY_CELLS + 1, Align.RIGHT, rank=5),) if with_day else ()),
+        *((ColumnSpec("day", "LAST 24 HOURS", DAY_CELLS + 1, Align.RIGHT, rank=5),) if with_day else ()),
     )
     return lay_out(specs, width - GUTTER)
 
@@ -141,7 +141,7 @@ def _groups(glance: Glance) -> Run:
         return _NOT_KNOWN
     if "groups" in glance.problems.not_known:
         return Run(f"{UNKNOWN} of {count}", Tone.MUTED) if groups.by_name else _NOT_KNOWN
-    return Run(f"{count} well" if groups.by_name else "none", Tone.MUTED)
+    return Run(f"{count} ok" if groups.by_name else "none", Tone.MUTED)
 
 
 def _some_of(some: int, severity: Severity, count: str) -> Run:

@@ -52,8 +52,8 @@ FIRST_GROUPS: Final = 200
 PATIENCE_S: Final = 3.0
 """A cluster that has not answered by then is shown as silent, long before a request times out."""
 MINUTES: Final = 60
-NO_ANSWER: Final = "no answer"
-REFUSES_LOGIN: Final = "refuses the login"
+NO_ANSWER: Final = "not responding"
+REFUSES_LOGIN: Final = "authentication failed"
 _AWAY: Final = (Health.SILENT, Health.NEEDS_LOGIN)
 
 
@@ -251,7 +251,7 @@ class WatchedCluster:
         if feed is not None:
             seen = _judged(seen, feed)
             if seen.health is Health.CONNECTING and time.monotonic() - self._began_at > PATIENCE_S:
-                seen = seen if seen.picture.snapshot.brokers_loaded else _silent(seen, "no answer yet")
+                seen = seen if seen.picture.snapshot.brokers_loaded else _silent(seen, "no response yet")
         elif self._failure is not None:
             seen = _not_opened(seen, self._failure)
         source = self.profile if feed is None else feed.cluster.target
@@ -314,14 +314,14 @@ def _judged(seen: Glance, feed: Feed) -> Glance:
     if error is not None:
         trouble = NO_ANSWER
         if isinstance(error, LoginRefused | WrongCluster):
-            trouble = REFUSES_LOGIN if isinstance(error, LoginRefused) else "is another cluster"
+            trouble = REFUSES_LOGIN if isinstance(error, LoginRefused) else "wrong cluster"
         return _silent(seen, feed.last_error() or str(error), trouble)
     if snapshot.is_unanswered:  # It answers again, and the picture of that is being made.
         return replace(seen, is_answering=False)
     if (fault := snapshot.listener_fault) is not None:
         return _silent(seen, fault.reason, what(next(unreachable(snapshot))))
     if heard_at is not None and silence(time.monotonic() - heard_at, PERIOD_S) is not None:
-        return _silent(seen, "it has stopped answering")
+        return _silent(seen, "the cluster has stopped responding")
     are_topics_told = snapshot.is_loaded or any(fault.what == TOPICS for fault in snapshot.faults)
     if not (snapshot.brokers_loaded and are_topics_told) and seen.problems.worst is None:
         return replace(seen, health=Health.CONNECTING, is_answering=False, trouble="", reason="")
@@ -337,6 +337,6 @@ def _not_opened(seen: Glance, error: AdapterError) -> Glance:
         return _silent(seen, with_advice(error), REFUSES_LOGIN)
     is_login = isinstance(error, NeedsLogin)
     health, trouble = (
-        (Health.NEEDS_LOGIN, NEEDS_LOGIN) if is_login else (Health.BAD_PROFILE, "cannot be asked")
+        (Health.NEEDS_LOGIN, NEEDS_LOGIN) if is_login else (Health.BAD_PROFILE, "invalid profile")
     )
     return replace(seen, health=health, is_answering=False, trouble=trouble, reason=str(error))

@@ -25,7 +25,7 @@ SIGNS: Final = {
     Health.PARTLY_KNOWN: Run(NOT_YET),
     Health.WELL: Run(OK_SIGN, Tone.GOOD),
 }
-LOGS_IN: Final = "enter logs in"
+LOGS_IN: Final = "press enter to log in"
 _WORTH_TELLING_S: Final = 60.0
 """A state that was there at the first look gets a duration only after this long."""
 
@@ -34,7 +34,7 @@ def verdict(glance: Glance, times: Times, now: float, width: int) -> Line:
     """`broker 4 is missing for 12m`; a name in it is cut before the time is."""
     tone, lasts = SIGNS[glance.health].tone, _lasts(glance, times, now)
     if glance.told is not None:
-        return Run(safe(glance.told.summary or "something is wrong"), tone), Run(lasts, tone)
+        return Run(safe(glance.told.summary or "problem reported"), tone), Run(lasts, tone)
     if glance.worst is not None:
         return (Run(what_within(glance.worst, width - text_width(lasts)) + lasts, tone),)
     match glance.health:
@@ -43,10 +43,10 @@ def verdict(glance: Glance, times: Times, now: float, width: int) -> Line:
         case Health.CONNECTING:
             return (Run("connecting…", Tone.MUTED),)
         case Health.PARTLY_KNOWN:
-            return Run("well as far as known"), Run(f", without {gaps(glance.problems)}", Tone.MUTED)
+            return Run("healthy so far"), Run(f" (unknown: {gaps(glance.problems)})", Tone.MUTED)
         case Health.WELL:
             left = len(put_off(glance.problems))
-            return (Run(f"well{lasts}{f', {number(left)} put off' if left else ''}", Tone.MUTED),)
+            return (Run(f"healthy{lasts}{f', {number(left)} snoozed' if left else ''}", Tone.MUTED),)
         case _:
             return (Run(f"{glance.trouble}{lasts}"),)
 
@@ -60,7 +60,8 @@ def _lasts(glance: Glance, times: Times, now: float) -> str:
         return f" since {times.short(since, now)}"
     if glance.health is Health.WELL and now - since < _WORTH_TELLING_S:
         return " again"
-    return f" for {age(now - since)}{'+' if is_at_least else ''}"
+    lasted = f"{age(now - since)}{'+' if is_at_least else ''}"
+    return f" ({lasted})" if glance.needs_attention else f" for {lasted}"
 
 
 def meaning(glance: Glance) -> str:
@@ -83,6 +84,6 @@ def last_seen(glance: Glance, times: Times, now: float) -> str:
     if not known:
         return ""
     last = max(known, key=lambda one: one.until)
-    calm = {State.WELL: "well", State.PARTLY_KNOWN: "well as far as known"}
-    how = calm.get(last.state) or safe(last.summary or "not well")
+    calm = {State.WELL: "healthy", State.PARTLY_KNOWN: "no problems found (partial data)"}
+    how = calm.get(last.state) or safe(last.summary or "unhealthy")
     return f"Last seen {times.short(last.until, now)}: {how}."

@@ -64,7 +64,7 @@ async def ask(
             return
     topic, newest = here.get("topic"), app.state.newest
     if topic is not None and newest.knows_topics and newest.topics.get(topic) is None:
-        app.refuse(f"There is no topic {topic} in this cluster.")
+        app.refuse(f"Topic {topic} does not exist in this cluster.")
         return
     is_all = thing is not None and here.keys() <= told.keys()
     subject = thing.text if thing is not None and is_all else ", ".join(map(str, here.values()))

@@ -20,6 +20,6 @@ def write_new(stem: str, contents: Mapping[str, Iterable[str]], what: str = "") 
             with path.open("x", encoding="utf-8") as file:
                 file.writelines(parts)
         except OSError as error:
-            return f"Not written: {safe(str(path))}: {safe(error.strerror or str(error))}."
+            return f"Cannot write {safe(str(path))}: {safe(error.strerror or str(error))}."
         written.append(path.name)
     return f"Written to {safe(str(Path.cwd()))}: {what}{' and '.join(written)}"

@@ -96,7 +96,7 @@ def _decoded(reading: Reading, part: RecordPart) -> dict[str, str]:
     except RecursionError:
         found = {}
     if not found:
-        told = {f"{part}_not_decoded": reading.note or "it is nested too deeply"}
+        told = {f"{part}_not_decoded": reading.note or "the data is nested too deeply"}
     return {**found, **{name: json.dumps(text) for name, text in told.items() if text}}
 
 

@@ -37,7 +37,7 @@ class _Expression:
             ):  # It would stand on the screen.
                 self._compiled = re.compile(source, re.IGNORECASE)
         except (re.error, OverflowError, RecursionError) as error:
-            self.why_not = f"not a regular expression: {error}"
+            self.why_not = f"invalid regular expression: {error}"
 
     def fits(self, name: str) -> bool | None:
         """None: that cannot be told."""
@@ -50,7 +50,7 @@ class _Expression:
             found = None
         self._credit_s += _EACH_S - (perf_counter() - begun)
         if found is None or self._credit_s < 0:
-            self.why_not = "this regular expression takes too long: write it with fewer + and *"
+            self.why_not = "this regular expression is too slow: use fewer + and * operators"
             return None
         return found
 
@@ -85,10 +85,10 @@ class NameFilter:
     @property
     def nothing_text(self) -> str:
         """What stands where no row does."""
-        text = f"Nothing matches /{safe(self.text)}; esc shows all."
+        text = f"No matches for /{safe(self.text)}. Press esc to clear the filter."
         if self._is_expression or _OF_EXPRESSIONS.search(self._body) is None:
             return text
-        return f"{text} A regular expression begins with ~: /~{safe(self._body)}"
+        return f"{text} For a regular expression, use /~{safe(self._body)}"
 
     @property
     def remark(self) -> Line:

@@ -39,7 +39,7 @@ def estimate(view: TailSnapshot) -> str | None:
     if view.state is not TailState.READING or progress.bytes is None or (progress.seconds_left or 0) < LONG_S:
         return None
     much = f"up to {counted(progress.total, 'record')} (about {size_in_words(progress.bytes)})"
-    return f"{much} to read in {partitions_searched(view)}: about {age(progress.seconds_left or 0)} more"
+    return f"{much} to read in {partitions_searched(view)}: about {age(progress.seconds_left or 0)} left"
 
 
 def how_far(view: TailSnapshot) -> str | None:
@@ -79,5 +79,5 @@ def _part_searched(start: Start) -> str:
         case Latest():
             return " since the search began"
         case Back(count):
-            return f" among the last {count:,} of each partition"
+            return f" among the last {counted(count, 'record')} of each partition"
     return f" from offset {start}"

@@ -15,14 +15,14 @@ def calm_sentence(
 ) -> str:
     """`elect_key`: as the user has it; None in a replay."""
     if not snapshot.is_loaded:
-        return "Nothing is known of the topics yet."
+        return "Topics have not been loaded yet."
     if snapshot.is_unanswered:
         return NO_BROKER_ANSWERS
     if snapshot.sees_no_topic:
         return NO_TOPIC_SEEN
     health = snapshot.topics.health
     if health.not_loaded:
-        return f"Nothing is seen to be wrong; {counted(health.not_loaded, 'partition')} not read yet."
+        return f"No problems found so far: {counted(health.not_loaded, 'partition')} not loaded yet."
     topics = counted(len(snapshot.topics), "topic")
     partitions = counted(snapshot.topics.partition_count, "partition")
     replication = (
@@ -30,16 +30,18 @@ def calm_sentence(
         if health.without_replicas
         else "all in sync"
     )
-    known = f"{topics}, {partitions}, {replication}." if snapshot.topics else "there are no topics yet."
+    known = f"{topics}, {partitions}, {replication}." if snapshot.topics else "the cluster has no topics yet."
     if left := put_off(problems):
         more = f" and {number(len(left) - 1)} more" if len(left) > 1 else ""
-        missing = f" Not known: {gaps(problems)}." if problems.not_known else ""
-        return f"Nothing is wrong but what was put off: {what(left[0])}{more}.{missing}"
+        missing = f" Unknown: {gaps(problems)}." if problems.not_known else ""
+        return f"No active problems. Snoozed: {what(left[0])}{more}.{missing}"
     if problems.not_known:
         missing = gaps(problems)
-        return f"Nothing is seen to be wrong, as far as known. Not known: {missing}. {known[0].upper()}{known[1:]}"
+        return f"No problems found so far. Unknown: {missing}. {known[0].upper()}{known[1:]}"
     if (strayed := health.not_preferred_leader) and not health.without_replicas:
-        places = "leader is not where it" if strayed == 1 else "leaders are not where they"
-        advice = "" if elect_key is None else f": press {elect_key}"
-        return f"All in sync, but {strayed:,} {places} should be{advice}."
-    return f"Nothing is wrong: {known}"
+        which = counted(
+            strayed, "partition has a non-preferred leader", "partitions have non-preferred leaders"
+        )
+        advice = "" if elect_key is None else f" Press {elect_key} to elect."
+        return f"All in sync, but {which}.{advice}"
+    return f"No problems found: {known}"

@@ -30,17 +30,17 @@ def short_effect(effect: Effect) -> str:
     topic = None if effect.topic is None else safe(effect.topic)
     at_risk = effect.one_from_refusing + effect.one_from_offline
     told = (
-        (effect.offline, "down", "down"),
-        (effect.refuse_writes, "refuses writes", "refuse writes"),
-        (at_risk, "at risk", "at risk"),
-        (effect.lack_a_copy, "lacks a copy", "lack a copy"),
+        (effect.offline, "offline"),
+        (effect.refuse_writes, "under min ISR"),
+        (at_risk, "at min ISR"),
+        (effect.lack_a_copy, "under-replicated"),
     )
     parts: list[str] = []
-    for count, one, many in told:
+    for count, state in told:
         if count:
-            who = number(count) if parts else counted(count, "partition")
+            who = counted(count, "partition") if state == "offline" else number(count)
             by_name = topic is not None and not parts
-            parts.append(f"{topic} {one}" if by_name else f"{who} {one if count == 1 else many}")
+            parts.append(f"{topic if by_name else who} {state}")
     return ", ".join(parts)
 
 
@@ -51,7 +51,7 @@ def next_runs(problem: Problem, key: HintOf) -> Line:
         return (Run(step.words),)
     pressed = key(step.command)
     if pressed is None:
-        return (Run(key("open") or "", Tone.KEY), Run(" look"))
+        return (Run(key("open") or "", Tone.KEY), Run(" inspect"))
     if pressed and problem.next is Act.RESTART:  # `A restart` reads as English.
         return (Run("press "), Run(pressed, Tone.KEY), Run(" to restart"))
     if pressed:
@@ -72,9 +72,17 @@ def next_line(problem: Problem, snapshot: ClusterSnapshot, key: HintOf, width: i
     ):
         return told
     strayed, elect = snapshot.topics.health.not_preferred_leader, key("elect")
-    back: Line = (Run("; "), Run(elect or "", Tone.KEY), Run(f" gives back {counted(strayed, 'leader')}"))
-    heals = (*told, Run(". All of this then heals by itself"))
-    longer = ((*heals, *back), (*told, *back)) if strayed and elect else (heals,)
+    back: Line = (
+        Run(", then press "),
+        Run(elect or "", Tone.KEY),
+        Run(f" to elect {counted(strayed, 'preferred leader')}"),
+    )
+    recovers = Run(". Recovery is automatic.")
+    longer = (
+        ((*told, *back, Run(". Replicas catch up automatically.")), (*told, *back))
+        if strayed and elect
+        else ((*told, recovers),)
+    )
     return next((line for line in longer if cell_width(line) <= width), told)
 
 
@@ -82,7 +90,7 @@ def consequences(problem: Problem, snapshot: ClusterSnapshot, times: Times, widt
     """What it does and why, where that is not told by topic; what still goes on where hardly anything does."""
     stopped = standstill(snapshot, times) if problem.kind in _STOPS_ALL else None
     if stopped is not None:
-        for label, texts in (("Goes on  ", stopped.goes_on), ("Stopped  ", stopped.stands)):
+        for label, texts in (("Working  ", stopped.goes_on), ("Blocked  ", stopped.stands)):
             room = width - len(label)
             yield (
                 Run(label, Tone.TITLE),

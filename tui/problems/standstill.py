@@ -18,11 +18,14 @@ from ktui.widgets.text.fitting import cut, text_width
 LABEL: Final = 11
 INDENT: Final = 3
 _STANDS: Final = (
-    "new topics, settings, users, moves. And a broker that fails now is not replaced: its partitions would be down.",
-    "new topics, settings, moves - and no broker that fails is replaced",
+    (
+        "topic, config and user changes, reassignments and leader failover: "
+        "if a broker fails now, its partitions go offline"
+    ),
+    "topic and config changes, reassignments and leader failover",
 )
-_NO_ZOOKEEPER: Final = "ZooKeeper does not answer."
-_STOP_NOBODY: Final = "Stop no broker until then: it could not come back."
+_NO_ZOOKEEPER: Final = "ZooKeeper is not responding."
+_STOP_NOBODY: Final = "Do not stop any broker: it could not rejoin."
 
 
 @frozen
@@ -35,7 +38,7 @@ class Standstill:
     next: tuple[str, ...]
 
     def lines(self, width: int) -> tuple[Line, Line, Line]:
-        told = (("Goes on", self.goes_on), ("Stopped", self.stands), ("Next", self.next))
+        told = (("Working", self.goes_on), ("Blocked", self.stands), ("Next", self.next))
         first, second, third = (_line(label, texts, width) for label, texts in told)
         return first, second, third
 
@@ -62,19 +65,21 @@ def standstill(snapshot: ClusterSnapshot, times: Times) -> Standstill | None:
 
 def _without(headline: str, problem: Problem, times: Times, snapshot: ClusterSnapshot) -> Standstill:
     leaders = (
-        "the leaders there are" if problem.since is None else f"the leaders of {times.clock(problem.since)}"
+        "the current leaders" if problem.since is None else f"the leaders as of {times.clock(problem.since)}"
     )
-    return Standstill(headline, (f"reading and writing, with {leaders}",), _STANDS, _next(problem, snapshot))
+    return Standstill(
+        headline, (f"producing and consuming, with {leaders}",), _STANDS, _next(problem, snapshot)
+    )
 
 
 def _nothing_found() -> Standstill:
     """The brokers would have been looked up there."""
     return Standstill(
         _NO_ZOOKEEPER,
-        ("not known: where the brokers are stands in ZooKeeper",),
+        ("unknown: the broker addresses are stored in ZooKeeper",),
         _STANDS,
         (
-            "start ZooKeeper; to see the brokers meanwhile, start ktui with -b HOST:PORT of one",
+            "start ZooKeeper, or run ktui with -b HOST:PORT to connect to a broker directly",
             "start ZooKeeper",
         ),
     )
@@ -85,30 +90,39 @@ def _lost(snapshot: ClusterSnapshot) -> str:
     asked = snapshot.controllers
     answering, needed = sum(1 for each in asked if each.answers), majority(len(asked))
     if not asked:
-        return "There is no controller."
+        return "No active controller."
     if not answering and len(asked) == 1:
-        return "There is no controller: the only one does not answer."
+        return "No active controller: the only controller is not responding."
     if not answering:
-        return f"There is no controller: none of {len(asked)} answers from here."
-    told = f"{answering} of {len(asked)} answer{'s' if answering == 1 else ''}"
+        return f"No active controller: none of the {len(asked)} controllers is reachable from this host."
+    told = f"{answering} of {len(asked)} controllers responding"
     if answering < needed:
-        return f"The controllers have no majority: {told}, {needed} are needed."
-    return f"The controllers have no leader: {told}, and they are electing one."
+        return f"The quorum has no majority: {told}, {needed} required."
+    return f"The quorum is electing a leader: {told}."
 
 
 def _next(problem: Problem, snapshot: ClusterSnapshot) -> tuple[str, ...]:
     if problem.next is Act.WAIT:
-        return ("wait: they elect one by themselves; if it takes minutes, look at their logs",)
+        return (
+            "wait for the election. If it takes minutes, check the controller logs.",
+            "wait; if it takes minutes, check the controller logs",
+        )
     if snapshot.mode is Mode.ZOOKEEPER and problem.kind is Kind.NO_CONTROLLER:
-        return ("wait: a broker becomes the controller by itself; if it takes minutes, look at their logs",)
+        return (
+            "wait for a broker to become the controller. If it takes minutes, check the broker logs.",
+            "wait; if it takes minutes, check the broker logs",
+        )
     if problem.next is not Act.START:
-        return ("look whether the controllers run; " + _STOP_NOBODY[0].lower() + _STOP_NOBODY[1:],)
+        return (
+            f"check that the controllers are running. {_STOP_NOBODY}",
+            "check that the controllers are running. Do not stop any broker.",
+        )
     start = next_step(problem).words
     is_choice = -(problem.effect.may_fail or 0) < len(problem.about.controllers)
     if is_choice and len(problem.about.controllers) == 2:
-        start += "; either is enough"
+        start += " (either is enough)"
     newest = _newest(silent(snapshot.controllers)) if is_choice else None
-    told = f"{start}. {newest} has the newest log. " if newest is not None else f"{start}. "
+    told = f"{start}. Controller {newest} has the newest log. " if newest is not None else f"{start}. "
     return (told + _STOP_NOBODY, f"{start}. {_STOP_NOBODY}", start)
 
 
@@ -130,10 +144,10 @@ def _no_broker(snapshot: ClusterSnapshot, silence: Problem) -> Standstill:
         )
     all_of_them = "the brokers" if silence.effect.count != 1 else "the broker"
     return Standstill(
-        "No broker answers.",
+        "No broker is responding.",
         (_who_answers(snapshot),),
-        ("reading and writing, and all else",),
-        (f"start {all_of_them}, or look at the network between here and there", f"start {all_of_them}"),
+        ("producing, consuming and all other requests",),
+        (f"start {all_of_them}, or check the network connection to the cluster", f"start {all_of_them}"),
     )
 
 
@@ -142,11 +156,9 @@ def _who_answers(snapshot: ClusterSnapshot) -> str:
     if snapshot.mode is Mode.ZOOKEEPER or (snapshot.quorum is None and not snapshot.controllers):
         is_silent = any((fault.what, fault.where) == NO_ZOOKEEPER for fault in snapshot.faults)
         is_heard = "zookeeper" in snapshot.sources and not is_silent
-        return "ZooKeeper answers, and nothing else" if is_heard else "nothing that is known here"
+        return "only ZooKeeper is responding" if is_heard else "nothing that ktui can reach"
     if (quorum := snapshot.quorum) is not None:
         voters = len(quorum.voters)
-        return (
-            f"the controllers: {voters - len(behind(snapshot))} of {voters} are up, {quorum.leader_id} leads"
-        )
+        return f"the controllers: {voters - len(behind(snapshot))} of {voters} up, led by {quorum.leader_id}"
     answering, known = sum(1 for each in snapshot.controllers if each.answers), len(snapshot.controllers)
-    return f"{answering} of {known} controllers answer{'s' if answering == 1 else ''}, and no leader"
+    return f"{answering} of {known} controllers responding, but no quorum leader"

@@ -38,14 +38,14 @@ def verdict(
         return Verdict(f"STALE {age(silence_s)}", Tone.BAD)
     if worst is not None:
         more = len(problems.wrong) - 1
-        words = headline(worst, times, now) + (f", {number(more)} more wrong" if more else "")
+        words = headline(worst, times, now) + (f" (+{number(more)} more)" if more else "")
         return Verdict(words, SEVERITY_TONE[worst.severity], SEVERITY_SIGN[worst.severity])
     if not snapshot.is_loaded:
-        return Verdict("reading topics…", Tone.MUTED, NOT_YET)
+        return Verdict("loading topics…", Tone.MUTED, NOT_YET)
     left = len(put_off(problems))
-    besides = f", {number(left)} put off" if left else ""
+    besides = f", {number(left)} snoozed" if left else ""
     if problems.not_known:
-        return Verdict(f"OK as far as known, without {gaps(problems)}{besides}", Tone.NORMAL, NOT_YET)
+        return Verdict(f"OK so far (unknown: {gaps(problems)}){besides}", Tone.NORMAL, NOT_YET)
     return Verdict(f"OK{besides}", Tone.GOOD, OK_SIGN)
 
 
@@ -63,9 +63,9 @@ def headline(problem: Problem, times: Times, now: float, most: int = MOST_OF_TIT
     if problem.about.broker is None or not (effect.offline or effect.refuse_writes):
         return what_within(problem, most)
     stopped, one, many = (
-        (effect.offline, "is down", "are down")
+        (effect.offline, "is offline", "are offline")
         if effect.offline
-        else (effect.refuse_writes, "refuses writes", "refuse writes")
+        else (effect.refuse_writes, "is under min ISR", "are under min ISR")
     )
     if effect.topic is not None:
         return f"{cut_start(safe(effect.topic), most - len(one) - 1)} {one}"
@@ -73,7 +73,7 @@ def headline(problem: Problem, times: Times, now: float, most: int = MOST_OF_TIT
 
 
 def _all(brokers: int) -> str:
-    return "The only broker is gone" if brokers == 1 else f"All {number(brokers)} brokers are gone"
+    return "Broker unreachable" if brokers == 1 else f"All {number(brokers)} brokers unreachable"
 
 
 def gaps(problems: ProblemsView) -> str:

@@ -75,7 +75,7 @@ def _group(words: str) -> Callable[[Problem], str]:
 def _behind(problem: Problem) -> str:
     if problem.effect.members == 0:
         return "has no consumers"
-    return "has stopped" if problem.severity is Severity.NOTE else "falls behind"
+    return "has stopped" if problem.severity is Severity.NOTE else "is falling behind"
 
 
 def _connector(words: str) -> Callable[[Problem], str]:
@@ -88,45 +88,43 @@ def _broker(words: str) -> Callable[[Problem], str]:
 
 _TITLES: Final[Mapping[Kind, Callable[[Problem], str]]] = {
     Kind.CLUSTER_UNREACHABLE: lambda problem: (
-        "no broker answers"
+        "no broker is responding"
         if problem.about.advertised is None
         else f"cannot reach advertised {safe(problem.about.advertised)}"
     ),
     Kind.CLUSTER_MISMATCH: lambda problem: f"wrong cluster at {safe(problem.about.place or 'an address')}",
-    Kind.NO_CONTROLLER: lambda problem: "there is no controller",
-    Kind.ZOOKEEPER_UNREACHABLE: lambda problem: "ZooKeeper does not answer",
+    Kind.NO_CONTROLLER: lambda problem: "no active controller",
+    Kind.ZOOKEEPER_UNREACHABLE: lambda problem: "ZooKeeper is not responding",
     Kind.BROKER_MISSING: _broker("is missing"),
     Kind.BROKER_FENCED: _broker("is fenced"),
     Kind.PARTITIONS_OFFLINE: _topic("is offline", "more topics are offline"),
-    Kind.UNDER_MIN_ISR: _topic("refuses writes", "more topics refuse writes"),
-    Kind.UNDER_REPLICATED: _topic("lacks copies", "more topics lack copies"),
+    Kind.UNDER_MIN_ISR: _topic("is under min ISR", "more topics are under min ISR"),
+    Kind.UNDER_REPLICATED: _topic("is under-replicated", "more topics are under-replicated"),
     Kind.UNCLEAN_ELECTION: lambda problem: _unclean_election(problem),
     Kind.INTERNAL_TOPIC_MISSING: lambda problem: f"{safe(problem.about.place or '')} cannot be created",
-    Kind.LOG_DIRECTORY_FAILED: _broker("has lost a disk"),
+    Kind.LOG_DIRECTORY_FAILED: lambda problem: f"log dir failed on broker {problem.about.broker}",
     Kind.DISK_FULL: lambda problem: _broker(
-        "has a disk that is nearly full" if problem.effect.left_s is None else "has a disk that fills up"
+        "disk nearly full" if problem.effect.left_s is None else "disk filling up"
     )(problem),
-    Kind.GROUP_LOSING_RECORDS: _group("loses records"),
+    Kind.GROUP_LOSING_RECORDS: _group("is losing records"),
     Kind.GROUP_STUCK: _group("is stuck"),
     Kind.GROUP_BEHIND: lambda problem: _group(_behind(problem))(problem),
     Kind.GROUP_OFF_BY_ONE: _group("commits off by one"),
-    Kind.OPEN_TRANSACTION: _group("waits for a transaction"),
+    Kind.OPEN_TRANSACTION: _group("is blocked by a transaction"),
     Kind.CONNECTOR_FAILED: _connector("has failed"),
     Kind.TASK_FAILED: _connector("has failed tasks"),
     Kind.CONTROLLER_MISSING: lambda problem: (
-        f"{_controller(problem)} is {'missing' if problem.next is Act.START else 'behind'}"
+        f"{_controller(problem)} is {'missing' if problem.next is Act.START else 'lagging'}"
     ),
-    Kind.MOVE_STUCK: _topic("is being moved, and does not get on", "more moves do not get on"),
+    Kind.MOVE_STUCK: _topic("has a stuck reassignment", "more topics have stuck reassignments"),
     Kind.THROTTLE_LEFT: lambda problem: (
-        f"an old throttle slows copies down on {counted(problem.effect.count or 1, 'broker')}"
+        f"leftover throttle on {counted(problem.effect.count or 1, 'broker')}"
     ),
     Kind.CERTIFICATE_ENDS: lambda problem: _certificate(problem),
-    Kind.ONE_COPY: _topic("has one copy only", "more topics have one copy only"),
-    Kind.VERSIONS_DIFFER: lambda problem: "brokers run different versions",
-    Kind.DELETION_WAITS: _topic("waits to be deleted", "more topics wait to be deleted"),
-    Kind.LEADERS_AWAY: lambda problem: (
-        f"{counted(problem.effect.count or 1, 'partition')} led by another broker than planned"
-    ),
+    Kind.ONE_COPY: _topic("has only one replica", "more topics have only one replica"),
+    Kind.VERSIONS_DIFFER: lambda problem: "broker versions differ",
+    Kind.DELETION_WAITS: _topic("is pending deletion", "more topics are pending deletion"),
+    Kind.LEADERS_AWAY: lambda problem: f"{counted(problem.effect.count or 1, 'non-preferred leader')}",
 }
 
 
@@ -140,7 +138,7 @@ def _certificate(problem: Problem) -> str:
     """Many brokers may show the same."""
     more = (problem.effect.count or 1) - 1
     whose = safe(next(iter(problem.about.shown_at), "a broker").removeprefix("of "))
-    return f"the certificate of {whose}{f' and {more} more' if more else ''} ends"
+    return f"certificate expiry: {whose}{f' and {more} more' if more else ''}"
 
 
 def effect_words(effect: Effect) -> str:
@@ -151,39 +149,45 @@ def effect_words(effect: Effect) -> str:
 def _effects(effect: Effect) -> Iterator[str]:
     yield from _partitions(effect)
     if effect.may_have_lost:
-        yield f"records may be lost in {counted(effect.may_have_lost, 'partition')}"
+        yield f"possible data loss in {counted(effect.may_have_lost, 'partition')}"
     if effect.lost:
         yield f"{counted(effect.lost, 'record')} lost"
     if effect.records is not None:
         growth = "" if not effect.growth or effect.growth <= 0 else f", +{rate(effect.growth)}/s"
-        yield f"{counted(effect.records, 'record')} wait{'s' if effect.records == 1 else ''}{growth}"
+        yield f"lag {number(effect.records)}{growth}"
     if effect.behind_s:
-        yield f"{age(effect.behind_s)} behind"
+        yield f"time lag {age(effect.behind_s)}"
     if effect.tasks is not None:
-        yield f"{number(effect.tasks_running)} of {counted(effect.tasks, 'task')} run{'s' if effect.tasks == 1 else ''}"
+        yield f"{number(effect.tasks_running)} of {counted(effect.tasks, 'task')} running"
     if effect.may_fail is not None:
         more = effect.may_fail
-        yield "nothing can be changed" if more < 0 else f"{more or 'no'} more may fail"
+        yield "metadata changes are blocked" if more < 0 else _tolerance(more)
     if effect.used is not None:
         yield f"{100 * effect.used:.0f}% used"
     if effect.left_s is not None:
-        full = "" if effect.used is None else "full "
-        yield f"{full}in {age(effect.left_s)}" if effect.left_s > 0 else "over"
+        until, over = ("expires", "expired") if effect.used is None else ("full", "full")
+        yield f"{until} in {age(effect.left_s)}" if effect.left_s > 0 else over
+
+
+def _tolerance(more: int) -> str:
+    return (
+        f"quorum can survive {counted(more, 'more failure')}" if more else "one more failure loses the quorum"
+    )
 
 
 def _partitions(effect: Effect) -> Iterator[str]:
     """The noun stands once, with the first number."""
     told = (
-        (effect.offline, "is offline", "are offline"),
-        (effect.refuse_writes, "refuses writes", "refuse writes"),
-        (effect.one_from_refusing, "is one loss from refusing writes", "are one loss from refusing writes"),
-        (effect.one_from_offline, "is one loss from being offline", "are one loss from being offline"),
-        (effect.lack_a_copy, "lacks a copy", "lack a copy"),
+        (effect.offline, "offline"),
+        (effect.refuse_writes, "under min ISR"),
+        (effect.one_from_refusing, "at min ISR"),
+        (effect.one_from_offline, "at min ISR with one replica left"),
+        (effect.lack_a_copy, "under-replicated"),
     )
     noun = True
-    for count, one, many in told:
+    for count, state in told:
         if count:
-            yield f"{counted(count, 'partition') if noun else number(count)} {one if count == 1 else many}"
+            yield f"{counted(count, 'partition') if noun else number(count)} {state}"
             noun = False
 
 
@@ -199,27 +203,27 @@ def next_step(problem: Problem) -> NextStep:
         case Act.FREE_SPACE:
             return NextStep("grow disk or reassign")
         case Act.RENEW:
-            return NextStep("renew it")
+            return NextStep("renew certificate")
         case Act.WAIT:
             return NextStep("wait")
         case Act.WHY:
-            return NextStep("why", "why-here")
+            return NextStep("diagnose", "why-here")
         case Act.RESTART:
             return NextStep("restart", "restart-connector")
         case Act.ELECT:
-            return NextStep("leaders back", "elect")
+            return NextStep("elect leaders", "elect")
         case Act.REASSIGN:
-            return NextStep("more copies" if about.topic else "move", "move")
+            return NextStep("add replicas" if about.topic else "reassign", "move")
         case Act.UNREGISTER:
             return NextStep(f"start it, or unregister {about.broker}", "unregister")
         case Act.CLEAR_THROTTLE:
-            return NextStep("take it off", "clear-throttle")
+            return NextStep("remove throttle", "clear-throttle")
         case Act.ADD_BROKERS:
-            return NextStep("add brokers or lower the setting")
+            return NextStep("add brokers or lower its RF")
         case Act.CHECK_LISTENERS:
             return NextStep("check advertised.listeners")
         case _:
-            return NextStep("look", "open")
+            return NextStep("inspect", "open")
 
 
 def _who(problem: Problem) -> str:

@@ -51,7 +51,7 @@ NAMED: Final = 8
 """How many named things are drawn, at most."""
 TITLE_NAMES: Final = 3
 UNIT: Final = {Measure.MESSAGES: "msg/s", Measure.BYTES: "bytes/s est."}
-ESTIMATE: Final = "estimate: messages times their mean size now"
+ESTIMATE: Final = "estimated from the current average record size"
 
 
 @frozen
@@ -85,7 +85,7 @@ def names_of(subject: ChartSubject) -> tuple[str, ...]:
 
 def title_of(subject: ChartSubject) -> str:
     if subject is None:
-        return "the cluster"
+        return "cluster"
     if isinstance(subject, int):
         return f"broker {subject}"
     keys, names = named(subject), names_of(subject)
@@ -116,14 +116,14 @@ def chart_data(
         for key in keys
     )
     end = float(int(now))
-    notes = [f"means of {MEAN_S:.0f} s"] if question.span is SPANS[0] else []
+    notes = [f"{MEAN_S:.0f}s average"] if question.span is SPANS[0] else []
     notes += [ESTIMATE] if is_bytes else []
     notes += [f"the {len(shown)} busiest"] if 0 < len(shown) < len(wholes) else []
     notes += [rates.shortened] if rates.shortened else []
     notes += [words] if (words := left_out_words(rates)) else []
-    notes += [] if isinstance(question.subject, str) else ["with internal topics"]
+    notes += [] if isinstance(question.subject, str) else ["includes internal topics"]
     return ChartData(
-        f"{'Bytes' if is_bytes else 'Messages'} a second: {title_of(question.subject)}",
+        f"{'Bytes' if is_bytes else 'Messages'} per second: {title_of(question.subject)}",
         series,
         unit=UNIT[question.measure],
         start=end - question.span.seconds,
@@ -208,11 +208,11 @@ def _means(points: Iterable[Point]) -> Iterator[float | None]:
 def _empty_text(question: ChartQuestion, rates: RatesView, snapshot: ClusterSnapshot) -> str:
     for name in names_of(question.subject):
         if snapshot.is_loaded and snapshot.topics.get(name) is None:
-            return f"There is no topic {safe(name)} in this cluster."
+            return f"Topic {safe(name)} does not exist in this cluster."
     if isinstance(question.subject, int) and snapshot.broker(question.subject) is None:
-        return f"Broker {question.subject} is not known in this cluster."
+        return f"Broker {question.subject} was not found in this cluster."
     if question.measure is Measure.BYTES and rates.at:
-        return "The mean size of records is not known yet: it shows when the logs have grown for a while."
+        return "The average record size is unknown until the logs have grown for a while."
     return "No samples yet."
 
 

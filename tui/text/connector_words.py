@@ -11,7 +11,7 @@ from ktui.adapters.timeline.story import Story
 from ktui.tui.text.formats import counted, ids
 from ktui.tui.text.sanitise import safe
 
-NO_CAUSE: Final = "the worker does not say why"
+NO_CAUSE: Final = "the worker reported no cause"
 _NAMED: Final = 5
 """More tasks than these are counted."""
 _LOOKED_AT: Final = 1_000
@@ -36,7 +36,7 @@ def what_became(entry: Entry) -> str:
     if entry.after == FAILED:
         return f"failed: {_cause(entry)}"
     if entry.after is None:
-        return "gone"
+        return "removed"
     return "running again" if entry.after == RUNNING else safe(str(entry.after).lower())
 
 

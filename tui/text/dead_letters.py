@@ -8,7 +8,7 @@ from ktui.adapters.dead_letters.letter import Cause
 from ktui.adapters.dead_letters.names import is_named_so
 from ktui.tui.text.sanitise import safe
 
-NOT_TOLD: Final = "no header says why"
+NOT_TOLD: Final = "no cause in the headers"
 
 
 def exception_name(cause: Cause) -> str:
@@ -35,4 +35,4 @@ def topic_words(topic: str, writer: str | None) -> str | None:
     """How a topic is known to hold dead letters; None for an ordinary one. `writer`: by its newest records."""
     if writer is not None:
         return f"dead letters, written by {writer}"
-    return "dead letters, by its name" if is_named_so(topic) else None
+    return "dead letters, judging by its name" if is_named_so(topic) else None

@@ -31,6 +31,7 @@ NAMED: Final = 3
 """More topics than these are counted."""
 
 LOOKED_AT: Final = 100
+_SOURCES: Final = {"poll": "broker metadata", "zookeeper": "ZooKeeper"}
 
 _OF_BROKERS: Final = {
     Kind.BROKER_JOINED: "joined",
@@ -45,16 +46,16 @@ _COUNTED: Final = {
     Kind.POSSIBLY_UNCLEAN_ELECTION: ("possibly unclean election", "possibly unclean elections"),
     Kind.LEADER_LOST: ("leader lost", "leaders lost"),
     Kind.LEADER_MOVED: ("leader moved", "leaders moved"),
-    Kind.ISR_SHRANK: ("out of sync", "out of sync"),
-    Kind.ISR_EXPANDED: ("back in sync", "back in sync"),
-    Kind.CONTROLLER_MOVED: ("controller moved", "controller moves"),
-    Kind.REASSIGNMENT_STARTED: ("partition being moved", "partitions being moved"),
-    Kind.REASSIGNMENT_FINISHED: ("partition moved", "partitions moved"),
+    Kind.ISR_SHRANK: ("ISR shrink", "ISR shrinks"),
+    Kind.ISR_EXPANDED: ("ISR expansion", "ISR expansions"),
+    Kind.CONTROLLER_MOVED: ("controller change", "controller changes"),
+    Kind.REASSIGNMENT_STARTED: ("reassignment started", "reassignments started"),
+    Kind.REASSIGNMENT_FINISHED: ("partition reassigned", "partitions reassigned"),
     Kind.TOPIC_CREATED: ("topic created", "topics created"),
     Kind.TOPIC_DELETED: ("topic deleted", "topics deleted"),
-    Kind.PARTITIONS_ADDED: ("topic with more partitions", "topics with more partitions"),
-    Kind.CONFIG_CHANGED: ("setting changed", "settings changed"),
-    Kind.ACL_CHANGED: ("access rule changed", "access rules changed"),
+    Kind.PARTITIONS_ADDED: ("partition increase", "partition increases"),
+    Kind.CONFIG_CHANGED: ("config changed", "configs changed"),
+    Kind.ACL_CHANGED: ("ACL changed", "ACLs changed"),
     Kind.FEATURE_CHANGED: ("feature changed", "features changed"),
 }
 """How many of what, in this order, worst first."""
@@ -117,8 +118,12 @@ def _move(entry: Entry) -> str:
     """Polling may learn that a partition is being moved before it learns where to."""
     is_start, is_same = entry.kind is Kind.REASSIGNMENT_STARTED, entry.before == entry.after
     if is_same:
-        return "being moved" if is_start else f"moved no more, stays on {_text(entry.after)}"
-    return f"{'being moved' if is_start else 'moved'} {_change(entry)}"
+        return (
+            "reassignment started"
+            if is_start
+            else f"reassignment ended, replicas remain {_text(entry.after)}"
+        )
+    return f"{'reassigning' if is_start else 'reassigned'} {_change(entry)}"
 
 
 def _what_else_happened(entry: Entry, detail: str) -> str:
@@ -126,23 +131,23 @@ def _what_else_happened(entry: Entry, detail: str) -> str:
         case Kind.CONTROLLER_MOVED:
             return _with(f"controller {_change(entry)}", detail)
         case Kind.QUORUM_LOST:
-            return f"quorum lost, it was led by {_text(entry.before)}"
+            return f"quorum lost, last led by {_text(entry.before)}"
         case Kind.QUORUM_REGAINED:
             return _with(f"quorum regained, led by {_text(entry.after)}", detail)
         case Kind.TOPIC_RECREATED:
-            return f"topic recreated, id {_change(entry)}"
+            return f"topic recreated, ID {_change(entry)}"
         case Kind.CONFIG_CHANGED:
             return f"{detail} {_setting(entry)}"
         case Kind.ACL_CHANGED:
-            return f"rule {'added' if entry.after is not None else 'removed'}: {_text(entry.after or entry.before)}"
+            return f"ACL {'added' if entry.after is not None else 'removed'}: {_text(entry.after or entry.before)}"
         case Kind.FEATURE_CHANGED:
             return f"feature {detail} {_change(entry)}"
         case Kind.SOURCE_STALE:
             return _stale(detail)
         case Kind.SOURCE_RESUMED:
-            return f"{detail} works again"
+            return f"{_SOURCES.get(detail, detail)} is responding again"
         case _:
-            return f"history not whole: {detail}"
+            return f"history incomplete: {detail}"
 
 
 def _stale(detail: str) -> str:
@@ -151,8 +156,7 @@ def _stale(detail: str) -> str:
     words = reason.partition("; ")[0]
     if words.lower().startswith((f"{source} ", "no broker ")):
         return words
-    silent = {"poll": "brokers tell", "zookeeper": "ZooKeeper tells"}.get(source, f"{source} tells")
-    return f"{silent} nothing new{': ' if words else ''}{words}"
+    return f"{_SOURCES.get(source, source)} is not updating{': ' if words else ''}{words}"
 
 
 def _with(words: str, detail: str) -> str:
@@ -168,7 +172,7 @@ def _change(entry: Entry) -> str:
 
 def _setting(entry: Entry) -> str:
     if entry.after is None:
-        return "taken off"
+        return "override removed"
     texts = [_text(value) for value in (entry.before, entry.after) if value is not None]
     words = [in_words(entry.detail or "", text) or text for text in texts]
     # Sizes are rounded, and two of them may read alike.
@@ -179,7 +183,7 @@ def _text(value: Value) -> str:
     if value is None:
         return "none"
     if isinstance(value, tuple):
-        return ids(value).replace(" ", "") or "nobody"
+        return ids(value).replace(" ", "") or "empty"
     return safe(str(value))
 
 
@@ -216,8 +220,8 @@ def _moves(story: Story, head: Entry) -> str:
     entries = map(story.entry, range(min(story.size, LOOKED_AT)))
     left = [gone for entry in entries if entry.kind in OF_MOVES and (gone := _left(entry))]
     common = frozenset.intersection(*left) if left else frozenset()
-    off = f" off broker {min(common)}" if len(common) == 1 else ""
-    return f"{what} {'being ' if story.is_open else ''}moved{off}"
+    off = f" from broker {min(common)}" if len(common) == 1 else ""
+    return f"{what} {'being ' if story.is_open else ''}reassigned{off}"
 
 
 def _left(entry: Entry) -> frozenset[int]:
@@ -261,11 +265,11 @@ def consequences(story: Story) -> str:
     if story.head is None:
         if story.size == 1 and not story.dropped:
             return ""
-        return _named(story)
+        return f"({names})" if (names := _named(story)) else ""
     if story.head.kind is Kind.CONNECTOR_FAILED:
         return connector_words.story_rest(story, story.head)
     if story.head.kind in UNCLEAN:
-        return f"records {_named(story)} may be lost"
+        return f"possible data loss in {_named(story)}"
     counts = dict(story.counts)
     if story.back is not None and not story.dropped:
         counts[Kind.LEADER_MOVED] = _moved_away(story, story.back.at) or counts.get(Kind.LEADER_MOVED, 0)
@@ -292,7 +296,7 @@ def _named(story: Story) -> str:
         if len(names) > NAMED:
             break
     shown = ", ".join(map(safe, list(names)[:NAMED]))
-    return f"of {shown}{', …' if len(names) > NAMED else ''}" if shown else ""
+    return f"{shown}{', …' if len(names) > NAMED else ''}" if shown else ""
 
 
 def outcome(story: Story, now: float | None = None) -> str:
@@ -304,27 +308,27 @@ def outcome(story: Story, now: float | None = None) -> str:
         is_of_connectors = story.head is not None and story.head.kind is Kind.CONNECTOR_FAILED
         has_hurt = story.size + story.dropped > 2 or story.back is not None or is_of_connectors
         if story.head is not None and story.head.kind in BACK:
-            return "healed" if has_hurt else ""  # Nobody saw when it went.
+            return "resolved" if has_hurt else ""  # Nobody saw when it went.
         if story.back is not None and took < 1:
             return ""  # Its going and its return were seen at once, before its replicas showed either.
-        return f"healed after {_seconds(took)}" if has_hurt else ""
+        return f"resolved after {_seconds(took)}" if has_hurt else ""
     if not story.is_open:
         return ""
-    return "open" if now is None else f"open for {age(now - story.started_at)}"
+    return "ongoing" if now is None else f"ongoing for {age(now - story.started_at)}"
 
 
 def short_outcome(story: Story, now: float) -> str:
     """The same in eleven cells: `healed 41s`, `open 3m`."""
     if story.healed_at is not None:
-        if (told := outcome(story)) in ("", "healed"):
+        if (told := outcome(story)) in ("", "resolved"):
             return told
-        word = "done" if story.head and story.head.kind is Kind.REASSIGNMENT_STARTED else "healed"
+        word = "done" if story.head and story.head.kind is Kind.REASSIGNMENT_STARTED else "resolved"
         return f"{word} {age(story.healed_at - story.started_at)}"
-    return f"open {age(now - story.started_at)}" if story.is_open else ""
+    return f"ongoing {age(now - story.started_at)}" if story.is_open else ""
 
 
 def _seconds(seconds: float) -> str:
-    return f"{seconds:.1f} s" if seconds < 10 else f"{int(seconds)} s" if seconds < 100 else age(seconds)
+    return f"{seconds:.1f}s" if seconds < 10 else f"{int(seconds)}s" if seconds < 100 else age(seconds)
 
 
 def folded(story: Story) -> str:

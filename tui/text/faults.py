@@ -23,7 +23,7 @@ def fault_lines(faults: Iterable[Fault], now: float, limit: int = SHOWN) -> tupl
     lines = [_line(fault, now) for fault in shown]
     left = len(ordered) - len(shown)
     if left:
-        all_shown = Run("   5 shows them", Tone.MUTED) if limit == SHOWN else Run("")
+        all_shown = Run("   press 5 to see all", Tone.MUTED) if limit == SHOWN else Run("")
         lines.append((Run(f"▲ {left} more could not be read", Tone.WARN), all_shown))
     return tuple(lines)
 

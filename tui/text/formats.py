@@ -9,9 +9,8 @@ from typing import Final
 from ktui.adapters.typed.duration_text import UNITS, duration_text
 
 UNKNOWN: Final = "?"
-NO_RIGHT: Final = "no right"
 DENIED: Final = "denied"
-"""The same where there is less room."""
+NO_RIGHT: Final = DENIED
 
 
 def number(value: int | None) -> str:

@@ -10,8 +10,8 @@ from ktui.widgets.text.cells import Line, Run, Tone, line
 
 KEEPS_UP_S = 15.0
 """A copy that is younger is a copy of all; it is read every five seconds."""
-HEADLINE = "Migrating from ZooKeeper to KRaft: the quorum decides, and writes to both."
-WITHOUT_ZOOKEEPER = "Migrating from ZooKeeper: the KRaft quorum holds the truth."
+HEADLINE = "Migrating from ZooKeeper to KRaft: metadata is written to both."
+WITHOUT_ZOOKEEPER = "Migrating from ZooKeeper: the KRaft quorum is the source of truth."
 
 
 def migration_lines(snapshot: ClusterSnapshot, now: float) -> Iterator[Line]:
@@ -21,7 +21,7 @@ def migration_lines(snapshot: ClusterSnapshot, now: float) -> Iterator[Line]:
         yield (Run(WITHOUT_ZOOKEEPER, Tone.WARN),)
         return
     yield (Run(HEADLINE, Tone.WARN),)
-    yield line("Truth       ", "KRaft; topics, settings and access rules are copied to ZooKeeper")
+    yield line("Primary     ", "KRaft (topics, configs and ACLs are copied to ZooKeeper)")
     copied, tone = copied_words(snapshot, now)
     yield line("Dual write  ", Run(copied, tone))
     yield line("Brokers     ", sides_words(snapshot, migration))
@@ -36,7 +36,7 @@ def copied_words(snapshot: ClusterSnapshot, now: float) -> tuple[str, Tone]:
     migration, quorum = snapshot.migration, snapshot.quorum
     if migration is None or migration.copied_offset is None:
         return "nothing has been copied to ZooKeeper yet", Tone.WARN
-    words = [f"ZooKeeper has offset {number(migration.copied_offset)}"]
+    words = [f"ZooKeeper is at offset {number(migration.copied_offset)}"]
     last = None if quorum is None else quorum.high_watermark - 1
     behind = 0 if last is None else max(0, last - migration.copied_offset)
     if last is not None:
@@ -48,7 +48,7 @@ def copied_words(snapshot: ClusterSnapshot, now: float) -> tuple[str, Tone]:
         return ", ".join([*words, "age unknown: the controller's clock is ahead"]), Tone.WARN
     is_old = copy_age_s > KEEPS_UP_S
     if last is not None:
-        words.append(f"{counted(behind, 'record')} behind" if is_old else "keeps up")
+        words.append(f"{counted(behind, 'record')} behind" if is_old else "keeping up")
     words.append(f"written {age(copy_age_s)} ago")
     return ", ".join(words), Tone.WARN if is_old else Tone.NORMAL
 
@@ -59,4 +59,4 @@ def sides_words(snapshot: ClusterSnapshot, migration: Migration) -> str:
     new = [b.id for b in snapshot.brokers if b.state is BrokerState.UP and b.id not in old]
     sides = [f"{ids(sorted(old))} in ZooKeeper mode"] if old else []
     sides += [f"{ids(new)} in KRaft mode"] if new else []
-    return "; ".join(sides) or "none is up"
+    return "; ".join(sides) or "no broker is up"

@@ -26,10 +26,10 @@ __all__ = [
 
 def behind_words(replica: QuorumReplica) -> str:
     if replica.log_end_offset is None:
-        return f"{replica.id} is silent"
+        return f"{replica.id} is not responding"
     records = "" if replica.lag_records is None else f", {counted(replica.lag_records, 'record')}"
     seconds = "" if replica.caught_up_age_s is None else f" {age(replica.caught_up_age_s)}"
-    return f"{replica.id} behind{seconds}{records}"
+    return f"{replica.id} lagging{seconds}{records}"
 
 
 def majority_sentence(quorum: Quorum) -> Run:
@@ -41,5 +41,5 @@ def majority_sentence(quorum: Quorum) -> Run:
         tone = Tone.NORMAL if caught_up == voters else Tone.WARN
         return Run(f"majority caught up: {caught_up} of {voters}", tone)
     if 2 * (caught_up + unknown) > voters:
-        return Run(f"majority not known: {caught_up} of {voters} seen to be caught up", Tone.WARN)
+        return Run(f"majority unknown: {caught_up} of {voters} confirmed caught up", Tone.WARN)
     return Run(f"NO MAJORITY caught up: {caught_up} of {voters}", Tone.BAD)

@@ -13,15 +13,15 @@ from ktui.widgets.text.cells import Line, Run, Tone, line
 from ktui.widgets.text.fitting import wrap_line
 
 WORDS: Final = (
-    "Messages a second are how fast the end offsets grow: records that all in-sync replicas have. "
-    "Markers of transactions and records of aborted ones count too. Compaction, retention and "
-    "deleting records take nothing away: a rate is never negative.",
-    "The rate of a broker and the chart of the cluster count internal topics too; the header does not.",
-    "The number is the mean of the last five seconds and begins anew on a step of more than half.",
-    "Bytes a second marked est. are messages times the mean size of a record on disk, compressed as it is, "
-    "found from the growth of the leaders' logs. Without the mark they are the brokers' own counters.",
-    "Topics on the screen, marked topics and topics that move are asked for every second, the others in turn. "
-    "Partitions keep five minutes of history while they are on the screen, marked, or in a chart.",
+    "Messages per second (msg/s) is the rate at which end offsets grow, so it counts records that all in-sync "
+    "replicas have. Transaction markers and aborted records are included. Compaction, retention and record "
+    "deletion do not reduce it, so a rate is never negative.",
+    "Broker rates and the cluster chart include internal topics. The header does not.",
+    "Each rate is a five-second average, which restarts when the rate changes by more than half.",
+    "Byte rates marked est. are the message rate multiplied by the average record size on disk (after "
+    "compression), estimated from the growth of the leaders' logs. Other byte rates come from broker metrics.",
+    "Visible, marked and active topics are polled every second. Other topics are polled in rotation. "
+    "Partitions keep five minutes of history while they are visible, marked or charted.",
 )
 _WIDTH: Final = 74
 
@@ -38,16 +38,16 @@ def left_out_words(rates: RatesView) -> str | None:
     if not rates.pins_left_out:
         return None
     left_out = counted(rates.pins_left_out, "partition")
-    return f"{left_out} in charts or marked keep no history: there is room for {number(MOST_PARTITIONS)}"
+    return f"no history for {left_out}: at most {number(MOST_PARTITIONS)} can be charted or marked"
 
 
 def _now(rates: RatesView) -> Iterator[str]:
     if rates.active_period_s > 1:
-        yield f"So many topics move that each is asked for every {rates.active_period_s:g} s."
+        yield f"Because many topics are active, each is polled every {rates.active_period_s:g}s."
     if rates.shortened:
         yield safe(rates.shortened)
     if words := left_out_words(rates):
         yield f"{words[0].upper()}{words[1:]}."
     if rates.own is not None:
         asked, moved = rate(rates.own.requests_per_s), size(round(rates.own.bytes_per_s))
-        yield f"ktui itself, just before this page: {asked} requests/s, {moved} bytes/s both ways."
+        yield f"ktui's own traffic before this page opened: {asked} requests/s, {moved} bytes/s in and out."

@@ -53,8 +53,8 @@ def moment_of(text: str, playing: Playing, times: Times) -> float:
     except ValueError as error:
         advice = error.advice if isinstance(error, NotAMoment) else str(error)
         if advice == ADVICE:
-            raise ValueError(f"{text!r} is not a moment such as {MEANT}") from None
-        raise ValueError(f"{text!r} is not a moment: {advice}") from None
+            raise ValueError(f"{text!r} is not a valid time. Use a value such as {MEANT}") from None
+        raise ValueError(f"{text!r} is not a valid time: {advice}") from None
 
 
 def _read(text: str, playing: Playing, times: Times) -> float:
@@ -77,7 +77,7 @@ def _time_of_day(text: str, playing: Playing, times: Times) -> float:
 def beyond(at: float, playing: Playing, times: Times) -> str:
     """A sentence where the moment is not in the recording; else empty."""
     if at < playing.begins_at - _NEAR_S:
-        return f"{times.full(at)} is before the recording begins: {times.full(playing.begins_at)}."
+        return f"{times.full(at)} is before the start of the recording ({times.full(playing.begins_at)})."
     if at > playing.ends_at + _NEAR_S:
-        return f"{times.full(at)} is after the recording ends: {times.full(playing.ends_at)}."
+        return f"{times.full(at)} is after the end of the recording ({times.full(playing.ends_at)})."
     return ""

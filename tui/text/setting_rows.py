@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 COLUMNS: Final = (
     ColumnSpec("name", "NAME", 40, min_width=24),
     ColumnSpec("value", "VALUE", 24, grow=True, min_width=12),
-    ColumnSpec("source", "SET BY", 22, min_width=17),
+    ColumnSpec("source", "SOURCE", 22, min_width=17),
 )
 TOPIC: Final = "topic"
 HIDDEN: Final = "***"
@@ -27,7 +27,7 @@ _ENDLESS: Final = frozenset({"retention.ms", "retention.bytes"})
 SOURCE_WORDS: Final = {
     TOPIC: "this topic",
     "broker": "this broker",
-    "broker-default": "cluster setting",
+    "broker-default": "cluster default",
     "static": "server.properties",
     "default": "default",
     "group": "group",

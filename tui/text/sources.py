@@ -9,10 +9,10 @@ from ktui.adapters.cluster.model import ClusterSnapshot
 
 METADATA_LOG: Final = "metadata log"
 """The fault of it."""
-FOLLOWED: Final = "the metadata log (needs ClusterAction: its holder can act as anyone)"
+FOLLOWED: Final = "metadata log (requires ClusterAction, which allows impersonation)"
 PLAYED: Final = "the metadata log"
 """In a recording or a folder: nobody needs a right for it."""
-ASKED: Final = "brokers, asked again and again: the metadata log cannot be read"
+ASKED: Final = "broker polling (the metadata log cannot be read)"
 
 
 def told_by(snapshot: ClusterSnapshot, *, is_replay: bool = False) -> str | None:

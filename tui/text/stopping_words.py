@@ -49,9 +49,9 @@ def nodes(ids: Sequence[int], kind: str = "broker") -> str:
 
 def _until_in_sync(reason: Reason) -> str:
     if not reason.waits_for:
-        return ": do not stop all of these at once"
+        return ": do not stop these nodes at the same time"
     verb = "is" if len(reason.waits_for) == 1 else "are"
-    pace = "" if reason.ready_in_s is None else f" ({age(max(1.0, reason.ready_in_s))} at this pace)"
+    pace = "" if reason.ready_in_s is None else f" ({age(max(1.0, reason.ready_in_s))} at the current rate)"
     return f" until {nodes(reason.waits_for)} {verb} back in sync{pace}"
 
 
@@ -61,45 +61,47 @@ def _would(harm_: str) -> Callable[[Reason], str]:
 
 def _meanwhile(harm_: str, one: str, many: str) -> Callable[[Reason], str]:
     return lambda reason: (
-        f"{partitions(reason)} would {harm_} meanwhile: {one if reason.total == 1 else many}"
+        f"{partitions(reason)} would {harm_} during the restart: {one if reason.total == 1 else many}"
     )
 
 
 def _no_majority(reason: Reason) -> str:
     if reason.is_so_now:
         missing = f": start {nodes(reason.waits_for, 'controller')}" if reason.waits_for else ""
-        return f"no controller is active now, so no partition would get a new leader{missing}"
+        return f"there is no active controller, so no partition would get a new leader{missing}"
     if not reason.waits_for:
-        return "the controllers would have no majority: do not stop all of these at once"
+        return "the quorum would lose its majority: do not stop these nodes at the same time"
     verb = "has" if len(reason.waits_for) == 1 else "have"
-    return f"the controllers would have no majority until {nodes(reason.waits_for, 'controller')} {verb} caught up"
+    return (
+        f"the quorum would lose its majority until {nodes(reason.waits_for, 'controller')} {verb} caught up"
+    )
 
 
 def _cure(reason: Reason) -> str:
     verb = "has" if reason.total == 1 else "have"
-    return f"{partitions(reason)} {verb} too few copies in sync already, and this broker may be the first to catch up"
+    return f"{partitions(reason)} {verb} too few in-sync replicas already, and this broker may be the first to catch up"
 
 
 def _moving(reason: Reason) -> str:
     verb = "is" if reason.total == 1 else "are"
-    return f"{partitions(reason)} {verb} being moved to it: wait until the move has ended"
+    return f"{partitions(reason)} {verb} being reassigned to this broker: wait for the reassignment to finish"
 
 
 def _minimum_unknown(reason: Reason) -> str:
-    return f"{partitions(reason)} may refuse writes meanwhile: min.insync.replicas could not be read"
+    return f"{partitions(reason)} might go under min ISR: min.insync.replicas could not be read"
 
 
 def _unknown(reason: Reason) -> str:
     if reason.unseen is Unseen.MINIMUM and not reason.waits_for:
         return _minimum_unknown(reason)
     if reason.unseen is Unseen.MINIMUM:
-        verb = "lacks" if reason.total == 1 else "lack"
-        return f"{partitions(reason)} {verb} a copy, and how many are needed is not known"
+        verb = "is" if reason.total == 1 else "are"
+        return f"{partitions(reason)} {verb} under-replicated, and min.insync.replicas is unknown"
     if reason.unseen is Unseen.BROKERS:
-        verb = "does" if len(reason.waits_for) == 1 else "do"
-        return f"{nodes(reason.waits_for)} {verb} not answer"
+        verb = "is" if len(reason.waits_for) == 1 else "are"
+        return f"{nodes(reason.waits_for)} {verb} not responding"
     if reason.unseen is Unseen.CONTROLLERS:
-        return "the state of the controllers is not known"
+        return "the state of the controllers is unknown"
     return _UNVERIFIED[reason.unseen or Unseen.METADATA]
 
 
@@ -108,7 +110,7 @@ _UNVERIFIED: Final = {
     Unseen.ZOOKEEPER: "ZooKeeper could not be checked",
     Unseen.REPLICAS: "replicas and ISRs are unknown",
     Unseen.REASSIGNMENTS: "a reassignment to this broker may be in progress",
-    Unseen.METADATA: "not all of the cluster could be read",
+    Unseen.METADATA: "the cluster metadata is incomplete",
     Unseen.CONFIRMATION: "waiting for a second check",
 }
 _PRECONDITIONS: Final = {
@@ -124,7 +126,7 @@ _PRECONDITIONS: Final = {
 }
 _BLOCKS: Final[Mapping[ReasonKind, Callable[[Reason], str]]] = {
     ReasonKind.OFFLINE: _would("be offline"),
-    ReasonKind.REFUSES_WRITES: _would("refuse writes and show readers nothing new"),
+    ReasonKind.REFUSES_WRITES: _would("be under min ISR (no acks=all writes, no new records for consumers)"),
     ReasonKind.MAY_BE_THE_CURE: _cure,
     ReasonKind.NO_MAJORITY: _no_majority,
     ReasonKind.NO_ZOOKEEPER: lambda reason: (
@@ -132,17 +134,17 @@ _BLOCKS: Final[Mapping[ReasonKind, Callable[[Reason], str]]] = {
     ),
     ReasonKind.MOVING: _moving,
     ReasonKind.UNKNOWN: _unknown,
-    ReasonKind.NO_MARGIN: _would("have fewer spare copies than --margin asks for"),
+    ReasonKind.NO_MARGIN: _would("have fewer spare replicas than --margin requires"),
 }
 _WARNINGS: Final[Mapping[ReasonKind, Callable[[Reason], str]]] = {
-    ReasonKind.OFFLINE: _meanwhile("be offline", "it has no other copy", "they have no other copy"),
+    ReasonKind.OFFLINE: _meanwhile("be offline", "it has no other replica", "they have no other replica"),
     ReasonKind.REFUSES_WRITES: _meanwhile(
-        "refuse writes and show readers nothing new",
-        "min.insync.replicas asks for all its copies",
-        "min.insync.replicas asks for all their copies",
+        "be under min ISR (no acks=all writes, no new records for consumers)",
+        "min.insync.replicas requires all of its replicas",
+        "min.insync.replicas requires all of their replicas",
     ),
     ReasonKind.NO_MAJORITY: lambda reason: (
-        "no partition would get a new leader meanwhile: too few controllers would be left"
+        "no leaders could be elected during the restart: too few controllers would remain"
     ),
     ReasonKind.UNKNOWN: _minimum_unknown,
 }

@@ -12,8 +12,8 @@ from ktui.widgets.text.cells import Run, Tone
 OK_SIGN = "●"
 ALARM_SIGN = "▲"
 NO_TOPICS = "There are no topics yet."
-NO_TOPIC_SEEN = "No topic is told: there is none, or Describe on Topic is missing."
-NO_BROKER_ANSWERS = "No broker answers: what is known of them may be out of date."
+NO_TOPIC_SEEN = "No topics are visible: either none exist or you lack Describe on Topic."
+NO_BROKER_ANSWERS = "No broker is responding. The data shown may be out of date."
 PERMISSION_WORD = "needs "
 """How a reason begins when a right is missing."""
 
@@ -41,7 +41,7 @@ def lacks_rights(snapshot: ClusterSnapshot) -> bool:
 
 
 def is_missing_right(reason: str | None) -> bool:
-    return reason is not None and reason.startswith(PERMISSION_WORD)
+    return reason is not None and reason.startswith((PERMISSION_WORD, "requires ", "not authorized"))
 
 
 __getattr__ = old_names_of(__name__)

@@ -12,7 +12,7 @@ MODE_WORD: Final = {
     Mode.KRAFT: "KRaft",
     Mode.ZOOKEEPER: "ZooKeeper",
     Mode.MIGRATING: "migrating to KRaft",
-    Mode.UNKNOWN: "kind not known yet",
+    Mode.UNKNOWN: "mode unknown",
 }
 
 CLASS_WORD: Final = {
@@ -53,7 +53,7 @@ STATE_SIGN: Final = {
 }
 
 CONTROLLER_SIGN: Final = "◆"
-NOT_LOADED_WORD: Final = "not read yet"
+NOT_LOADED_WORD: Final = "not loaded"
 
 
 def class_run(which: PartitionClass) -> Run:
@@ -64,13 +64,13 @@ def health_run(health: Health) -> Run:
     """The worst class of a topic with its count, `moving` and `not read yet` when nothing is worse."""
     worst = health.worst
     if worst is not PartitionClass.OK:
-        return Run(f"{CLASS_WORD[worst]} {health.of_class(worst):,}", CLASS_TONE[worst])
+        return Run(f"{health.of_class(worst):,} {CLASS_WORD[worst]}", CLASS_TONE[worst])
     if health.not_loaded:
-        return Run(f"{NOT_LOADED_WORD} {health.not_loaded:,}", Tone.MUTED)
+        return Run(f"{health.not_loaded:,} {NOT_LOADED_WORD}", Tone.MUTED)
     if health.without_replicas:
         return Run("ISR unknown", Tone.MUTED)
     if health.moving:
-        return Run(f"ok, moving {health.moving:,}", Tone.MUTED)
+        return Run(f"{health.moving:,} reassigning", Tone.MUTED)
     return Run("ok", Tone.MUTED)
 
 

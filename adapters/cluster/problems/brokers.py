@@ -30,7 +30,7 @@ AWAY: Final = {
 """Who is shutting down leaves on purpose, and has given its leaders away."""
 _STALE: Final = "its replicas are stale: if it starts first, an unclean leader election would lose records"
 _MAYBE_STALE: Final = (
-    "start the broker that stopped last first, or an unclean leader election could lose records"
+    "start with the broker that stopped last, or an unclean leader election could lose records"
 )
 _ALL_STALE: Final = (
     "no start order avoids stale replicas: make sure that unclean.leader.election.enable is false, "
@@ -44,7 +44,7 @@ def unreachable(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     if (fault := snapshot.listener_fault) is not None:
         yield _unreachable_listeners(snapshot, fault)
         return
-    since, reason = None, "none is registered"
+    since, reason = None, "no broker is registered"
     if snapshot.is_unanswered:
         silence = next(fault for fault in snapshot.faults if (fault.what, fault.where) == NO_BROKER)
         has_answered = SourceName.POLL in snapshot.sources

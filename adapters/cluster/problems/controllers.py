@@ -21,6 +21,9 @@ from ktui.adapters.problems.model import About, Act, Effect, Kind, Problem, Seve
 NO_CONTROLLER: Final = key_of(Kind.NO_CONTROLLER, About())
 ZOOKEEPER: Final = key_of(Kind.ZOOKEEPER_UNREACHABLE, About())
 
+_RECORDED_PREFIX: Final = "ZooKeeper does not answer; "
+"""The wording of `ZOOKEEPER_IS_SILENT` in older recordings."""
+
 
 def controllers(snapshot: ClusterSnapshot) -> Iterator[Problem]:
     if snapshot.mode is not Mode.KRAFT:
@@ -47,7 +50,7 @@ def _zookeeper(snapshot: ClusterSnapshot) -> Iterator[Problem]:
                 Severity.RED,
                 fault.since if has_answered else None,
                 next=Act.START,
-                reason=fault.reason.removeprefix(ZOOKEEPER_IS_SILENT),
+                reason=fault.reason.removeprefix(ZOOKEEPER_IS_SILENT).removeprefix(_RECORDED_PREFIX),
             )
 
 

@@ -89,7 +89,7 @@ def deletion_waits(snapshot: ClusterSnapshot, limits: OwnLimits = NO_LIMITS) -> 
             yield _note(Kind.DELETION_WAITS, About(place="*"), next=Act.WAIT)
             return
         causes = (*keys_of_away(snapshot.brokers, found.brokers), key_of(Kind.NO_CONTROLLER, About()))
-        reason = "it is being moved" if found.moving else None
+        reason = "a reassignment is in progress" if found.moving else None
         yield _note(
             Kind.DELETION_WAITS, About(topic=topic.name), next=Act.WAIT, reason=reason, may_follow_from=causes
         )

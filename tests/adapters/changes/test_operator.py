@@ -149,7 +149,7 @@ async def test_bad_values_and_taken_names_are_refused_before_anything(
         await operator.plan(CreateTopic("orders"))
     assert caught.value.code == 36
     operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("a.b")]))
-    with pytest.raises(RequestError, match=r"collides with the topic a\.b"):
+    with pytest.raises(RequestError, match=r"collides with existing topic a\.b"):
         await operator.plan(CreateTopic("a_b"))
     assert admin.sent == []
 

@@ -13,11 +13,11 @@ def test_legal_names(name: str) -> None:
 @pytest.mark.parametrize(
     ("name", "part"),
     [
-        ("", "needs a name"),
+        ("", "name is required"),
         (".", "'.'"),
         ("..", "'..'"),
         ("x" * 250, "250 characters"),
-        ("a b", "has space"),
+        ("a b", "Found: space"),
         ("a/b", "'/'"),
         ("größe", r"'\xf6' '\xdf'"),
         ("a\x1b[31m", r"'\x1b' '['"),
@@ -33,7 +33,7 @@ def test_illegal_names_say_why_in_printable_ascii(name: str, part: str) -> None:
 
 def test_collision_is_found_in_both_directions() -> None:
     assert collision_fault("a.b", ["x", "a_b"]) == (
-        "a.b collides with the topic a_b: in Kafka's metrics '.' and '_' are the same."
+        "a.b collides with existing topic a_b: Kafka's metric names treat '.' and '_' as the same."
     )
     assert collision_fault("a_b", ["a.b"]) is not None
 

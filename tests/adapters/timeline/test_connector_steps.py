@@ -47,7 +47,7 @@ def test_a_task_that_fails_and_runs_again_is_one_story() -> None:
     scripted.see(sink("to-s3", "RUNNING", "RUNNING", "RESTARTING"))
     assert len(scripted.told) == 1
     assert scripted.see(sink("to-s3", "RUNNING", "RUNNING", "RUNNING")) == [
-        "task 2 of to-s3 failed: no bucket (LoginException), healed after 2.0 s"
+        "task 2 of to-s3 failed: no bucket (LoginException), resolved after 2.0s"
     ]
     assert [str(entry.kind) for entry in scripted.told] == ["connector-failed", "connector-recovered"]
     assert (scripted.told[0].connector, scripted.told[0].tasks) == ("to-s3", (2,))

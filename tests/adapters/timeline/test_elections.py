@@ -149,7 +149,7 @@ def test_the_problem_outlasts_recovery_until_it_is_dismissed_and_returns_with_th
     cluster.wait(30 * 86_400)
     (problem,) = unclean(dismissed.of(problems(cluster, watch), "id"))
     assert what(problem) == "unclean election on a"
-    assert effect_words(problem.effect) == "records may be lost in 1 partition"
+    assert effect_words(problem.effect) == "possible data loss in 1 partition"
     dismissed.turn(problem, cluster.now)
     assert not unclean(dismissed.of(problems(cluster, watch), "id"))
     elect_uncleanly(cluster, 3, 1, 8)

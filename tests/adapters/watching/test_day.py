@@ -14,11 +14,11 @@ from ktui.adapters.watching.memory import Memory
 
 def test_stretches_touch_while_somebody_watches_and_leave_a_gap_where_nobody_did() -> None:
     day = Day().continued(0, State.WELL).continued(30, State.WELL)
-    day = day.continued(40, State.RED, "no-controller", "there is no controller")
+    day = day.continued(40, State.RED, "no-controller", "no active controller")
     day = day.continued(1_000, State.RED, "no-controller")
     assert day.stretches == (
         Stretch(0, 40, State.WELL),
-        Stretch(40, 40, State.RED, "no-controller", "there is no controller"),
+        Stretch(40, 40, State.RED, "no-controller", "no active controller"),
         Stretch(1_000, 1_000, State.RED, "no-controller"),
     )
     assert day.current(1_000 + GAP_S) == day.stretches[-1]

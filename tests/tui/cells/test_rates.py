@@ -80,7 +80,7 @@ def test_rows_carry_rates() -> None:
     one = partition_row(topic("orders"), partition(0, [1]), PartitionLook(rates=RateLook(busy())))
     assert plain(one.cells[[spec.key for spec in partitions.COLUMNS].index("rate")]) == "650"
     line = facts(small(), topic("orders"), LOOK)[-1]
-    assert plain(line) == "3.9k msg/s     ████   381 KiB/s est.   100 bytes a record"
+    assert plain(line) == "3.9k msg/s     ████   381 KiB/s est.   100 bytes per record"
 
 
 def test_topics_by_rate_leave_the_unknown_to_the_end() -> None:
@@ -114,15 +114,15 @@ def test_the_help_says_what_counts_and_what_it_costs() -> None:
     view = busy(own=OwnTraffic(3.2, 12_000.0), shortened="Less than a day is kept.", active_period_s=3.0)
     words = " ".join(plain(line).strip() for line in rates_lines(view))
     for part in (
-        "Markers of transactions",
+        "Transaction markers",
         "never negative",
         "est.",
         "3.2 requests/s, 12K bytes/s",
-        "every 3 s",
+        "every 3s",
     ):
         assert part in words
     assert "Less than a day is kept." in words
     assert "room for" not in words
     crowded = " ".join(plain(line).strip() for line in rates_lines(busy(pins_left_out=1_200)))
-    assert "1,200 partitions in charts or marked keep no history: there is room for 5,000." in crowded
+    assert "No history for 1,200 partitions: at most 5,000 can be charted or marked." in crowded
     assert "ktui itself" not in " ".join(plain(line) for line in rates_lines(EMPTY_VIEW))

@@ -183,18 +183,18 @@ def test_commands_say_it_in_one_line_and_exit_1() -> None:
 @pytest.mark.thorough
 def test_the_console_says_it_in_its_place() -> None:
     sentences = {
-        "9": "The quorum is not known: the server does not take DescribeQuorum",
+        "9": "The quorum state is unknown: the server does not take DescribeQuorum",
         ":acls": "Access rules could not be read: the server does not take DescribeAcls",
         ":users": "SCRAM users could not be read: the server does not take DescribeUserScramCredentials",
         ":quotas": "Quotas could not be read: the server does not take DescribeClientQuotas",
-        ":moves": "The moves could not be read: the server does not take ListPartitionReassignments",
+        ":moves": "Cannot list reassignments: the server does not take ListPartitionReassignments",
     }
     with (
         refusing(UNSUPPORTED_VERSION) as server,
         Terminal(ktui("-b", str(server.address)), columns=120, rows=34) as terminal,
     ):
         terminal.wait_for("3/3 brokers", 60)
-        terminal.wait_for("OK as far as known, without controller", 30)
+        terminal.wait_for("OK so far (unknown: controller)", 30)
         for where, sentence in sentences.items():
             if where.startswith(":"):
                 terminal.press(":")

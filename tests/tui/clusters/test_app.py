@@ -39,18 +39,18 @@ async def test_one_comes_back_to_where_one_was(knowing: Knowing) -> None:
     known, place = knowing(*locked_out("eu-1", "eu-2", "us-1")), ListPlace()
     app = ClustersApp(known, place)
     async with app.run_test(size=(80, 24)) as pilot:
-        await wait_for(app, pilot, "3 not known")
+        await wait_for(app, pilot, "3 unknown")
         await pilot.press("slash", "e", "u", "enter", "j", "j", "enter")
     assert app.return_value == OpenCluster("eu-2")
     app = ClustersApp(known, place, has_way_back=True)
     async with app.run_test(size=(80, 24)) as pilot:
-        await wait_for(app, pilot, "▌? eu-2 enter logs in")
+        await wait_for(app, pilot, "▌? eu-2 press enter to log in")
         assert "us-1" not in text(app)
         await pilot.press("escape")
         await wait_for(app, pilot, "us-1")
         await pilot.press("y", "x")
-        assert "? us-1  enter logs in" in app.clipboard
-        await wait_for(app, pilot, "2 clusters 1 left out")
+        assert "? us-1  press enter to log in" in app.clipboard
+        await wait_for(app, pilot, "2 clusters 1 hidden")
         await pilot.press("escape")
     assert app.return_value == KeepCluster()
 

@@ -189,7 +189,10 @@ async def test_a_login_that_was_never_accepted_is_tried_again_only_on_request(
         cluster = known.by_name["a"]
         for tries in (1, 2):
             glance = await asyncio.to_thread(
-                becomes, known, "a", lambda one: one.trouble == "refuses the login" and cluster.feed is None
+                becomes,
+                known,
+                "a",
+                lambda one: one.trouble == "authentication failed" and cluster.feed is None,
             )
             assert (glance.health, len(brokers.refused)) == (Health.SILENT, tries)
             cluster.ask_again(with_login=False)

@@ -45,7 +45,7 @@ def answering(name: str, *problems: Problem, not_known: tuple[str, ...] = ()) ->
 
 def silent(name: str) -> Glance:
     seen = day((2, 1, State.WELL), (1, 0, State.BLIND))
-    return Glance(name, Health.SILENT, trouble="no answer", reason="h:1: refused", day=seen)
+    return Glance(name, Health.SILENT, trouble="not responding", reason="h:1: refused", day=seen)
 
 
 def said(glance: Glance) -> str:
@@ -70,26 +70,26 @@ def test_the_worst_comes_first_and_green_last(size: tuple[int, int]) -> None:
     lines = drawn(ALL, size)
     rows = [" ".join(line[:48].split()) for line in lines[3:10] if line[1] != " "]
     assert rows == [
-        "✕ staging group invoices is stuck for 3h",
-        "▲ eu broker 4 is missing for 12m",
-        "? test no answer since 11:30:00",
-        "● dev well",
+        "✕ staging group invoices is stuck (3h)",
+        "▲ eu broker 4 is missing (12m)",
+        "? test not responding since 11:30:00",
+        "● dev healthy",
     ]
-    assert "2 need attention   1 not known" in lines[0]
-    assert lines[4].strip() == "12 records wait; also broker 4 is missing"
-    assert any("Next: enter, then 5 and W why" in line for line in lines)
+    assert "2 need attention   1 unknown" in lines[0]
+    assert lines[4].strip() == "lag 12; also broker 4 is missing"
+    assert any("Next: enter, then 5 and W diagnose" in line for line in lines)
 
 
 def test_of_a_silent_cluster_no_figure_is_told_but_the_last_that_was_known() -> None:
     lines = drawn([silent("test")], (160, 44))
     assert set(lines[3].partition("11:30:00")[2].split()) == {"?"}
-    assert any("Last seen 11:30:00: well." in line for line in lines)
+    assert any("Last seen 11:30:00: healthy." in line for line in lines)
 
 
 def test_what_could_not_be_looked_at_is_not_green() -> None:
     glance = answering("a", not_known=("groups",))
-    assert (glance.health, said(glance)) == (Health.PARTLY_KNOWN, "well as far as known, without groups")
-    assert "all well" not in drawn([glance], (80, 23))[0]
+    assert (glance.health, said(glance)) == (Health.PARTLY_KNOWN, "healthy so far (unknown: groups)")
+    assert "all healthy" not in drawn([glance], (80, 23))[0]
 
 
 @pytest.mark.parametrize("size", [(20, 4), (60, 14), (80, 23), (160, 44)])
@@ -102,7 +102,7 @@ def test_the_selected_one_of_many_is_in_sight(size: tuple[int, int]) -> None:
 
 def test_the_day_is_a_column_where_many_leave_no_room_below() -> None:
     lines = drawn([answering(f"c{number}") for number in range(20)], (160, 44))
-    assert "THE LAST DAY" in lines[2]
+    assert "LAST 24 HOURS" in lines[2]
 
 
 def test_names_and_reasons_stay_text() -> None:
@@ -132,21 +132,21 @@ def test_a_time_that_is_only_partly_known_does_not_look_well() -> None:
 
 def test_a_watcher_knows_since_when() -> None:
     own = replace(answering("a"), day=day((0.5, 0, State.WELL)))
-    assert said(own) == "well for 30m+"
-    assert said(with_watcher(own, day((500, 456, State.RED), (456, 0, State.WELL)), NOW)) == "well for 19d"
-    assert said(with_watcher(own, day((456, 5, State.WELL)), NOW)) == "well for 30m+"  # It runs no more.
+    assert said(own) == "healthy for 30m+"
+    assert said(with_watcher(own, day((500, 456, State.RED), (456, 0, State.WELL)), NOW)) == "healthy for 19d"
+    assert said(with_watcher(own, day((456, 5, State.WELL)), NOW)) == "healthy for 30m+"  # It runs no more.
     seen_late = answering("a", replace(MISSING, since=NOW - 5, is_at_least=True))
     assert said(seen_late) == "broker 4 is missing"
     for before in ((2.001, 2, State.WELL), (9, 2, State.RED), (9, 2, State.BLIND)):
         may_be_older = day(before, (2, 0, State.AMBER), key=MISSING.key)
-        assert said(with_watcher(seen_late, may_be_older, NOW)) == "broker 4 is missing for 2h+"
+        assert said(with_watcher(seen_late, may_be_older, NOW)) == "broker 4 is missing (2h+)"
     watcher = day((9, 2, State.WELL), (2, 0, State.AMBER), key=MISSING.key)
-    assert said(with_watcher(seen_late, watcher, NOW)) == "broker 4 is missing for 2h"
+    assert said(with_watcher(seen_late, watcher, NOW)) == "broker 4 is missing (2h)"
 
 
 def test_what_we_saw_and_a_watcher_missed_ends_its_time_of_being_well() -> None:
     own = replace(answering("a"), day=day((3, 2, State.AMBER), (2, 0, State.WELL)))
-    assert said(with_watcher(own, day((456, 0, State.WELL)), NOW)) == "well for 2h"
+    assert said(with_watcher(own, day((456, 0, State.WELL)), NOW)) == "healthy for 2h"
 
 
 def test_a_watcher_is_believed_only_where_we_cannot_know_yet() -> None:
@@ -155,7 +155,7 @@ def test_a_watcher_is_believed_only_where_we_cannot_know_yet() -> None:
     locked_out = Glance("a", Health.NEEDS_LOGIN, trouble=NEEDS_LOGIN)
     healths = [with_watcher(one, watcher, NOW).health for one in (early, locked_out, late, silent("a"))]
     assert healths == [Health.RED, Health.RED, Health.WELL, Health.SILENT]
-    assert meaning(with_watcher(locked_out, watcher, NOW)) == "reported by ktui watch; enter logs in"
+    assert meaning(with_watcher(locked_out, watcher, NOW)) == "reported by ktui watch; press enter to log in"
     assert with_watcher(early, day((1, 0, State.RED), key=MISSING.key), NOW).health is Health.WELL
 
 

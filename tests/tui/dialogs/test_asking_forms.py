@@ -61,7 +61,7 @@ def test_the_shell_and_the_form_ask_for_the_same_moves() -> None:
 
 
 @pytest.mark.parametrize(
-    ("more", "fault"), [("retention.ms=6", "above already"), ("segment.ms", "NAME=VALUE")]
+    ("more", "fault"), [("retention.ms=6", "already specified above"), ("segment.ms", "NAME=VALUE")]
 )
 def test_more_settings_are_checked_while_they_are_typed(more: str, fault: str) -> None:
     form = EditConfigForm((ConfigOwner.topic("payments"),), {}, None)

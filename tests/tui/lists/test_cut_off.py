@@ -41,5 +41,5 @@ async def test_it_is_first_on_the_overview_and_among_those_that_stopped() -> Non
         await ui.press("colon")
         await ui.type("stopped")
         await ui.press("enter")
-        await ui.until(lambda: "1 stopped in the last five minutes" in ui.text)
-        assert "offline 1" in ui.line_with("audit")
+        await ui.until(lambda: "1 went idle in the last five minutes" in ui.text)
+        assert "1 offline" in ui.line_with("audit")

@@ -47,7 +47,7 @@ def test_an_empty_filter_shows_everything(text: str) -> None:
 def test_a_broken_expression_says_so_and_shows_nothing(text: str) -> None:
     broken = NameFilter(text)
     assert broken.error is not None
-    assert broken.error.startswith("not a regular expression: ")
+    assert broken.error.startswith("invalid regular expression: ")
     assert not broken.matches("(")
 
 
@@ -55,7 +55,7 @@ def test_a_broken_expression_says_so_and_shows_nothing(text: str) -> None:
 def test_an_expression_that_would_never_end_says_so_and_shows_nothing(text: str) -> None:
     endless = NameFilter(text)
     assert not endless.matches("customer_profile_updates_" + "e" * 200)
-    assert plain(endless.remark).startswith("this regular expression takes too long")
+    assert plain(endless.remark).startswith("this regular expression is too slow")
     assert not endless.matches("orders")
 
 
@@ -77,14 +77,14 @@ def test_many_names_that_take_a_little_too_long_are_too_much(monkeypatch: pytest
 
 
 def test_where_nothing_matches_it_says_how_expressions_are_typed() -> None:
-    assert NameFilter("zzz").nothing_text == "Nothing matches /zzz; esc shows all."
-    assert NameFilter("~^pay").nothing_text == "Nothing matches /~^pay; esc shows all."
-    assert NameFilter("^pay").nothing_text.endswith(" A regular expression begins with ~: /~^pay")
+    assert NameFilter("zzz").nothing_text == "No matches for /zzz. Press esc to clear the filter."
+    assert NameFilter("~^pay").nothing_text == "No matches for /~^pay. Press esc to clear the filter."
+    assert NameFilter("^pay").nothing_text.endswith(" For a regular expression, use /~^pay")
 
 
 def test_the_title_names_the_filter_or_says_what_is_wrong_with_it() -> None:
     assert plain(NameFilter("pay").remark) == "/pay"
-    assert plain(NameFilter("~(").remark).startswith("not a regular expression")
+    assert plain(NameFilter("~(").remark).startswith("invalid regular expression")
     assert NameFilter("").remark == ()
 
 

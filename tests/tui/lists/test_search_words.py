@@ -63,7 +63,7 @@ def test_only_what_was_read_through_is_a_gap() -> None:
     ("start", "part"),
     [
         ("latest", "since the search began"),
-        ("-20", "among the last 20 of each partition"),
+        ("-20", "among the last 20 records of each partition"),
         ("+500", "from offset +500"),
         ("2026-11-23 13:00", "since 2026-11-23 13:00"),
     ],
@@ -87,7 +87,7 @@ def test_a_long_search_is_announced_once(
     progress.tell(LONG)
     progress.tell(LONG)
     assert capsys.readouterr().err == (
-        "ktui: note: up to 5,000 records (about 3.0 GiB) to read in 2 of 12 partitions in 2 topics: about 54s more;"
+        "ktui: note: up to 5,000 records (about 3.0 GiB) to read in 2 of 12 partitions in 2 topics: about 54s left;"
         " press ctrl+c to stop\n"
     )
     monkeypatch.setattr("sys.stderr.isatty", lambda: True)

@@ -20,7 +20,7 @@ def test_a_document_has_what_is_known_and_nothing_else() -> None:
         "severity": "red",
         "since": "2026-11-23T14:00:00.000Z",
         "effect": {"offline": 2},
-        "next": "look",
+        "next": "inspect",
         "explained_by": None,
     }
 
@@ -46,7 +46,7 @@ def test_no_moment_is_told_for_what_was_there_before_anybody_looked() -> None:
         (Act.START, About(connector="to-s3"), "start its worker"),
         (Act.ELECT, About(), "ktui partition elect --all-topic-partitions"),
         (Act.REASSIGN, About(topic="a"), "ktui partition reassign --topic a --replication-factor 2"),
-        (Act.REASSIGN, About(place="*"), "move"),
+        (Act.REASSIGN, About(place="*"), "reassign"),
         (Act.START, About(broker=3), "start broker 3"),
     ],
 )

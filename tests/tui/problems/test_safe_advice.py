@@ -50,8 +50,8 @@ def test_with_an_empty_isr_the_order_of_starts_is_unknown() -> None:
     snapshot = two_brokers_down(isr=())
     for number in (2, 3):
         problem = problems(snapshot)[f"broker-missing:{number}"]
-        assert "start the broker that stopped last first" in (problem.reason or "")
-        assert "heals" not in plain(next_line(problem, snapshot, lambda _: "E", 200))
+        assert "start with the broker that stopped last" in (problem.reason or "")
+        assert "automatic" not in plain(next_line(problem, snapshot, lambda _: "E", 200))
 
 
 @pytest.mark.parametrize(
@@ -60,7 +60,7 @@ def test_with_an_empty_isr_the_order_of_starts_is_unknown() -> None:
         ([(1,)], 1, "--replication-factor 2"),
         ([(1,)], 2, "--replication-factor 3"),
         ([(1,), (1, 2, 3)], 1, "--replication-factor 3"),
-        ([(1,)], 3, "look"),
+        ([(1,)], 3, "inspect"),
     ],
 )
 def test_the_suggested_replication_factor_survives_a_restart_and_removes_no_replica(

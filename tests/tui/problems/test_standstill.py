@@ -33,11 +33,14 @@ def test_a_healthy_cluster_has_none() -> None:
 
 def test_a_lost_majority_in_a_wide_and_in_a_narrow_window() -> None:
     headline, goes_on, stands, following = told(no_quorum().snapshot)
-    assert headline == "The controllers have no majority: 1 of 3 answers, 2 are needed."
-    assert goes_on == "   Goes on    reading and writing, with the leaders of 13:59:48Z"
-    assert stands.endswith("a broker that fails now is not replaced: its partitions would be down.")
-    start = "   Next       start controller 101 or 102; either is enough"
-    assert following == f"{start}. 101 has the newest log. Stop no broker until then: it could not come back."
+    assert headline == "The quorum has no majority: 1 of 3 controllers responding, 2 required."
+    assert goes_on == "   Working    producing and consuming, with the leaders as of 13:59:48Z"
+    assert stands.endswith("if a broker fails now, its partitions go offline")
+    start = "   Next       start controller 101 or 102 (either is enough)"
+    assert (
+        following
+        == f"{start}. Controller 101 has the newest log. Do not stop any broker: it could not rejoin."
+    )
     assert told(no_quorum().snapshot, 80)[3] == start
     assert all(len(line) <= 80 for line in told(no_quorum().snapshot, 80))
 
@@ -45,11 +48,13 @@ def test_a_lost_majority_in_a_wide_and_in_a_narrow_window() -> None:
 @pytest.mark.parametrize(
     ("answers", "headline", "following"),
     [
-        ((False, False, False), "There is no controller: none of 3 answers from here.", "start 2 of 101, 102 and 103"),
-        ((True, True, True), "The controllers have no leader: 3 of 3 answer, and they are electing one.", "wait"),
-        ((False, False), "There is no controller: none of 2 answers from here.", "start controllers 101 and 102"),
-        ((False,), "There is no controller: the only one does not answer.", "start controller 101"),
-        ((), "There is no controller.", "look whether the controllers run"),
+        ((False, False, False), "No active controller: none of the 3 controllers is reachable from this host.",
+         "start 2 of 101, 102 and 103"),
+        ((True, True, True), "The quorum is electing a leader: 3 of 3 controllers responding.", "wait"),
+        ((False, False), "No active controller: none of the 2 controllers is reachable from this host.",
+         "start controllers 101 and 102"),
+        ((False,), "No active controller: the only controller is not responding.", "start controller 101"),
+        ((), "No active controller.", "check that the controllers are running"),
     ],
     ids=str,
 )  # fmt: skip
@@ -61,29 +66,29 @@ def test_who_is_to_be_started(answers: tuple[bool, ...], headline: str, followin
 
 def test_a_silent_zookeeper() -> None:
     headline, goes_on, _, following = told(zookeeper_lost().snapshot, 80)
-    assert headline == "ZooKeeper does not answer."
-    assert goes_on.endswith("with the leaders of 13:59:27Z")
-    assert following == "   Next       start ZooKeeper"
+    assert headline == "ZooKeeper is not responding."
+    assert goes_on.endswith("with the leaders as of 13:59:27Z")
+    assert following == "   Next       start ZooKeeper. Do not stop any broker: it could not rejoin."
 
 
 def test_a_zookeeper_that_is_silent_from_the_start_leaves_the_brokers_unknown() -> None:
     silence = Fault(*NO_ZOOKEEPER, "connection refused", NOW - 9, blocks=True)
     _, goes_on, _, following = told(ClusterSnapshot(faults=(silence,)))
-    assert goes_on == "   Goes on    not known: where the brokers are stands in ZooKeeper"
+    assert goes_on == "   Working    unknown: the broker addresses are stored in ZooKeeper"
     assert "-b HOST:PORT" in following
 
 
 def test_without_a_broker_nothing_is_read_or_written_though_zookeeper_answers() -> None:
     seen = zookeeper([], brokers=(), controller=None, has_no_controller=True, sources=("zookeeper",))
     assert told(seen)[:3] == [
-        "No broker answers.",
-        "   Goes on    ZooKeeper answers, and nothing else",
-        "   Stopped    reading and writing, and all else",
+        "No broker is responding.",
+        "   Working    only ZooKeeper is responding",
+        "   Blocked    producing, consuming and all other requests",
     ]
 
 
 def test_controllers_that_still_answer_are_told_where_no_broker_does() -> None:
     silence = Fault(*NO_BROKER, "connection refused", NOW - 9, blocks=True)
     headline, goes_on, *_ = told(replace(small(), faults=(silence,)))
-    assert headline == "No broker answers."
-    assert goes_on == "   Goes on    the controllers: 3 of 3 are up, 101 leads"
+    assert headline == "No broker is responding."
+    assert goes_on == "   Working    the controllers: 3 of 3 up, led by 101"

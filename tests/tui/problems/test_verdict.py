@@ -36,24 +36,24 @@ def of(problems: Sequence[Problem], not_known: Sequence[str] = ()) -> Verdict:
     [
         (ClusterSnapshot(), "○ connecting…", Tone.MUTED),
         (kraft([OK]), "● OK", Tone.GOOD),
-        (kraft([], is_loaded=False), "○ reading topics…", Tone.MUTED),
+        (kraft([], is_loaded=False), "○ loading topics…", Tone.MUTED),
         (kraft([topic("a", [partition(0, [1, 2, 3], [], leader=-1)])]), "✕ a is offline", Tone.BAD),
-        (kraft([topic("a", [partition(0, [1, 2, 3], [1])])]), "✕ a refuses writes", Tone.BAD),
-        (kraft([topic("a", [partition(0, [1, 2, 3], [1, 2])])]), "▲ a lacks copies", Tone.WARN),
+        (kraft([topic("a", [partition(0, [1, 2, 3], [1])])]), "✕ a is under min ISR", Tone.BAD),
+        (kraft([topic("a", [partition(0, [1, 2, 3], [1, 2])])]), "▲ a is under-replicated", Tone.WARN),
         (kraft([OK], brokers=GONE), "▲ broker 2 is missing", Tone.WARN),
         (
             kraft([topic("a", [partition(0, [2], [2], leader=-1)])], brokers=GONE),
-            "✕ a is down",
+            "✕ a is offline",
             Tone.BAD,
         ),
         (
             kraft([OK], controller=None, controller_reason="needs Describe on Cluster"),
-            "○ OK as far as known, without controller",
+            "○ OK so far (unknown: controller)",
             Tone.NORMAL,
         ),
         (
             kraft([OK], controller=None, faults=(Fault(*HIDDEN, "needs Describe on Topic of 3 more", NOW),)),
-            "○ OK as far as known, without some topics, controller",
+            "○ OK so far (unknown: some topics, controller)",
             Tone.NORMAL,
         ),
     ],
@@ -73,15 +73,15 @@ def test_nothing_is_ok_when_nothing_was_heard_for_long() -> None:
 def test_brokers_that_all_are_gone_are_told_with_their_time() -> None:
     silence = Fault(*NO_BROKER, "connection refused", NOW - 61, blocks=True)
     told = seen(replace(small(), faults=(silence,)), silence_s=61.0)
-    assert (told.words, told.tone) == ("All 3 brokers are gone since 13:58:59", Tone.BAD)
+    assert (told.words, told.tone) == ("All 3 brokers unreachable since 13:58:59", Tone.BAD)
 
 
 def test_what_a_broker_stops_comes_before_that_it_is_missing() -> None:
     several = Effect(offline=1, refuse_writes=4)
     down = Problem(Kind.BROKER_MISSING, About(broker=3), Severity.RED, effect=replace(several, topic="audit"))
     stuck = Problem(Kind.GROUP_STUCK, About(group="reports"), Severity.RED)
-    assert of([stuck, down]).run.text == "✕ audit is down, 1 more wrong"
-    assert of([replace(down, effect=Effect(refuse_writes=4))]).words == "4 partitions refuse writes"
+    assert of([stuck, down]).run.text == "✕ audit is offline (+1 more)"
+    assert of([replace(down, effect=Effect(refuse_writes=4))]).words == "4 partitions are under min ISR"
     assert of([stuck]).words == "group reports is stuck"
 
 
@@ -100,15 +100,15 @@ def calm(snapshot: ClusterSnapshot) -> str:
 
 
 def test_calm_sentences() -> None:
-    assert calm(small()) == "Nothing is wrong: 5 topics, 30 partitions, all in sync."
-    assert calm(kraft([])) == "Nothing is wrong: there are no topics yet."
+    assert calm(small()) == "No problems found: 5 topics, 30 partitions, all in sync."
+    assert calm(kraft([])) == "No problems found: the cluster has no topics yet."
     strayed = kraft([topic("a", [partition(0, [2, 1], leader=1), partition(1, [1, 2])])])
-    assert calm(strayed) == "All in sync, but 1 leader is not where it should be: press E."
-    assert calm(kraft([], is_loaded=False)) == "Nothing is known of the topics yet."
+    assert calm(strayed) == "All in sync, but 1 partition has a non-preferred leader. Press E to elect."
+    assert calm(kraft([], is_loaded=False)) == "Topics have not been loaded yet."
 
 
 def test_what_is_not_known_is_named_where_nothing_is_listed() -> None:
     lost = Fault("zookeeper", "10.0.0.21:2181", "connection refused", NOW - 33, blocks=True)
     assert calm(replace(small(), faults=(lost,))) == (
-        "Nothing is seen to be wrong, as far as known. Not known: zookeeper. 5 topics, 30 partitions, all in sync."
+        "No problems found so far. Unknown: zookeeper. 5 topics, 30 partitions, all in sync."
     )

@@ -11,4 +11,7 @@ def test_one_more_topic_is_one() -> None:
         Problem(Kind.ONE_COPY, About(place="others"), Severity.NOTE, effect=Effect(count=count))
         for count in (1, 2)
     ]
-    assert list(map(what, others)) == ["1 more topic has one copy only", "2 more topics have one copy only"]
+    assert list(map(what, others)) == [
+        "1 more topic has only one replica",
+        "2 more topics have only one replica",
+    ]

@@ -63,7 +63,7 @@ def test_of_many_that_are_named_the_busiest() -> None:
     view = rates({name: (float(number),) for number, name in enumerate(names)})
     data = chart_data(ChartQuestion(" ".join(names)), view, small(), NOW)
     assert [series.name for series in data.series] == names[4:]
-    assert data.note == "means of 10 s; the 8 busiest"
+    assert data.note == "10s average; the 8 busiest"
 
 
 def test_bytes_are_an_estimate_and_say_so() -> None:
@@ -72,7 +72,7 @@ def test_bytes_are_an_estimate_and_say_so() -> None:
     assert data.unit == "bytes/s est."
     assert "estimate" in data.note
     unknown = chart_data(ChartQuestion("audit.log", Measure.BYTES), busy(), small(), NOW)
-    assert "mean size of records is not known" in unknown.empty_text
+    assert "average record size is unknown" in unknown.empty_text
 
 
 def test_each_point_is_the_mean_of_the_seconds_before() -> None:
@@ -83,10 +83,10 @@ def test_each_point_is_the_mean_of_the_seconds_before() -> None:
 
 
 def test_what_is_not_there_is_said() -> None:
-    assert "no topic nope" in chart_data(ChartQuestion("nope"), busy(), small(), NOW).empty_text
-    assert "Broker 9 is not known" in chart_data(ChartQuestion(9), busy(), small(), NOW).empty_text
+    assert "Topic nope does not exist" in chart_data(ChartQuestion("nope"), busy(), small(), NOW).empty_text
+    assert "Broker 9 was not found" in chart_data(ChartQuestion(9), busy(), small(), NOW).empty_text
     kept = chart_data(ChartQuestion(None), busy(shortened="Only an hour is kept."), small(), NOW)
-    assert kept.note.startswith("means of 10 s; Only an hour is kept.")
+    assert kept.note.startswith("10s average; Only an hour is kept.")
 
 
 def test_axes_and_times_as_text() -> None:
@@ -107,4 +107,4 @@ def test_file_names_every_system_takes() -> None:
 
 def test_the_cluster_and_a_broker_say_that_they_count_more_than_the_header() -> None:
     notes = [chart_data(ChartQuestion(subject), busy(), small(), NOW).note for subject in (None, 2, "orders")]
-    assert ["with internal topics" in note for note in notes] == [True, True, False]
+    assert ["includes internal topics" in note for note in notes] == [True, True, False]

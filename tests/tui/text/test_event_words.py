@@ -42,15 +42,15 @@ def healed() -> Story:
 def test_a_dead_broker_in_one_line() -> None:
     (story,) = dead_broker().stories
     assert title(story) == "broker 2 left"
-    assert consequences(story) == "2 leaders moved, 6 out of sync"
-    assert outcome(story, story.started_at + 41) == "open for 41s"
-    assert folded(story) == "broker 2 left: 2 leaders moved, 6 out of sync, open"
+    assert consequences(story) == "2 leaders moved, 6 ISR shrinks"
+    assert outcome(story, story.started_at + 41) == "ongoing for 41s"
+    assert folded(story) == "broker 2 left: 2 leaders moved, 6 ISR shrinks, ongoing"
     assert story_tone(story) is Tone.WARN
 
 
 def test_the_same_line_when_it_is_back() -> None:
     story = healed()
-    assert folded(story) == "broker 2 left: 2 leaders moved, 6 out of sync, healed after 41 s"
+    assert folded(story) == "broker 2 left: 2 leaders moved, 6 ISR shrinks, resolved after 41s"
     assert story_tone(story) is Tone.NORMAL
 
 
@@ -66,7 +66,7 @@ def test_leaders_that_move_back_are_not_counted_twice_and_what_came_first_is_fir
     scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 2, epoch=2), partition(2, 3))))
     (story,) = scripted.stories
     assert story.counts[Kind.LEADER_MOVED] == 2
-    assert consequences(story) == "1 leader moved, 3 out of sync"
+    assert consequences(story) == "1 leader moved, 3 ISR shrinks"
     assert story.started_at == min(part.at for part in story.parts)
 
 
@@ -77,7 +77,7 @@ def test_partitions_that_are_moved_are_counted_with_where_they_leave() -> None:
         rows = [partition(at, 1, replicas=replicas, isr=replicas) for at in (0, 1)]
         scripted.tell(scripted.topics(replace(topic("a", *rows, partition(2)), moving=moving)))
         scripted.wait(5)
-    assert "2 partitions moved off broker 2" in [title(story) for story in scripted.stories]
+    assert "2 partitions reassigned from broker 2" in [title(story) for story in scripted.stories]
 
 
 def test_single_entries_say_what_happened_to_whom() -> None:
@@ -100,7 +100,7 @@ def test_a_move_whose_aim_is_not_known_yet_names_none() -> None:
         scripted.wait(5)
     (story,) = scripted.stories
     said = [f"{subject(entry)} {what_happened(entry)}" for entry in map(story.entry, range(story.size))]
-    assert said == ["a-0 being moved", "a-0 moved no more, stays on 1,2,3"]
+    assert said == ["a-0 reassignment started", "a-0 reassignment ended, replicas remain 1,2,3"]
 
 
 def test_many_changes_without_a_cause_are_counted_and_their_topics_named() -> None:
@@ -110,7 +110,7 @@ def test_many_changes_without_a_cause_are_counted_and_their_topics_named() -> No
     scripted.wait(1.5)
     scripted.tell(scripted.topics(topic("u")))
     many, one = scripted.stories
-    assert folded(many) == "5 topics created of t0, t1, t2, …"
+    assert folded(many) == "5 topics created (t0, t1, t2, …)"
     assert folded(one) == "u  topic created  3 partitions, RF 3"
 
 
@@ -118,7 +118,7 @@ def test_many_changes_without_a_cause_are_counted_and_their_topics_named() -> No
     ("kind", "name", "changes", "said"),
     [
         ("topic", "a", {"retention.ms": "86400000"}, "a  retention.ms = 1d"),
-        ("topic", "a", {"retention.ms": None}, "a  retention.ms taken off"),
+        ("topic", "a", {"retention.ms": None}, "a  retention.ms override removed"),
         ("broker", "2", {"log.cleaner.threads": "2"}, "broker 2  log.cleaner.threads = 2"),
         ("broker", "", {"sasl.jaas.config": "***"}, "sasl.jaas.config of broker (default) = ***"),
         ("topic", "a\x1b[31m", {"x": "y\x07"}, None),
@@ -140,8 +140,10 @@ def test_a_source_that_is_stale_is_named_once() -> None:
         == "ZooKeeper does not answer"
     )
     assert (
-        what_happened(Entry(Kind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail="poll: no broker answers"))
-        == "no broker answers"
+        what_happened(
+            Entry(Kind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail="poll: no broker is responding")
+        )
+        == "no broker is responding"
     )
 
 
@@ -152,7 +154,11 @@ def test_an_absence_whose_beginning_nobody_saw_has_no_duration() -> None:
     back = topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))
     scripted.tell(scripted.brokers(1, 2, 3), scripted.topics(back))
     (story,) = scripted.stories
-    assert (title(story), outcome(story), short_outcome(story, 0)) == ("broker 2 joined", "healed", "healed")
+    assert (title(story), outcome(story), short_outcome(story, 0)) == (
+        "broker 2 joined",
+        "resolved",
+        "resolved",
+    )
 
 
 def test_a_broker_that_is_back_before_its_replicas_were_missed_did_not_heal_in_no_time() -> None:

@@ -29,13 +29,13 @@ def shown(snapshot: ClusterSnapshot, width: int = 80, **around: object) -> str:
 def test_a_cluster_is_not_ok_because_a_controller_still_answers() -> None:
     unanswered = replace(small(), faults=(Fault(*NO_BROKER, "silent", NOW, blocks=True),))
     line = shown(unanswered)
-    assert "✕ All 3 brokers are gone since 14:00:00" in line
+    assert "✕ All 3 brokers unreachable since 14:00:00" in line
     assert "?/3 brokers" in line
     around = Surroundings("local", age=age_line(0.1, 1.0))
     assert Tone.GOOD not in {run.tone for part in segments(unanswered, around) for run in part.runs}
     seen = OverviewFacts(unanswered, NOW)
     assert all(plain(row.line).endswith("?") for row in broker_panel(seen, 60, 3).rows)
-    assert {plain(row.cells[3]) for row in rows(unanswered, Times(is_utc=True), NOW)} == {"no answer"}
+    assert {plain(row.cells[3]) for row in rows(unanswered, Times(is_utc=True), NOW)} == {"no response"}
 
 
 def test_the_header_of_a_healthy_cluster() -> None:
@@ -47,13 +47,13 @@ def test_the_header_of_a_healthy_cluster() -> None:
 def test_a_dead_broker_in_the_header() -> None:
     line = shown(without_broker_2(small()))
     assert "2/3 brokers" in line
-    assert "✕ orders refuses writes" in line
+    assert "✕ orders is under min ISR" in line
 
 
 @pytest.mark.parametrize("width", range(50, 120, 3))
 def test_health_brokers_and_age_never_go(width: int) -> None:
     line = shown(without_broker_2(small()), width, environment="production")
-    for part in ("2/3 brokers", "orders refuses writes", "live"):
+    for part in ("2/3 brokers", "orders is under min ISR", "live"):
         assert part in line
 
 

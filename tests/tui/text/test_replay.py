@@ -62,7 +62,7 @@ def test_moments_are_of_the_zone_that_is_shown() -> None:
 
 @pytest.mark.parametrize("text", ["", "noon", "25:00", "12:60", "5", "+", "1x", "99:99:99", "2026-13-01"])
 def test_what_is_no_moment_is_refused(text: str) -> None:
-    with pytest.raises(ValueError, match="is not a moment"):
+    with pytest.raises(ValueError, match="is not a valid time"):
         moment_of(text, PLAYING, Times(is_utc=True))
 
 
@@ -71,8 +71,8 @@ def test_a_moment_outside_the_recording_is_told() -> None:
     assert beyond(moment_of("0:10", PLAYING, utc), PLAYING, utc) == ""
     before, after = "2026-11-24 02:14:00 UTC", "2026-11-25 02:14:00 UTC"
     assert beyond(moment_of(before, PLAYING, utc), PLAYING, utc) == (
-        f"{before} is before the recording begins: 2026-11-24 23:50:00 UTC."
+        f"{before} is before the start of the recording (2026-11-24 23:50:00 UTC)."
     )
     assert beyond(moment_of(after, PLAYING, utc), PLAYING, utc) == (
-        f"{after} is after the recording ends: 2026-11-25 00:50:00 UTC."
+        f"{after} is after the end of the recording (2026-11-25 00:50:00 UTC)."
     )

@@ -9,8 +9,8 @@ from ktui.tui.views.overview.facts import OverviewFacts
 from ktui.widgets.text.cells import plain
 from tests.tui.builders import NOW, small
 
-FOLLOWED = "Source      the metadata log (needs ClusterAction: its holder can act as anyone)"
-ASKED = "Source      brokers, asked again and again: the metadata log cannot be read"
+FOLLOWED = "Source      metadata log (requires ClusterAction, which allows impersonation)"
+ASKED = "Source      broker polling (the metadata log cannot be read)"
 
 
 def lines_of(snapshot: ClusterSnapshot, *, is_replay: bool = False) -> set[str]:

@@ -15,8 +15,9 @@ THREE = (("a", (1,)), ("b", (1, 2)))
     [
         (
             Reason(ReasonKind.REFUSES_WRITES, 4, FOUR, (2,), 125.0),
-            "4 partitions of orders would refuse writes and show readers nothing new until broker 2 is back in sync"
-            " (2m at this pace)",
+            "4 partitions of orders would be under min ISR "
+            "(no acks=all writes, no new records for consumers) until broker 2 is back in sync"
+            " (2m at the current rate)",
         ),
         (
             Reason(ReasonKind.OFFLINE, 1, ONE, (2, 3)),
@@ -24,28 +25,28 @@ THREE = (("a", (1,)), ("b", (1, 2)))
         ),
         (
             Reason(ReasonKind.OFFLINE, 3, THREE),
-            "3 partitions of 2 topics would be offline: do not stop all of these at once",
+            "3 partitions of 2 topics would be offline: do not stop these nodes at the same time",
         ),
         (
             Reason(ReasonKind.MAY_BE_THE_CURE, 1, ONE, (1,)),
-            "orders-3 has too few copies in sync already, and this broker may be the first to catch up",
+            "orders-3 has too few in-sync replicas already, and this broker may be the first to catch up",
         ),
         (
             Reason(ReasonKind.NO_MAJORITY, waits_for=(102,)),
-            "the controllers would have no majority until controller 102 has caught up",
+            "the quorum would lose its majority until controller 102 has caught up",
         ),
         (
             Reason(ReasonKind.NO_MAJORITY, waits_for=(102, 103), is_so_now=True),
-            "no controller is active now, so no partition would get a new leader: start controllers 102 and 103",
+            "there is no active controller, so no partition would get a new leader: start controllers 102 and 103",
         ),
         (
             Reason(ReasonKind.MOVING, 4, FOUR),
-            "4 partitions of orders are being moved to it: wait until the move has ended",
+            "4 partitions of orders are being reassigned to this broker: wait for the reassignment to finish",
         ),
-        (Reason(ReasonKind.UNKNOWN, waits_for=(3,), unseen=Unseen.BROKERS), "broker 3 does not answer"),
+        (Reason(ReasonKind.UNKNOWN, waits_for=(3,), unseen=Unseen.BROKERS), "broker 3 is not responding"),
         (
             Reason(ReasonKind.UNKNOWN, 1, ONE, (2,), unseen=Unseen.MINIMUM),
-            "orders-3 lacks a copy, and how many are needed is not known",
+            "orders-3 is under-replicated, and min.insync.replicas is unknown",
         ),
     ],
 )
@@ -56,19 +57,23 @@ def test_what_forbids_a_stop(reason: Reason, expected: str) -> None:
 @pytest.mark.parametrize(
     ("reason", "expected"),
     [
-        (Reason(ReasonKind.OFFLINE, 1, ONE), "orders-3 would be offline meanwhile: it has no other copy"),
+        (
+            Reason(ReasonKind.OFFLINE, 1, ONE),
+            "orders-3 would be offline during the restart: it has no other replica",
+        ),
         (
             Reason(ReasonKind.REFUSES_WRITES, 4, FOUR),
-            "4 partitions of orders would refuse writes and show readers nothing new meanwhile:"
-            " min.insync.replicas asks for all their copies",
+            "4 partitions of orders would be under min ISR "
+            "(no acks=all writes, no new records for consumers) during the restart:"
+            " min.insync.replicas requires all of their replicas",
         ),
         (
             Reason(ReasonKind.NO_MAJORITY),
-            "no partition would get a new leader meanwhile: too few controllers would be left",
+            "no leaders could be elected during the restart: too few controllers would remain",
         ),
         (
             Reason(ReasonKind.UNKNOWN, 1, ONE, unseen=Unseen.MINIMUM),
-            "orders-3 may refuse writes meanwhile: min.insync.replicas could not be read",
+            "orders-3 might go under min ISR: min.insync.replicas could not be read",
         ),
     ],
 )

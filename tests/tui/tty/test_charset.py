@@ -84,7 +84,7 @@ def test_no_byte_above_ascii_and_no_colour_reach_the_terminal() -> None:
     env = {"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", "KTUI_ASCII": "1", "NO_COLOR": "1"}
     with Terminal(command, columns=100, rows=30, env=env, keeps_bytes=True) as terminal:
         terminal.wait_for("Topics  4")
-        for key, words in (("1", "Messages a second"), ("2", "Brokers  3")):
+        for key, words in (("1", "Messages per second"), ("2", "Brokers  3")):
             terminal.press(key)
             terminal.wait_for(words)
         terminal.press("3", "ctrl+d")

@@ -52,7 +52,9 @@ async def test_a_topic_that_is_not_there_is_told_before_anything_is_filled_in(st
             await ui.press("colon")
             await ui.type(f"{word} no{word}")
             await ui.press("enter")
-            await ui.until(lambda name=f"no{word}": f"There is no topic {name} in this cluster." in ui.text)
+            await ui.until(
+                lambda name=f"no{word}": f"Topic {name} does not exist in this cluster." in ui.text
+            )
 
 
 @pytest.mark.thorough
@@ -78,11 +80,11 @@ async def test_what_is_typed_behind_a_form_waits_for_the_dialog_that_it_leads_to
 async def test_a_setting_is_shown_with_its_documentation_and_its_difference(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await opened(ui, "G", "e")
-        assert "Settings of payments" in ui.text
+        assert "Edit configs of payments" in ui.text
         await ui.type("ret")
         await ui.until(lambda: "What retention.ms does." in ui.text)
         assert "retention.ms is 1s (topic)" in ui.text
-        assert "no such setting" not in ui.text
+        assert "unknown or read-only config" not in ui.text
         await ui.press("tab", "tab")
         await ui.type("5000")
         await ui.press("ctrl+s")
@@ -117,7 +119,7 @@ async def test_keys_behind_a_confirmation_are_for_the_screen_below(
         await ui.until(lambda: "→ 5s" in ui.text)
         for key in ("y", "e", "s", "enter", "/", "o", "r", "d", "enter", "ctrl+d"):
             ui.app.post_message(events.Key("slash" if key == "/" else key, key if len(key) == 1 else None))
-        await ui.until(lambda: "Its definition will be saved" in ui.text)
+        await ui.until(lambda: "definition will be saved" in ui.text)
         assert "Delete orders" in ui.text or "orders   in  local" in ui.text
         may_apply.set()
         await ui.until(lambda: stage.little.topics["payments"]["retention.ms"] == "5000")
@@ -267,7 +269,7 @@ async def test_on_a_broker_only_its_own_leaders_come_back(stage: Stage) -> None:
         await ui.until(lambda: "orders-1   leader 1 → 2" in ui.text)
         assert "orders-0" not in ui.text
         await ui.press("escape", "j", "E")
-        await ui.until(lambda: "All partitions that broker 3 should lead" in ui.text)
+        await ui.until(lambda: "No election is needed for partitions that prefer broker 3" in ui.text)
 
 
 async def test_partitions_move_by_a_plan_that_is_shown_first(stage: Stage) -> None:
@@ -288,7 +290,7 @@ async def test_only_the_marked_partitions_move(stage: Stage) -> None:
         await ui.press("G", "enter", "j", "space")
         await ui.until(lambda: "1 marked" in ui.text)
         await opened(ui, "M")
-        assert "Move 1 partition " in ui.text
+        assert "Reassign 1 partition " in ui.text
         await ui.press("tab")
         await ui.type("2")
         await ui.press("ctrl+s")
@@ -303,7 +305,7 @@ async def test_a_setting_of_marked_topics_is_one_change(stage: Stage) -> None:
         await ui.press("G", "space", "k", "space")
         await ui.until(lambda: "2 marked" in ui.text)
         await opened(ui, "e")
-        assert "Settings of 2 topics" in ui.text
+        assert "Edit configs of 2 topics" in ui.text
         await ui.type("retention.ms")
         await ui.until(lambda: "What retention.ms does." in ui.text)
         assert "1000" not in ui.text
@@ -357,7 +359,7 @@ async def test_a_move_that_has_ended_is_not_marked_any_more(stage: Stage) -> Non
         del stage.little.moving["payments", 0]
         ui.feed.clocks.passed += 2
         ui.app.pages.view.update_view()
-        await ui.until(lambda: ui.lines[2].startswith("Moves  1 partition"))
+        await ui.until(lambda: ui.lines[2].startswith("Reassignments  1 partition"))
         assert "marked" not in ui.text
         assert ui.app.pages.view.chosen().partitions == {"payments": (1,)}
 
@@ -378,7 +380,7 @@ async def test_a_deleted_topic_is_offered_again_with_what_it_had(
     async with console(snapshot, cluster=stage.cluster) as ui:
         await ui.press("3")
         await opened(ui, "G", "ctrl+d")
-        await ui.until(lambda: "Its definition will be saved" in ui.text)
+        await ui.until(lambda: "definition will be saved" in ui.text)
         await ui.type("payments")
         await ui.press("enter")
         await ui.until(lambda: "Deleted payments." in ui.text)
@@ -395,6 +397,6 @@ async def test_a_refusal_leads_back_to_the_form_as_it_was_filled_in(stage: Stage
     async with on_topics(stage) as ui:
         await opened(ui, "G", "M")
         await ui.press("tab", "9", "ctrl+s")
-        await ui.until(lambda: "Move partitions" in ui.text and "brokers" in ui.text and "> 9" in ui.text)
+        await ui.until(lambda: "Reassign partitions" in ui.text and "brokers" in ui.text and "> 9" in ui.text)
         await ui.press("escape")
         assert "╭" not in ui.text

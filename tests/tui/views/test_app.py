@@ -17,7 +17,7 @@ from tests.tui.harness import console
 async def test_the_first_paint_needs_no_answer() -> None:
     async with console() as ui:
         assert ui.header == "local  ○ connecting…"
-        assert "─ Reading…" in ui.text
+        assert "─ Loading…" in ui.text
         assert "  ".join(ui.lines[1].split()[:4]) == "1  Home  2  Broker"
         assert ui.keys.endswith(": go  ? help  q quit")
 
@@ -53,7 +53,7 @@ async def test_why_no_broker_answers_any_more_is_said() -> None:
     async with console(small()) as ui:
         ui.feed.error = "no ssh connection to bastion: Connection refused"
         await ui.give(replace(small(), faults=(Fault(*NO_BROKER, "silent", NOW, blocks=True),)))
-        assert "✕ All 3 brokers are gone" in ui.header
+        assert "✕ All 3 brokers unreachable" in ui.header
         for key in "123":
             await ui.press(key)
             assert "▲ no ssh connection to bastion: Connection refused" in ui.text
@@ -77,7 +77,7 @@ async def test_refresh_switches_clusters_only_while_another_cluster_responds() -
 async def test_a_wide_window_is_drawn_before_the_first_broker_has_come() -> None:
     """So a metadata log begins."""
     async with console(kraft([], brokers=()), size=(160, 45)) as ui:
-        assert "no broker yet" in ui.text
+        assert "no brokers yet" in ui.text
 
 
 async def test_a_long_reason_is_broken_not_cut() -> None:
@@ -154,7 +154,7 @@ async def test_pause_holds_the_picture_and_says_its_age() -> None:
         assert ui.header.endswith("PAUSED 7s")
         ui.feed.hear()
         await ui.press("p")
-        assert "orders refuses writes" in ui.header
+        assert "orders is under min ISR" in ui.header
         assert "✕ 2   b     missing" in ui.text
 
 
@@ -173,14 +173,14 @@ async def test_screens_by_number_and_the_way_back() -> None:
             ("2", "Brokers  3"),
             ("3", "Topics  4"),
             ("4", "Partitions  30"),
-            ("5", "Nothing is wrong"),
+            ("5", "No problems found"),
         ):
             await ui.press(key)
             assert ui.lines[2].startswith(title)
         await ui.press("9")
-        assert ui.lines[2].startswith("Controllers  KRaft")
+        assert ui.lines[2].startswith("Quorum  KRaft")
         await ui.press("3", "enter")
-        assert ui.lines[2].startswith("audit.log  id")
+        assert ui.lines[2].startswith("audit.log  ID")
         await ui.press("escape")
         assert ui.lines[2].startswith("Topics")
         await ui.press("enter", "q")
@@ -217,7 +217,7 @@ async def test_the_command_line() -> None:
         await ui.press("colon")
         await ui.type("topic orders")
         await ui.press("enter")
-        assert ui.lines[2].startswith("orders  id ")
+        assert ui.lines[2].startswith("orders  ID ")
 
 
 async def test_what_the_command_line_does_not_understand_is_said() -> None:
@@ -233,7 +233,7 @@ async def test_tab_completes_a_command() -> None:
         await ui.press("colon")
         await ui.type("topic pa")
         await ui.press("tab", "enter")
-        assert ui.lines[2].startswith("payments  id")
+        assert ui.lines[2].startswith("payments  ID")
 
 
 @pytest.mark.thorough
@@ -345,9 +345,9 @@ async def test_a_task_that_fails_unexpectedly_is_told_and_the_console_goes_on() 
 
 async def test_the_console_opens_where_it_was_asked_to() -> None:
     async with console(small(), first_screen="problems") as ui:
-        assert "Nothing is wrong: 5 topics, 30 partitions, all in sync." in ui.text
+        assert "No problems found: 5 topics, 30 partitions, all in sync." in ui.text
     async with console(small(), first_topic="orders") as ui:
-        assert ui.lines[2].startswith("orders  id ")
+        assert ui.lines[2].startswith("orders  ID ")
 
 
 async def test_a_wide_terminal_shows_more_columns_in_the_same_order() -> None:

@@ -19,7 +19,7 @@ async def test_settings_of_a_broker_with_where_they_come_from(stage: Stage) -> N
     stage.little.brokers["1"] = {"log.retention.ms": "7"}
     async with console(SNAPSHOT, cluster=stage.cluster) as ui:
         await ui.press("2", "d")
-        await ui.until(lambda: "Settings of broker 1" in ui.text and "this broker" in ui.text)
+        await ui.until(lambda: "Broker 1 configs" in ui.text and "this broker" in ui.text)
         assert "***" in ui.line_with("sasl.password")
         assert "restart" in ui.line_with("node.id")
         await opened(ui, "e")
@@ -69,10 +69,10 @@ async def test_settings_of_one_broker_are_never_shown_for_another(stage: Stage) 
         await ui.press("2", "d")
         await ui.until(lambda: "this broker" in ui.text)
         await ui.press("escape", "j", "d")
-        assert "Settings of broker 2" in ui.text
+        assert "Broker 2 configs" in ui.text
         assert "this broker" not in ui.text
         await ui.pass_time(1.0)
-        await ui.until(lambda: "0 set while running" in ui.text)
+        await ui.until(lambda: "0 set dynamically" in ui.text)
 
 
 async def test_a_dead_broker_is_unregistered_by_its_typed_id(stage: Stage) -> None:

@@ -76,7 +76,7 @@ async def test_the_form_names_the_brokers_defaults(cluster: Any, admin: FakeAdmi
     async with topics(cluster) as ui:
         await opened(ui, "n")
         assert "Create a topic" in ui.text
-        assert ui.text.count("the brokers' default") >= 4
+        assert ui.text.count("broker default") >= 4
         await ui.press("escape")
         assert "╭" not in ui.text
         assert admin.sent == []
@@ -90,7 +90,7 @@ async def test_three_brokers_hold_three_copies_although_the_default_is_one(
     admin.broker_defaults = Defaults(partitions=1, replication_factor=1, min_isr=1)
     async with topics(cluster) as ui:
         await opened(ui, "n")
-        assert "safer than the brokers' default of 1" in ui.text
+        assert "safer than the broker default of 1" in ui.text
         await ui.type("fresh")
         await ui.press("ctrl+s")
         await ui.until(lambda: bool(admin.sent))
@@ -118,7 +118,7 @@ async def test_a_topic_is_tried_created_and_shown(cluster: Any, admin: FakeAdmin
         await ui.type("fresh")
         assert "ktui topic create fresh --partitions 1 --replication-factor 3 -b h:9092" in ui.text
         await ui.press("ctrl+s")
-        await ui.until(lambda: ui.lines[2].startswith("fresh  id "))
+        await ui.until(lambda: ui.lines[2].startswith("fresh  ID "))
         wanted = CreateTopic("fresh", 1, 3, {})
         assert admin.dry_runs == [wanted]
         assert admin.sent == [wanted]
@@ -204,7 +204,7 @@ async def test_settings_that_could_not_be_read_are_not_left_out_in_silence(
     monkeypatch.setattr(topic_details, "fetch_topic_details", fetch)
     async with topics(cluster) as ui:
         await opened(ui, "G", "N")
-        assert "Its settings could not be read: none of them is copied." in ui.text
+        assert "Its configs could not be read, so they are not copied." in ui.text
 
 
 async def test_the_command_can_be_copied(cluster: Any) -> None:
@@ -228,7 +228,7 @@ async def test_a_text_pasted_as_a_name_leaves_room_for_the_fields(cluster: Any) 
 async def test_the_form_opens_when_the_defaults_cannot_be_read(admin: FakeAdmin) -> None:
     async with topics(None) as ui:
         await opened(ui, "n")
-        assert "default, not readable" in ui.text
+        assert "default (unknown)" in ui.text
         await ui.type("fresh")
         await ui.press("ctrl+s")
         await ui.until(lambda: "there is no cluster behind this feed" in ui.text)
@@ -244,7 +244,7 @@ async def test_no_form_without_a_connection(cluster: Any) -> None:
 async def test_a_topic_is_deleted_by_its_typed_name_only(cluster: Any, admin: FakeAdmin) -> None:
     async with topics(cluster, environment="production") as ui:
         await opened(ui, "G", "ctrl+d")
-        await ui.until(lambda: "Its definition will be saved" in ui.text)
+        await ui.until(lambda: "definition will be saved" in ui.text)
         assert "payments   in  local (production)" in ui.text
         assert "12 partitions   RF 3   size 4.0 KiB" in ui.text
         await ui.type("payment")
@@ -281,7 +281,7 @@ async def test_what_guards_refuse_is_said_and_not_sent(cluster: Any, admin: Fake
     async with topics(cluster) as ui:
         await opened(ui, "i", "G", "ctrl+d")
         await ui.until(lambda: "is not deleted" in ui.text and "Delete (refused)" in ui.text)
-        assert "Type the name" not in ui.text
+        assert "Type the topic name" not in ui.text
         await ui.type("__consumer_offsets")
         await ui.press("enter")
         await ui.until(lambda: "╭" not in ui.text)
@@ -325,7 +325,7 @@ async def test_a_name_that_was_typed_early_needs_another_enter_once_it_is_shown_
         await ui.press("enter")
         assert "Nothing was done yet: read what it does, then press enter again." in ui.text
         may_answer.set()
-        await ui.until(lambda: "Its definition will be saved" in ui.text)
+        await ui.until(lambda: "definition will be saved" in ui.text)
         assert admin.sent == []
         await ui.press("enter")
         await ui.until(lambda: "Deleted payments." in ui.text)
@@ -337,7 +337,7 @@ async def test_a_deletion_is_told_also_when_its_dialog_was_closed(cluster: Any, 
     cluster.operator._patience = Patience(1.0, 0.01)
     async with topics(cluster) as ui:
         await opened(ui, "G", "ctrl+d")
-        await ui.until(lambda: "Its definition will be saved" in ui.text)
+        await ui.until(lambda: "definition will be saved" in ui.text)
         await ui.type("payments")
         await ui.press("enter", "escape")
         await ui.until(lambda: "╭" not in ui.text)
@@ -350,7 +350,7 @@ async def test_a_topic_that_is_not_there(cluster: Any) -> None:
         await ui.press("colon")
         await ui.type("delete nothing")
         await ui.press("enter")
-        await ui.until(lambda: "There is no topic nothing in this cluster." in ui.text)
+        await ui.until(lambda: "Topic nothing does not exist in this cluster." in ui.text)
         await ui.press("1", "colon")
         await ui.type("delete")
         await ui.press("enter")

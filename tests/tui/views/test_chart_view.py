@@ -18,7 +18,7 @@ async def test_the_chart_of_the_row_under_the_cursor() -> None:
         await ui.press("g")
         await ui.press("c")
         assert ui.lines[2].split()[:3] == ["Chart", "[messages]", "bytes"]
-        assert "Messages a second: payments" in ui.text
+        assert "Messages per second: payments" in ui.text
         assert "8.1k" in ui.text
         assert ui.feed.looked_at == {"payments"}
         await ui.press("q")
@@ -29,18 +29,18 @@ async def test_brokers_the_cluster_and_topics_by_name() -> None:
     async with console(small()) as ui:
         await ui.move(busy())
         await ui.press("c")
-        assert "Messages a second: the cluster" in ui.text
+        assert "Messages per second: cluster" in ui.text
         assert "c chart" not in ui.keys
         await ui.press("2", "c")
-        assert "Messages a second: broker 1" in ui.text
+        assert "Messages per second: broker 1" in ui.text
         await ui.press("colon")
         await ui.type("chart orders payments")
         await ui.press("enter")
-        assert "Messages a second: orders payments" in ui.text
+        assert "Messages per second: orders payments" in ui.text
         await ui.press("colon")
         await ui.type("chart nope")
         await ui.press("enter")
-        assert "There is no topic nope in this cluster." in ui.text
+        assert "Topic nope does not exist in this cluster." in ui.text
 
 
 async def test_marked_topics_are_series_of_one_chart_and_pinned() -> None:
@@ -52,7 +52,7 @@ async def test_marked_topics_are_series_of_one_chart_and_pinned() -> None:
         await ui.pass_time(1)
         assert ui.feed.pinned == ("audit.log", "payments")
         await ui.press("c")
-        assert "Messages a second: audit.log payments" in ui.text
+        assert "Messages per second: audit.log payments" in ui.text
         await ui.press("q", "G", "space")
         await ui.pass_time(1)
         assert ui.feed.pinned == ("payments",)
@@ -83,14 +83,14 @@ async def test_marked_partitions_are_series_too() -> None:
         await ui.press("4")
         await ui.move(busy())
         await ui.press("G", "k", "k", "k", "space", "up", "up", "space", "c")
-        assert "Messages a second: payments-10 payments-11" in ui.text
+        assert "Messages per second: payments-10 payments-11" in ui.text
         assert ui.feed.pinned == ("payments",)
 
 
 async def test_it_is_said_once_when_pins_do_not_fit() -> None:
     async with console(small()) as ui:
         await ui.move(busy(pins_left_out=7_000))
-        await ui.until(lambda: "7,000 partitions in charts or marked" in ui.text)
+        await ui.until(lambda: "no history for 7,000 partitions" in ui.text)
         assert len(ui.app._notifications) == 1
         await ui.move(busy(pins_left_out=7_000))
         assert len(ui.app._notifications) == 1
@@ -100,7 +100,7 @@ async def test_measures_and_spans() -> None:
     async with console(small()) as ui:
         await ui.move(busy())
         await ui.press("c", "tab")
-        assert "Bytes a second: the cluster" in ui.text
+        assert "Bytes per second: cluster" in ui.text
         await ui.press("tab", "]", "]", "]")
         assert ui.lines[2].endswith("[1 day]")
         await ui.press("[")
@@ -136,7 +136,7 @@ async def test_export_writes_text_and_picture(tmp_path: Path, monkeypatch: pytes
         assert (tmp_path / f"{name}.svg").read_text().startswith("<svg")
         await ui.until(lambda: "Written to" in ui.text)
         await ui.press("ctrl+e")
-        await ui.until(lambda: "Not written" in ui.text)
+        await ui.until(lambda: "Cannot write" in ui.text)
 
 
 async def test_each_chart_of_one_moment_is_exported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -167,7 +167,7 @@ async def test_no_samples_yet() -> None:
         assert "No samples yet." in ui.text
         await ui.move(rates({}))
         await ui.press("y")
-        assert "Messages a second" in ui.app.clipboard
+        assert "Messages per second" in ui.app.clipboard
 
 
 async def test_what_is_typed_behind_a_slash_is_no_command_where_nothing_can_be_filtered() -> None:

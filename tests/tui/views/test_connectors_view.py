@@ -76,9 +76,9 @@ async def test_the_worst_is_on_top_and_says_why(ui: Console) -> None:
 async def test_the_header_counts_failed_ones_on_every_screen(stub: StubWorker, ui: Console) -> None:
     await ui.until(lambda: "▲ connector bad has failed tasks" in ui.header)
     stub.put("good", state="FAILED")
-    await ui.until(lambda: "✕ connector good has failed, 1 more wrong" in ui.header)
+    await ui.until(lambda: "✕ connector good has failed (+1 more)" in ui.header)
     await ui.give(without_broker_2(small()))
-    assert "✕ orders refuses writes, 2 more wrong" in ui.header
+    assert "✕ orders is under min ISR (+2 more)" in ui.header
     await ui.give(small())
     stub.put("good", "RUNNING")
     stub.put("bad", "PAUSED", state="PAUSED")
@@ -90,14 +90,14 @@ async def test_the_overview_names_it_and_leads_there(ui: Console) -> None:
     assert "3 of 4 tasks run" in ui.text
     assert "no bucket orders" in ui.text
     assert "Next: press A to restart" in ui.text
-    assert "Nothing is wrong" not in ui.text
+    assert "No problems found" not in ui.text
     await ui.press("enter")
     await ui.until(lambda: CAUSE in ui.text)
     await ui.press("5")
-    await ui.until(lambda: "1 thing is wrong" in ui.text)
+    await ui.until(lambda: "1 problem" in ui.text)
     assert "press A to restart" in ui.line_with("3 of 4 tasks run")
     await ui.press("tab")
-    await ui.until(lambda: "No partition is in trouble" in ui.text)
+    await ui.until(lambda: "No partitions have problems" in ui.text)
 
 
 @pytest.mark.thorough

@@ -34,9 +34,9 @@ def dies(scripted: ScriptedCluster) -> None:
 async def test_nothing_has_happened_yet() -> None:
     async with console(small()) as running:
         await running.press("7")
-        assert "Nothing has been read yet." in running.text
+        assert "Nothing has been loaded yet." in running.text
         await show(running, cluster_at_noon())
-        assert "Nothing has happened since this console began to watch." in running.text
+        assert "No events since the console started." in running.text
         assert "ktui replay --metadata-log DIR" in running.text
         assert running.line_with("Events").startswith("Events  0 changes since 13:55:00")
 
@@ -49,8 +49,8 @@ async def test_a_story_opens_and_closes_and_an_entry_leads_to_its_topic() -> Non
         await running.press("7")
         line = running.line_with("broker 2 left")
         assert "▸" in line
-        assert "1 leader moved, 3 out of sync" in line
-        assert "open 4m" in line
+        assert "1 leader moved, 3 ISR shrinks" in line
+        assert "ongoing 4m" in line
         assert "leader 2 → 1  epoch 1" in running.line_with("orders-1")
         told = running.lines
         await running.press("enter")
@@ -123,7 +123,7 @@ async def test_export_writes_both_folded_and_raw(tmp_path: Path, monkeypatch: py
         await running.until(lambda: len(list(tmp_path.iterdir())) == 2)
         await running.app.workers.wait_for_complete()
     folded = (tmp_path / "ktui-events-20261123-140000.txt").read_text()
-    assert folded == "≈2026-11-23 13:55:10 UTC  broker 2 left: 1 leader moved, 3 out of sync, open\n"
+    assert folded == "≈2026-11-23 13:55:10 UTC  broker 2 left: 1 leader moved, 3 ISR shrinks, ongoing\n"
     raw = (tmp_path / "ktui-events-20261123-140000.jsonl").read_text().splitlines()
     assert [json.loads(line)["seq"] for line in raw] == [1, 2, 3, 4, 5]
 
@@ -133,7 +133,7 @@ async def test_the_overview_shows_the_last_changes() -> None:
     dies(scripted)
     async with console(small()) as running:
         await show(running, scripted)
-        assert running.line_with("What happened")
+        assert running.line_with("Events")
         line = running.line_with("broker 2 left")
         assert line.split() == [
             "13:55:10",
@@ -179,7 +179,7 @@ async def test_a_topic_without_a_history_says_so() -> None:
         await running.press("colon")
         await running.type("topics audit")
         await running.press("enter", "h")
-        assert "Nothing has happened to this topic since this console began to watch." in running.text
+        assert "No events for this topic since the console started." in running.text
 
 
 async def test_the_history_of_a_broker() -> None:
@@ -190,10 +190,10 @@ async def test_the_history_of_a_broker() -> None:
     async with console(small()) as running:
         await show(running, scripted)
         await running.press("2", "down", "h")
-        assert running.line_with("Events of broker 2")
+        assert running.line_with("Events for broker 2")
         assert "broker 2 left" in running.text
         assert "topic created" not in running.text
         await running.press("escape", "up", "h")
-        assert "Nothing has happened to broker 1" in running.text
+        assert "No events for broker 1" in running.text
         await running.press("7")
         assert "topic created" in running.text

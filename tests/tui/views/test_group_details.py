@@ -70,7 +70,7 @@ def test_rows_of_partitions_are_made_when_they_come_into_sight(monkeypatch: pyte
 
 @pytest.mark.parametrize(
     ("state", "status"),
-    [({}, "keeps up"), ({"is_empty": True}, "no members"), ({"is_stale": True}, "unknown")],
+    [({}, "keeping up"), ({"is_empty": True}, "no members"), ({"is_stale": True}, "unknown")],
 )
 def test_a_partition_keeps_up_only_in_a_reachable_group_with_members(
     state: dict[str, bool], status: str

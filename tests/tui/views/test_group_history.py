@@ -92,7 +92,7 @@ async def test_it_tells_the_same_moment_as_the_list_of_what_is_wrong(monkeypatch
         ui.feed.give(groups=view(details={"billing": replace(late, behind_since=NOW - 7_200)}))
         await ui.until(lambda: "for 2h" in ui.text)
         await ui.press("5")
-        assert any("billing falls behind" in line and " 2h" in line for line in ui.lines)
+        assert any("billing is falling behind" in line and " 2h" in line for line in ui.lines)
 
 
 async def test_it_goes_on_by_itself(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -24,9 +24,9 @@ async def test_a_line_a_group_with_its_lag_and_status() -> None:
         assert "Asking the coordinators" in ui.text
         await give(ui, view())
         assert ui.lines[2].startswith("Groups  3 of 3")
-        assert ui.line_with("billing").split() == ["billing", "catches", "up", "40s", "100", "-2.0/s", "2"]
+        assert ui.line_with("billing").split() == ["billing", "catching", "up", "40s", "100", "-2.0/s", "2"]
         archiver = ui.line_with("archiver").split()
-        assert archiver[:6] == ["archiver", "NOBODY", "READS", "2h", "5,000", "+12/s"]
+        assert archiver[:6] == ["archiver", "NO", "CONSUMERS", "2h", "5,000", "+12/s"]
         assert archiver[6:] == ["▂▃▄▅▆▇▇█", "0"]
         assert ui.line_with("connect-x").split() == ["connect-x", "Stable", "…", "…"]
 
@@ -152,7 +152,7 @@ async def test_one_group_by_partition_and_by_member() -> None:
         await ui.press("j", "enter")
         assert ui.lines[2].startswith("billing  classic")
         assert ui.lines[3] == "Stable   2 members   assignor range   coordinator: broker 1"
-        assert ui.lines[4] == "behind 40s   lag 100   trend -2.0/s   catches up 50s   status catches up"
+        assert ui.lines[4] == "behind 40s   lag 100   trend -2.0/s   catches up 50s   status catching up"
         assert ui.line_with("900").split()[:8] == [
             "orders",
             "0",
@@ -160,7 +160,7 @@ async def test_one_group_by_partition_and_by_member() -> None:
             "1,000",
             "100",
             "40s",
-            "catches",
+            "catching",
             "up",
         ]
         assert ui.feed.wanted_groups == Wanted(True, frozenset({"billing"}))
@@ -169,7 +169,7 @@ async def test_one_group_by_partition_and_by_member() -> None:
             "billing-1", "10.0.0.7", "4", "orders", "0-2", "pa…",
         ]  # fmt: skip
         await ui.press("tab", "enter")
-        assert ui.lines[2].startswith("orders  id")
+        assert ui.lines[2].startswith("orders  ID")
         await ui.press("escape", "escape")
         assert ui.lines[2].startswith("Groups")
 
@@ -188,15 +188,15 @@ async def test_the_groups_of_a_topic() -> None:
         await ui.press("tab", "tab")
         assert "[groups]" in ui.text
         assert ui.feed.wanted_groups.topic == "orders"
-        assert "Looking through the groups" in ui.text
+        assert "Checking consumer groups" in ui.text
         await give(ui, view(readers=readers("billing", is_complete=False, asked=1)))
-        assert "1 of 3 groups looked at" in ui.text
+        assert "1 of 3 groups checked" in ui.text
         assert ui.line_with("billing").split() == [
-            "billing", "Stable", "2", "40s", "100", "-2.0/s", "catches", "up",
+            "billing", "Stable", "2", "40s", "100", "-2.0/s", "catching", "up",
         ]  # fmt: skip
         assert ui.feed.wanted_groups.groups == {"billing"}
         await give(ui, view(readers=readers()))
-        assert "No group reads this topic" in ui.text
+        assert "No group that you are authorized to describe consumes this topic" in ui.text
         await give(ui, view(readers=readers("billing")))
         await ui.press("enter")
         assert ui.lines[2].startswith("billing")

@@ -98,7 +98,7 @@ def back(snapshot: ClusterSnapshot, came_at: float) -> ClusterSnapshot:
 async def test_the_broker_under_the_cursor_is_the_one_that_is_asked_about(brokers: Brokers) -> None:
     async with opened(small(), "down") as ui:
         await ui.until(lambda: "─ Broker 2: yes" in ui.text)
-        assert "nothing is down" in ui.line_with("● 2 ")
+        assert "partitions stay online" in ui.line_with("● 2 ")
         assert "Next: broker 2." in ui.text
         await ui.press("escape")
         assert "Brokers  3 known" in ui.text
@@ -107,9 +107,9 @@ async def test_the_broker_under_the_cursor_is_the_one_that_is_asked_about(broker
 async def test_nobody_gets_a_yes_while_the_round_waits(brokers: Brokers) -> None:
     away = without_broker_2(small())
     async with opened(away, "g") as ui:
-        await ui.until(lambda: "Broker 2 is away" in ui.text)
+        await ui.until(lambda: "Broker 2 has been down" in ui.text)
         await look(ui, back(away, NOW + 3))
-        await ui.until(lambda: "looks in sync" in ui.text and "─ Broker 1: wait" in ui.text)
+        await ui.until(lambda: "appears to be in sync" in ui.text and "─ Broker 1: wait" in ui.text)
         assert "yes" not in ui.text
         await look(ui, later_s=SETTLED_S)
         await ui.until(lambda: "─ Broker 1: yes" in ui.text)
@@ -118,9 +118,9 @@ async def test_nobody_gets_a_yes_while_the_round_waits(brokers: Brokers) -> None
 async def test_a_no_names_what_would_suffer_and_for_whom_to_wait(brokers: Brokers) -> None:
     async with opened(without_broker_2(small()), "g") as ui:
         await ui.until(lambda: "─ Broker 1: no" in ui.text)
-        assert "away 41s" in ui.line_with("○ 2 ")
+        assert "down 41s" in ui.line_with("○ 2 ")
         assert "until broker 2 is back in sync" in " ".join(ui.text.split())
-        assert "Broker 2 is away for 41s. Stop no other one" in ui.text
+        assert "Broker 2 has been down for 41s. Do not stop another node" in ui.text
 
 
 async def test_what_happens_at_every_restart_is_no_refusal(brokers: Brokers) -> None:
@@ -129,19 +129,19 @@ async def test_what_happens_at_every_restart_is_no_refusal(brokers: Brokers) -> 
     async with opened(alone) as ui:
         await ui.until(lambda: "─ Broker 1: yes, but" in ui.text)
         assert "audit-0 would be offline" in ui.line_with("▲ 1 ")
-        assert "M second copy" in ui.keys
+        assert "M add replica" in ui.keys
         await ui.until(lambda: "▲ Next: broker 1, but audit-0 would be offline." in ui.text)
         view = ui.app.pages.view
         assert view.chosen_for("move").topics == ("audit",)
         assert view.chosen_for("delete") == view.chosen() == Selection(thing=BrokerHere(1))
-        assert f"take over {well.shares[1].leaders} leaders" in ui.text
+        assert f"{well.shares[1].leaders} leaders would move" in ui.text
 
 
 async def test_a_yes_waits_until_every_broker_was_asked(brokers: Brokers) -> None:
-    brokers.error = NoResponseError("no broker answers")
+    brokers.error = NoResponseError("no broker is responding")
     async with opened(small()) as ui:
-        await ui.until(lambda: "asking" in ui.text)
-        await ui.until(lambda: "no broker answers" in ui.text)
+        await ui.until(lambda: "checking" in ui.text)
+        await ui.until(lambda: "no broker is responding" in ui.text)
         assert "Next:" not in ui.text
         brokers.error = None
         await look(ui, later_s=11)
@@ -151,7 +151,7 @@ async def test_a_yes_waits_until_every_broker_was_asked(brokers: Brokers) -> Non
 async def test_no_broker_is_next_while_zookeeper_is_down(brokers: Brokers) -> None:
     down = Fault(*NO_ZOOKEEPER, "connection refused", NOW - 600, blocks=True)
     async with opened(zookeeper([topic("orders")], faults=(down,))) as ui:
-        await ui.until(lambda: "Stop nobody" in ui.text and "─ Broker 1: no" in ui.text)
+        await ui.until(lambda: "Wait: " in ui.text and "─ Broker 1: no" in ui.text)
         assert "ZooKeeper is unreachable" in ui.line_with("✕ 1 ")
         assert "Next:" not in ui.text
 
@@ -169,7 +169,7 @@ async def test_a_yes_expires_when_the_next_check_does_not_finish(brokers: Broker
         await ui.until(lambda: "Next: broker 1." in ui.text)
         brokers.is_held = True
         await ui.pass_time(TOO_OLD_S + 1)
-        await ui.until(lambda: "─ Broker 1: asking" in ui.text and "Next:" not in ui.text)
+        await ui.until(lambda: "─ Broker 1: checking" in ui.text and "Next:" not in ui.text)
         brokers.is_held = False
 
 
@@ -178,9 +178,9 @@ async def test_a_round_from_one_broker_to_the_next(brokers: Brokers) -> None:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         away = without_broker_2(small())
         await look(ui, away)
-        await ui.until(lambda: "Broker 2 is away" in ui.text)
+        await ui.until(lambda: "Broker 2 has been down" in ui.text)
         await look(ui, back(away, NOW + ui.feed.clocks.passed))
-        await ui.until(lambda: "Broker 2 is back" in ui.text)
+        await ui.until(lambda: "Broker 2 came back" in ui.text)
         assert "0 of 6 done" in ui.text
         await look(ui, later_s=SETTLED_S)
         await ui.until(lambda: "1 of 6 done" in ui.text)
@@ -198,7 +198,7 @@ async def test_who_goes_while_another_screen_is_shown_is_seen_all_the_same(broke
         await ui.pass_time(60)
         await ui.give(back(away, NOW + 50))
         await ui.press("2", "B")
-        await ui.until(lambda: "Broker 2 is back" in ui.text)
+        await ui.until(lambda: "Broker 2 came back" in ui.text)
 
 
 async def test_several_are_asked_about_together(brokers: Brokers) -> None:
@@ -228,7 +228,7 @@ async def test_one_is_left_out_and_taken_in_again(brokers: Brokers) -> None:
     async with opened(small()) as ui:
         await ui.until(lambda: "Next: broker 1." in ui.text)
         await ui.press("x")
-        assert "left out" in ui.line_with("● 1 ")
+        assert "skipped" in ui.line_with("● 1 ")
         assert "Next: broker 2." in ui.text
         assert "0 of 5 done" in ui.text
         await ui.press("x")
@@ -240,19 +240,19 @@ async def test_a_controller_that_is_back_too_soon_to_be_seen_is_left_out_by_hand
         await ui.until(lambda: "Next: broker 1." in ui.text)
         await ui.press("x", "down", "x", "down", "x")
         assert "Next: controller 102." in ui.text
-        assert "x goes on without it" in " ".join(ui.text.split())
+        assert "press x to skip it" in " ".join(ui.text.split())
 
 
 async def test_leaders_come_back_wherever_the_cursor_is(brokers: Brokers) -> None:
     async with opened(without_broker_2(small())) as ui:
-        await ui.until(lambda: "Broker 2 is away" in ui.text)
+        await ui.until(lambda: "Broker 2 has been down" in ui.text)
         rows = [partition(0, (2, 1, 3), leader=1)]
         await look(ui, replace(small(), topics=TopicMap.of([topic("orders", rows)]), revision=9))
-        await ui.until(lambda: "Broker 2 is back" in ui.text)
+        await ui.until(lambda: "Broker 2 came back" in ui.text)
         await look(ui, later_s=SETTLED_S)
-        await ui.until(lambda: "1 of its leaders" in ui.text)
+        await ui.until(lambda: "leadership of 1 partition" in ui.text)
         await ui.press("g")
-        assert "E leaders back" in ui.keys
+        assert "E elect leaders" in ui.keys
         assert ui.app.pages.view.chosen_for("elect").values["broker"] == 2
 
 
@@ -260,11 +260,11 @@ async def test_it_rings_when_the_next_may_go(brokers: Brokers, monkeypatch: pyte
     async with opened(without_broker_2(small())) as ui:
         rung: list[bool] = []
         monkeypatch.setattr(ui.app, "bell", lambda: rung.append(True))
-        await ui.until(lambda: "Broker 2 is away" in ui.text)
+        await ui.until(lambda: "Broker 2 has been down" in ui.text)
         await ui.press("m")
-        assert "rings when the next may go" in ui.text
+        assert "bell rings when the next node is safe to stop" in ui.text
         await look(ui, back(small(), NOW))
-        await ui.until(lambda: "Broker 2 is back" in ui.text)
+        await ui.until(lambda: "Broker 2 came back" in ui.text)
         assert not rung
         await look(ui, later_s=SETTLED_S)
         await ui.until(lambda: bool(rung))
@@ -275,7 +275,7 @@ async def test_it_rings_when_the_next_may_go(brokers: Brokers, monkeypatch: pyte
 async def test_it_fits(brokers: Brokers, size: tuple[int, int]) -> None:
     many = tuple(broker(id) for id in range(1, 31))
     async with opened(replace(without_broker_2(small()), brokers=many), size=size) as ui:
-        await ui.until(lambda: "Round of restarts" in ui.text and "─ Broker 1: " in ui.text)
+        await ui.until(lambda: "Rolling restart" in ui.text and "─ Broker 1: " in ui.text)
 
 
 @pytest.mark.thorough
@@ -287,7 +287,7 @@ async def test_what_was_said_of_some_does_not_count_for_others(brokers: Brokers)
         await ui.until(lambda: "Nodes 1 and 2 together: no" in ui.text)
         brokers.is_held = True
         await ui.press("up", "space", "G", "space")
-        await ui.until(lambda: "Nodes 1 and 101 together: asking" in ui.text)
+        await ui.until(lambda: "Nodes 1 and 101 together: checking" in ui.text)
         brokers.is_held = False
 
 
@@ -298,14 +298,14 @@ async def test_a_name_that_is_none_is_told(brokers: Brokers, typed: str) -> None
         await ui.press("colon")
         await ui.type(f"may-stop {typed}")
         await ui.press("enter")
-        await ui.until(lambda: "There is no broker, controller or rack" in ui.text)
+        await ui.until(lambda: "No broker, controller or rack is named" in ui.text)
         assert "marked" not in ui.text
 
 
 async def test_a_broker_that_is_left_out_does_not_stop_the_round(brokers: Brokers) -> None:
     alone = topic("audit", [partition(0, (2,))])
     async with opened(without_broker_2(replace(small(), topics=TopicMap.of([alone]))), "g", "down") as ui:
-        await ui.until(lambda: "Broker 2 is away" in ui.text)
+        await ui.until(lambda: "Broker 2 has been down" in ui.text)
         await look(ui)
         await ui.press("x")
         await look(ui)
@@ -330,14 +330,14 @@ async def test_a_group_that_stopped_before_the_round_does_not_hold_it_up(
         await ui.until(lambda: "reports is stuck" in ui.header)
         await look(ui)
         await ui.until(lambda: all(worker.is_finished for worker in ui.app.workers))
-        assert ("put it off: 5, then x." in ui.text) is holds_up
+        assert ("snooze the problem: press 5, then x." in ui.text) is holds_up
 
 
 async def test_opened_while_paused_it_says_why_it_waits(brokers: Brokers) -> None:
     async with opened(small(), "p") as ui:
         await ui.until(lambda: "The console is paused: p resumes it." in ui.text)
         await ui.press("p")
-        await ui.until(lambda: "paused" not in ui.text and "Looking…" not in ui.text)
+        await ui.until(lambda: "paused" not in ui.text and "Checking…" not in ui.text)
 
 
 @pytest.mark.thorough

@@ -63,7 +63,7 @@ async def test_a_row_that_changed_is_marked_for_a_moment() -> None:
 async def test_problems_only_and_back() -> None:
     async with console(small()) as ui:
         await ui.press("4", "z")
-        assert "No partition is in trouble." in ui.text
+        assert "No partitions have problems." in ui.text
         await ui.give(without_broker_2(small()))
         assert ui.lines[2].startswith("Partitions  30 of 30  problems only")
         await ui.press("z")
@@ -73,7 +73,7 @@ async def test_problems_only_and_back() -> None:
 async def test_new_problems_are_shown_at_once_in_any_order() -> None:
     async with console(small()) as ui:
         await ui.press("4", "z", "s")
-        await ui.until(lambda: "No partition is in trouble." in ui.text)
+        await ui.until(lambda: "No partitions have problems." in ui.text)
         await ui.give(without_broker_2(small()))
         await ui.until(lambda: "Partitions  30 of 30  problems only" in ui.lines[2])
 
@@ -129,7 +129,7 @@ async def test_everything_on_one_broker() -> None:
         await ui.press("2", "enter")
         assert ui.lines[2].startswith("Broker 2  10.0.0.12:9092  missing 41s  30 partitions")
         await ui.press("l")
-        assert "This broker leads no partition." in ui.text
+        assert "This broker leads no partitions." in ui.text
         await ui.press("o")
         assert "30 partitions, out of sync" in ui.lines[2]
         await ui.press("o")
@@ -154,7 +154,7 @@ async def test_a_broker_that_is_not_known() -> None:
         await ui.press("colon")
         await ui.type("broker 77")
         await ui.press("enter")
-        assert "Broker 77  not known in this cluster" in ui.lines[2]
+        assert "Broker 77  not found in this cluster" in ui.lines[2]
 
 
 @pytest.mark.thorough
@@ -169,7 +169,7 @@ async def test_one_broker_of_many_partitions_is_found_by_and_by() -> None:
 async def test_nothing_loaded_is_not_nothing_there() -> None:
     async with console(replace(small(), is_loaded=False, topics=TopicMap())) as ui:
         await ui.press("4")
-        assert "Partitions  not read yet" in ui.lines[2]
+        assert "Partitions  not loaded" in ui.lines[2]
         assert "Nothing has been read yet." in ui.text
 
 
@@ -179,4 +179,4 @@ async def test_topics_that_may_not_be_seen_are_not_called_well() -> None:
         for keys in (("4", "z"), ("3", "z"), ("5", "tab")):
             await ui.press(*keys)
             await ui.until(lambda: NO_TOPIC_SEEN[:40] in ui.text)
-            assert "is in trouble" not in ui.text
+            assert "have problems" not in ui.text

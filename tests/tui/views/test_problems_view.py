@@ -18,7 +18,7 @@ from tests.tui.made_up_groups import detail, listed, part, view
 async def test_nothing_is_wrong() -> None:
     async with console(small()) as ui:
         await ui.press("5")
-        assert "Nothing is wrong: 5 topics, 30 partitions, all in sync." in ui.text
+        assert "No problems found: 5 topics, 30 partitions, all in sync." in ui.text
         assert "open" not in ui.keys
 
 
@@ -26,25 +26,32 @@ async def test_a_dead_broker_is_one_row_and_its_partitions_stand_behind_tab() ->
     async with console(small()) as ui:
         await ui.press("5")
         await ui.give(without_broker_2(small()))
-        assert ui.lines[2].startswith("1 thing is wrong")
+        assert ui.lines[2].startswith("1 problem")
         assert ui.line_with("broker 2 is missing").split()[:2] == ["✕", "13:59:19"]
-        assert "start broker 2" in ui.line_with("orders refuses writes, … ")
+        assert "start broker 2" in ui.line_with("orders under min ISR, 2… ")
         assert "─ broker 2 is missing  for 41s   10.0.0.12:9092, rack b ─" in ui.text
-        assert ui.line_with("refuse writes (acks=all)").split()[-2:] == ["orders", "×6"]
-        assert "Next: start broker 2; E gives back 12 leaders" in ui.text
+        assert ui.line_with("acks=all writes are rejected").split()[:6] == [
+            "under",
+            "min",
+            "ISR",
+            "6",
+            "orders",
+            "×6",
+        ]
+        assert "Next: start broker 2, then press E to elect 12 preferred leaders" in ui.text
         await ui.press("tab")
         assert ui.lines[2].startswith("Problems  30 partitions in 5 topics, worst first")
         assert "─ orders  6 of 6 partitions ─" in ui.text
         await ui.press("tab")
         assert ui.line_with("PROBLEM").split()[:3] == ["PROBLEM", "TOPIC", "PART"]
-        worst = "under min ISR orders 0 1 2✕ 3! 1/3 41s 2 not up, 3 lags"
+        worst = "under min ISR orders 0 1 2✕ 3! 1/3 41s 2 down, 3 lagging"
         assert " ".join(ui.line_with("orders  ").split()) == worst
         ui.feed.hear()
         await ui.pass_time(1)
         assert " 42s " in ui.line_with("orders  ")
         await ui.press("tab")
         await ui.give(small())
-        assert "Nothing is wrong" in ui.text
+        assert "No problems found" in ui.text
         assert "missing" not in ui.text
 
 
@@ -62,7 +69,7 @@ async def test_every_kind_has_a_row_and_enter_goes_to_what_it_is_about() -> None
     async with console(without_broker_2(lost)) as ui:
         ui.feed.give(groups=view(listed("billing"), details={"billing": late}))
         await ui.press("5")
-        for title in ("broker 2 is missing", "there is no controller"):
+        for title in ("broker 2 is missing", "no active controller"):
             assert ui.line_with(title).split()[0] == "✕"
         await ui.press("enter")
         assert ui.app.page_stack.here == Place("broker", 2)
@@ -73,14 +80,14 @@ async def test_every_kind_has_a_row_and_enter_goes_to_what_it_is_about() -> None
 async def test_not_now_colours_nothing_and_is_taken_back_by_the_same_key() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("5", "x")
-        assert "● OK, 1 put off" in ui.header
-        assert ui.lines[2].startswith("Nothing else is wrong")
-        assert "x again" in ui.line_with("broker 2 is missing")
+        assert "● OK, 1 snoozed" in ui.header
+        assert ui.lines[2].startswith("No active problems")
+        assert "x unsnooze" in ui.line_with("broker 2 is missing")
         await ui.press("1")
-        assert "Nothing is wrong but what was put off: broker 2 is missing." in ui.text
+        assert "No active problems. Snoozed: broker 2 is missing." in ui.text
         await ui.press("5")
         await ui.press("x")
-        assert "orders refuses writes" in ui.header
+        assert "orders is under min ISR" in ui.header
 
 
 async def test_enter_opens_the_row_that_is_seen_while_others_are_made(
@@ -111,23 +118,23 @@ async def test_more_than_ten_thousand_are_said_to_be_more() -> None:
         await ui.press("5", "tab")
         await ui.until(lambda: "in 6,000 topics" in ui.lines[2])
         await ui.press("tab")
-        await ui.until(lambda: "the worst 10,000 of more" in ui.lines[2])
+        await ui.until(lambda: "showing only the worst 10,000" in ui.lines[2])
 
 
 async def test_a_problem_is_put_off_for_a_time() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("5")
         for typed in ("not-now 2 moons", "not-now 2h"):
-            assert "put off" not in ui.header
+            assert "snoozed" not in ui.header
             await ui.press("colon")
             await ui.type(typed)
             await ui.press("enter")
-        assert "1 put off" in ui.header
-        assert "back in 2h" in ui.text
+        assert "1 snoozed" in ui.header
+        assert "snoozed 2h" in ui.text
         ui.feed.clocks.passed += 7_200
         ui.feed.hear()
         await ui.pass_time(1)
-        assert "✕ orders refuses writes" in ui.header
+        assert "✕ orders is under min ISR" in ui.header
 
 
 async def test_a_change_on_the_problem_of_a_broker_is_about_that_broker() -> None:

@@ -102,11 +102,11 @@ async def test_a_moment_is_typed(path: Path) -> None:
         await console.press("colon")
         await console.type("seek 02:14")
         await console.press("enter")
-        await console.until(lambda: "is before the recording begins" in console.text)
+        await console.until(lambda: "is before the start of the recording" in console.text)
         await console.press("colon")
         await console.type("seek never")
         await console.press("enter")
-        await console.until(lambda: "is not a moment" in console.text)
+        await console.until(lambda: "is not a valid time" in console.text)
 
 
 async def test_only_what_works_in_a_replay_is_offered(path: Path) -> None:

@@ -59,9 +59,9 @@ async def test_a_live_console_opens_what_was_recorded_of_its_cluster(
         await shows(running, "made-up", "another", "anyway")
         await running.give(cluster.picture.snapshot)
         await command(running, "earlier never")
-        await shows(running, "is not a moment")
+        await shows(running, "is not a valid time")
         await running.press("7")
-        await shows(running, "What came before is recorded: :earlier")
+        await shows(running, "Earlier events were recorded. To view them: :earlier")
         assert state.wanted_past is None
         await command(running, "seek 2023-11-14T22:14:05Z")
         await running.until(lambda: running.app.wants_another_cluster)
@@ -82,11 +82,11 @@ async def test_a_replay_advises_no_key_that_needs_a_cluster(tmp_path: Path) -> N
     async with replay(tmp_path / "r") as running:
         running.app.state.player.seek(BEGAN + 45)  # type: ignore[union-attr]
         await reach(running, "REPLAY 22:14:05Z")
-        for key, part in (("1", "enter look"), ("5", "enter look"), ("6", "commits nothing")):
+        for key, part in (("1", "enter inspect"), ("5", "enter inspect"), ("6", "commits nothing")):
             await running.press(key)
             await shows(running, "reports", part)
             assert not [
-                hint for hint in ("A restart", "press A", "W why", "W says why") if hint in running.text
+                hint for hint in ("A restart", "press A", "W diagnose", "W says why") if hint in running.text
             ]
 
 
@@ -99,4 +99,4 @@ async def test_a_replay_claims_no_more_than_it_knows(tmp_path: Path) -> None:
         await shows(running, "shipping  2 partitions")
         assert "0 members" not in running.text
         await running.press("7")
-        await shows(running, "Nothing has happened since 22:13:2")
+        await shows(running, "No events since 22:13:2")

@@ -48,7 +48,7 @@ async def test_a_subject_and_what_its_newest_version_changed() -> None:
             assert "What version 2 changed since version 1" in ui.text
             assert "t records" in ui.keys
             await go(ui, "schemas nothing")
-            assert "Nothing matches /nothing" in ui.text
+            assert "No matches for /nothing" in ui.text
 
 
 @pytest.mark.thorough

@@ -97,7 +97,7 @@ async def test_what_stopped_and_what_began() -> None:
         await ui.press("colon")
         await ui.type("stopped")
         await ui.press("enter")
-        assert ui.lines[2].startswith("Topics  1 stopped in the last five minutes, newest first")
+        assert ui.lines[2].startswith("Topics  1 went idle in the last five minutes, newest first")
         assert "sort:" not in ui.lines[2]
         assert names(ui) == ["invoices"]
         await ui.press("s")
@@ -112,7 +112,7 @@ async def test_what_stopped_and_what_began() -> None:
         await ui.press("colon")
         await ui.type("began")
         await ui.press("enter")
-        assert "No topic began in the last five minutes." in ui.text
+        assert "No topic became active in the last five minutes." in ui.text
 
 
 async def test_the_overview_names_the_busiest_in_place_of_the_largest() -> None:
@@ -120,7 +120,7 @@ async def test_the_overview_names_the_busiest_in_place_of_the_largest() -> None:
         assert "Largest topics" in ui.text
         await ui.move(busy())
         assert "Largest topics" not in ui.text
-        assert "Messages a second  12.0k" in ui.text
+        assert "Messages per second  12.0k" in ui.text
         assert ui.line_with("payments").split() == ["payments", "▅█·█", "6.7k"]
 
 
@@ -197,8 +197,8 @@ async def test_where_no_topic_may_be_seen_traffic_is_not_called_zero() -> None:
     blind = kraft([], faults=(Fault(*NONE_TOLD, "needs Describe on Topic", NOW),))
     async with console(blind, size=WIDE) as ui:
         await ui.move(rates({CLUSTER: (0.0,) * 5}))
-        assert "No topic is told" in ui.text
-        assert "Messages a second ─" in ui.text
+        assert "No topics are visible" in ui.text
+        assert "Messages per second ─" in ui.text
         assert "0/s" not in ui.header
 
 

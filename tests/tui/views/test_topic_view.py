@@ -51,7 +51,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
 
 async def test_facts_partitions_and_offsets(cluster: Cluster) -> None:
     async with console(small(), first_topic="orders", cluster=cluster) as ui:
-        assert ui.lines[2] == "orders  id AAECAwQFBgcICQoLDA0ODw"
+        assert ui.lines[2] == "orders  ID AAECAwQFBgcICQoLDA0ODw"
         assert ui.lines[3].startswith("6 partitions   RF 3   min ISR 2   size 12 GiB")
         await ui.until(lambda: "1,234" in ui.text)
         assert "[partitions]" in ui.text
@@ -99,17 +99,17 @@ async def test_what_could_not_be_asked_is_said(cluster: Cluster) -> None:
 
 async def test_a_topic_that_is_not_there_and_one_that_vanishes() -> None:
     async with console(small(), first_topic="nothing") as ui:
-        assert "There is no topic nothing in this cluster." in ui.text
+        assert "Topic nothing does not exist in this cluster." in ui.text
         assert "^d" not in ui.keys
     async with console(small(), first_topic="orders") as ui:
         await ui.give(replace(small(), topics=small().topics.updated((), ["orders"])))
-        assert "There is no topic orders in this cluster." in ui.text
+        assert "Topic orders does not exist in this cluster." in ui.text
 
 
 async def test_there_is_no_configuration_of_a_topic_that_is_not_there(cluster: Cluster) -> None:
     async with console(small(), first_topic="ordres", cluster=cluster) as ui:
         await ui.press("tab")
-        assert "There is no topic ordres in this cluster." in ui.text
+        assert "Topic ordres does not exist in this cluster." in ui.text
 
 
 async def test_offsets_are_not_those_of_an_older_topic_of_the_same_name(cluster: Cluster) -> None:
@@ -124,7 +124,7 @@ async def test_offsets_are_not_those_of_an_older_topic_of_the_same_name(cluster:
 async def test_a_change_is_marked_and_the_health_follows() -> None:
     async with console(small(), first_topic="orders") as ui:
         await ui.give(without_broker_2(small()))
-        assert "under min ISR 6" in ui.text
+        assert "6 under min ISR" in ui.text
         assert sum(line[1:2] == "~" for line in ui.lines) == 6
 
 
@@ -164,11 +164,11 @@ async def test_a_place_names_its_tab(cluster: Cluster) -> None:
 
 async def test_a_tab_without_an_answer_says_why(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
     async def fail(*_: Any, **__: Any) -> TopicDetails:
-        raise NoResponseError("No broker answers.")
+        raise NoResponseError("No broker is responding.")
 
     monkeypatch.setattr(topic_details, "fetch_topic_details", fail)
     async with console(small(), cluster=cluster) as ui:
         await ui.press("3", "p", "enter", "tab")
         await ui.until(lambda: "The console is paused: p resumes it." in ui.text)
         await ui.press("p")
-        await ui.until(lambda: "No broker answers." in ui.text)
+        await ui.until(lambda: "No broker is responding." in ui.text)

@@ -25,7 +25,7 @@ async def test_rows_of_all_topics() -> None:
     async with console(small()) as ui:
         await ui.press("3")
         assert ui.lines[2] == "Topics  4   1 internal hidden   i shows it"
-        assert ui.lines[3].split() == ["NAME", "PART", "COPIES", "HEALTH", "MSG/S↓", "SIZE", "READ", "BY"]
+        assert ui.lines[3].split() == ["NAME", "PART", "RF", "HEALTH", "MSG/S↓", "SIZE", "GROUPS"]
         assert ui.line_with("payments").split() == ["payments", "12", "3", "ok", "?", "41G", "?"]
         assert names(ui) == ["audit.log", "invoices", "orders", "payments"]
         await ui.press("i")
@@ -94,7 +94,7 @@ async def test_inverse_and_regular_expressions() -> None:
         assert names(ui) == ["orders", "payments"]
         await ui.press("escape", "slash")
         await ui.type("~(")
-        assert "not a regular expression" in ui.lines[2]
+        assert "invalid regular expression" in ui.lines[2]
 
 
 async def test_an_expression_that_would_never_end_is_given_up_while_it_is_typed() -> None:
@@ -102,7 +102,7 @@ async def test_an_expression_that_would_never_end_is_given_up_while_it_is_typed(
     async with console(snapshot) as ui:
         await ui.press("3", "slash")
         await ui.type(r"~(\w|\w\w)+[!?]")
-        assert "this regular expression takes too long" in ui.lines[2]
+        assert "this regular expression is too slow" in ui.lines[2]
         await ui.press("escape", "slash")
         await ui.type("~(er)+s$")
         assert names(ui) == ["orders"]
@@ -112,7 +112,7 @@ async def test_nothing_matches() -> None:
     async with console(small()) as ui:
         await ui.press("3", "slash")
         await ui.type("zzz")
-        assert "Nothing matches /zzz" in ui.text
+        assert "No matches for /zzz" in ui.text
 
 
 async def test_orders_by_key() -> None:
@@ -146,7 +146,7 @@ async def test_an_order_is_kept_for_a_while_but_not_when_topics_come() -> None:
 async def test_problems_alone_are_shown() -> None:
     async with console(small()) as ui:
         await ui.press("3", "i", "z")
-        assert "No topic is in trouble." in ui.text
+        assert "No topics have problems." in ui.text
         assert "problems only" in ui.lines[2]
         await ui.give(without_broker_2(small()))
         assert len(names(ui)) == 5
@@ -184,7 +184,7 @@ async def test_sizes_one_may_not_ask_for() -> None:
     faults = (Fault("log dirs", "broker 1", "needs Describe on Cluster", NOW),)
     async with console(replace(small(), sizes=Sizes(), faults=faults)) as ui:
         await ui.press("3")
-        assert "no right" in ui.line_with("payments")
+        assert "denied" in ui.line_with("payments")
 
 
 @pytest.mark.thorough
@@ -202,7 +202,7 @@ async def test_many_topics_are_filtered_and_sorted_by_and_by() -> None:
 async def test_the_partitions_of_the_selected_topic_stand_below_a_short_list() -> None:
     async with console(without_broker_2(small())) as ui:
         await ui.press("3", "end")
-        assert "payments  its partitions in trouble, worst first" in ui.text
+        assert "payments  unhealthy partitions, worst first" in ui.text
         assert ui.line_with("payments-").split()[1:]
         await ui.press("home")
         assert "payments-" not in ui.text

@@ -314,7 +314,7 @@ async def test_enter_behind_a_password_sends() -> None:
 
 
 async def test_after_a_refusal_one_is_where_one_was() -> None:
-    app = FormApp(FormOutcome(ok=False, sentence="No broker answers."))
+    app = FormApp(FormOutcome(ok=False, sentence="No broker is responding."))
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press("n", "tab", "ctrl+s")
         await app.form.workers.wait_for_complete()

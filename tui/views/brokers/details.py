@@ -78,13 +78,13 @@ class BrokerDetails:
         shown = [(safe(name), taken, len(held[name])) for name, taken in self._largest[: max(0, height - 1)]]
         if not shown:
             return ()
-        names = min(width // 2, max(len("LARGEST HERE"), *(text_width(name) for name, _, _ in shown)))
+        names = min(width // 2, max(len("TOPIC BY SIZE"), *(text_width(name) for name, _, _ in shown)))
         rows = (
             (_INDENT, Run(f"{fit(cut_start(name, names), names)} {count:>8,} {size(taken):>6}  "),
              share_bar(taken / shown[0][1], min(_BAR, width // 5))[0])
             for name, taken, count in shown
         )  # fmt: skip
-        return ((_INDENT, Run(f"{'LARGEST HERE':<{names}} REPLICAS   SIZE", Tone.MUTED)), *rows)
+        return ((_INDENT, Run(f"{'TOPIC BY SIZE':<{names}} REPLICAS   SIZE", Tone.MUTED)), *rows)
 
     def _lost(self, state: ConsoleState, width: int) -> Steps[Sequence[Line]]:
         """What its absence costs, and what it set off."""
@@ -112,7 +112,7 @@ def _name(broker: Broker, state: ConsoleState) -> Iterator[Run]:
 
 def _what_follows(broker: Broker, share: BrokerShare, *, is_troubled: bool) -> str:
     if broker.state is not BrokerState.UP:
-        return "" if is_troubled else "  no partition suffers"
+        return "" if is_troubled else "  no partitions affected"
     if is_troubled:
-        return "  its partitions in trouble, worst first"
+        return "  unhealthy partitions, worst first"
     return f"  leads {counted(share.leaders, 'partition')}"

@@ -12,7 +12,7 @@ from ktui.tui.cells import rates
 from ktui.tui.cells.byte_rates import bytes_cell
 from ktui.tui.cells.rates import RateLook, SparkWidths
 from ktui.tui.text.faults import mark_for
-from ktui.tui.text.formats import DENIED, NO_RIGHT, UNKNOWN, age, number, percent, signed_percent, size
+from ktui.tui.text.formats import DENIED, UNKNOWN, age, number, percent, signed_percent, size
 from ktui.tui.text.quorum_lag import has_log
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import Times
@@ -203,7 +203,7 @@ def is_controller(snapshot: ClusterSnapshot, broker: int) -> bool:
 def state_cell(broker: Broker, now: float, *, is_unanswered: bool = False) -> Cell:
     """`up`, while brokers answer; the others with how long by now."""
     if is_unanswered and broker.state is BrokerState.UP:
-        return Run("no answer", Tone.BAD)
+        return Run("no response", Tone.BAD)
     word = STATE_WORD[broker.state]
     tone = STATE_TONE[broker.state]
     # Shutting down takes seconds, and the words leave no room for them.
@@ -215,7 +215,7 @@ def state_cell(broker: Broker, now: float, *, is_unanswered: bool = False) -> Ce
 def absence(broker: Broker, times: Times, now: float) -> str:
     """Of one that is not up: `left at 18:39:44`, `left on Nov 12`, `is fenced since 18:39:44`."""
     is_gone = broker.state is BrokerState.MISSING
-    word = "left" if is_gone else f"is {STATE_WORD[broker.state]}"
+    word = "left" if is_gone else f"has been {STATE_WORD[broker.state]}"
     if broker.since is None:
         return f"is {STATE_WORD[broker.state]}"
     is_new = now - broker.since < _DAY_S
@@ -250,7 +250,7 @@ def _disk_cells(snapshot: ClusterSnapshot, broker: Broker, bar: int) -> tuple[Ce
     disk = disk_of(directories.get(broker.id)) if broker.state is BrokerState.UP else None
     if disk is None:
         mark = mark_for(snapshot, LOG_DIRECTORIES, f"broker {broker.id}")
-        return Run(DENIED if mark is NO_RIGHT else mark, Tone.MUTED), Run(UNKNOWN, Tone.MUTED)
+        return Run(mark, Tone.MUTED), Run(UNKNOWN, Tone.MUTED)
     used = 1 - disk.usable / disk.total if disk.total else 0.0
     tone = Tone.BAD if used >= FULL[0] else Tone.WARN if used >= FULL[1] else Tone.GOOD
     cell = (*share_bar(used, bar, tone), Run(f"{disk.used_percent:>5}"))
@@ -272,14 +272,14 @@ def _rate_cells(broker: int, look: RateLook) -> tuple[Cell, ...]:
 def title(snapshot: ClusterSnapshot) -> Line:
     """`Brokers  3 known, 1 missing`."""
     if not snapshot.brokers_loaded:
-        return line(Run("Brokers", Tone.TITLE), Run("  not known yet", Tone.MUTED))
+        return line(Run("Brokers", Tone.TITLE), Run("  loading…", Tone.MUTED))
     parts = [f"{len(snapshot.brokers):,} known"]
     for state in (BrokerState.MISSING, BrokerState.FENCED, BrokerState.SHUTTING_DOWN):
         how_many = sum(1 for broker in snapshot.brokers if broker.state is state)
         if how_many:
             parts.append(f"{how_many:,} {STATE_WORD[state]}")
     if snapshot.is_unanswered:
-        parts.append("none answers")
+        parts.append("none responding")
     tone = Tone.MUTED if len(parts) == 1 else Tone.BAD
     return line(Run("Brokers", Tone.TITLE), Run(f"  {', '.join(parts)}", tone))
 
@@ -292,9 +292,11 @@ def controllers_line(snapshot: ClusterSnapshot) -> Line:
     runs: list[Run] = [Run("Controllers", Tone.TITLE)]
     for voter in quorum.voters:
         if voter.id == quorum.leader_id:
-            runs.append(Run(f"  {voter.id} {CONTROLLER_SIGN} leader e{quorum.leader_epoch}", Tone.ACCENT))
+            runs.append(
+                Run(f"  {voter.id} {CONTROLLER_SIGN} leader (epoch {quorum.leader_epoch})", Tone.ACCENT)
+            )
             continue
         caught_up = has_log(snapshot, voter)
-        words = {True: "caught up", False: "BEHIND", None: UNKNOWN}[caught_up]
+        words = {True: "caught up", False: "LAGGING", None: UNKNOWN}[caught_up]
         runs.append(Run(f"  {voter.id} {words}", Tone.BAD if caught_up is False else Tone.MUTED))
     return tuple(runs)

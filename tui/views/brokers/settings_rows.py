@@ -16,8 +16,8 @@ from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone, line
 COLUMNS: Final = (
     ColumnSpec("name", "NAME", 40, min_width=24),
     ColumnSpec("value", "VALUE", 24, grow=True, min_width=12),
-    ColumnSpec("source", "SET BY", 17),
-    ColumnSpec("dynamic", "CHANGE", 10, rank=1),
+    ColumnSpec("source", "SOURCE", 17),
+    ColumnSpec("dynamic", "UPDATE", 10, rank=1),
 )
 LIVE: Final = frozenset({ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT})
 _ORDER: Final = (ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT, ConfigSource.STATIC)
@@ -41,7 +41,7 @@ def _row(value: ConfigValue) -> Row:
         Run(safe(value.name), tone),
         value_cell(value, tone),
         Run(source, Tone.ACCENT if value.source in LIVE else Tone.MUTED),
-        Run("restart" if value.is_read_only else "live", Tone.MUTED),
+        Run("restart" if value.is_read_only else "dynamic", Tone.MUTED),
     )
     return Row(value.name, cells)
 
@@ -59,5 +59,5 @@ def _directory(one: DirectoryUse) -> Line:
         return (path, Run(f"size {UNKNOWN}", Tone.MUTED))
     used = one.total_bytes - one.usable_bytes
     text = f"{percent(used, one.total_bytes)} of {size_in_words(one.total_bytes)} used, "
-    cordoned = (Run("  takes no new partitions", Tone.WARN),) if one.is_cordoned else ()
+    cordoned = (Run("  cordoned: accepts no new partitions", Tone.WARN),) if one.is_cordoned else ()
     return line(path, Run(f"{text}{size_in_words(one.usable_bytes)} free", Tone.MUTED), *cordoned)

@@ -37,9 +37,12 @@ class BrokerSettingsView(TableView):
     """Asks again while it is shown, and at once when something was changed."""
 
     ABOUT = HelpPage(
-        "How is this broker configured, and on which disks does it write?",
-        (("SET BY", "set while running, by the file, or a default"),),
-        (("edit-config", "change what can be changed while it runs"),),
+        "The configs and log directories of one broker.",
+        (
+            ("SOURCE", "a dynamic override, server.properties or the default"),
+            ("UPDATE", "whether a change is dynamic or requires a restart"),
+        ),
+        (("edit-config", "edit a dynamic config"),),
     )
     COLUMNS = broker_settings.COLUMNS
 
@@ -85,22 +88,22 @@ class BrokerSettingsView(TableView):
         return TupleModel(broker_settings.rows(values, self.name_filter.matches))
 
     def title(self) -> Line:
-        name = Run(f"Settings of broker {self._broker}", Tone.TITLE)
+        name = Run(f"Broker {self._broker} configs", Tone.TITLE)
         if self._values is None:
-            return (name, Run("  not read yet", Tone.MUTED))
+            return (name, Run("  not loaded", Tone.MUTED))
         changed = sum(value.source in broker_settings.LIVE for value in self._values.values())
         return (
             name,
-            Run(f"  {counted(len(self._values), 'setting')}, {changed} set while running", Tone.MUTED),
+            Run(f"  {counted(len(self._values), 'config')}, {changed} set dynamically", Tone.MUTED),
         )
 
     def faults(self) -> Sequence[Fault]:
-        return (*super().faults(), *self._reader.faults("settings", f"broker {self._broker}"))
+        return (*super().faults(), *self._reader.faults("configs", f"broker {self._broker}"))
 
     def empty_text(self, model: RowModel) -> str:
         if self._values is None:
             error = self._reader.error
-            return "Reading…" if error is None else f"The settings could not be read: {safe(str(error))}."
+            return "Loading…" if error is None else f"Cannot read the configs: {safe(str(error))}."
         return self.name_filter.nothing_text
 
     def offers(self) -> frozenset[str]:

@@ -30,28 +30,28 @@ from ktui.widgets.text.cells import ColumnSpec, Line
 
 class BrokersView(DetailedTableView):
     ABOUT = HelpPage(
-        "Who is in, who left, who is the controller, and is the load even?",
+        "Broker states, the active controller and the balance of load.",
         (
-            ("LEADERS", "partitions that it serves; REPLICAS: copies it holds"),
-            ("OUT OF SYNC", "its copies that are behind their leader, or are away"),
-            ("SKEW", "how far its leaders are from an even share"),
-            ("SIZE", "the bytes of all copies that it holds"),
-            ("DISK FREE", "the fullest volume that it has logs on"),
-            ("missing", "named in a replica list or seen before, and does not answer"),
-            ("fenced", "answers, but the controller lets it lead nothing"),
+            ("LEADERS", "partitions it leads; REPLICAS: replicas it hosts"),
+            ("OUT OF SYNC", "replicas on this broker that are not in the ISR"),
+            ("SKEW", "how far its leader count is from the average"),
+            ("SIZE", "total size of its replicas"),
+            ("DISK FREE", "disk usage and free space of its log directories"),
+            ("missing", "has replicas or was seen earlier, but is not responding"),
+            ("fenced", "running, but barred by the controller from leading"),
         ),
         (
-            ("open", "its partitions, the largest first"),
-            ("describe", "settings and log directories"),
-            ("history", "what it did"),
+            ("open", "show its partitions, largest first"),
+            ("describe", "show its configs and log directories"),
+            ("history", "show its events"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "open": "partitions",
-        "may-stop": "stop it?",
-        "move": "move off",
-        "elect": "leaders back",
-        "edit-config": "settings",
+        "may-stop": "safe to stop?",
+        "move": "reassign",
+        "elect": "elect leaders",
+        "edit-config": "config",
         "chart": "chart",
         "history": "history",
     }
@@ -140,7 +140,7 @@ class BrokersView(DetailedTableView):
         return brokers.title(self.state.snapshot)
 
     def empty_text(self, model: RowModel) -> str:
-        return "No broker is known yet."
+        return "No brokers found yet."
 
     def offers(self) -> frozenset[str]:
         offered = super().offers() | {"elect"}

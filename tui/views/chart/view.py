@@ -25,12 +25,16 @@ _STEPS: Final = {"shorter": -1, "longer": 1}
 
 class ChartView(View):
     ABOUT = HelpPage(
-        "How did the rate change over time?",
+        "Throughput over time.",
         (
-            ("a b c", "the letter of a line stands on it; a gap: no answer"),
-            ("┊", "a broker left or came, or the controller moved"),
+            ("a b c", "each line is labelled with a letter; a gap means no data"),
+            ("┊", "a broker left or joined, or the controller changed"),
         ),
-        (("shorter", "less time"), ("longer", "more time"), ("next-tab", "bytes in place of messages")),
+        (
+            ("shorter", "show a shorter time range"),
+            ("longer", "show a longer time range"),
+            ("next-tab", "switch between messages and bytes"),
+        ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "next-tab": "bytes, messages",

@@ -50,7 +50,7 @@ class DeadLettersView(DetailedTableView):
             ("CAUSE", "root exception and message; # replaces numbers and IDs"),
             ("PENDING", "dead letters not yet sent back from this machine"),
             ("SOURCE", "the topic where they failed, and the default target"),
-            ("FIRST LAST", "record timestamps; Kafka Connect keeps the original timestamp"),
+            ("FIRST LAST", "record timestamps (Kafka Connect keeps the original one)"),
             ("failed again", "was sent back once and failed again"),
             ("failed 3 times", "was sent back twice and will not be sent again"),
         ),

@@ -33,9 +33,9 @@ def past_lines(mode: Mode, *, is_recorded: bool) -> Sequence[Line]:
         return (Run(words, Tone.MUTED), Run(command, Tone.KEY))
 
     if is_recorded:
-        return (way("What came before is recorded: ", ":earlier TIME"),)
-    record = way("What came before is not recorded here. From now on: ", "ktui watch --record FOLDER")
-    replay = way("A KRaft controller has it: ", "ktui replay --metadata-log DIR --from TIME")
+        return (way("Earlier events were recorded. To view them: ", ":earlier TIME"),)
+    record = way("Earlier events were not recorded. To record: ", "ktui watch --record DIR")
+    replay = way("Or on a KRaft controller: ", "ktui replay --metadata-log DIR --from TIME")
     return (record,) if mode is Mode.ZOOKEEPER else (record, replay)
 
 

@@ -32,9 +32,9 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone
 
 COLUMNS: Final = (
     ColumnSpec("time", "TIME", 13),
-    ColumnSpec("what", "WHAT", 20, grow=True),
+    ColumnSpec("what", "EVENT", 20, grow=True),
     ColumnSpec("then", "", 34, grow=True, min_width=16),
-    ColumnSpec("outcome", "", 11, Align.RIGHT),
+    ColumnSpec("outcome", "", 12, Align.RIGHT),
 )
 CLOSED, OPEN = "▸", "▾"
 SLICE: Final = 2_000
@@ -258,8 +258,8 @@ def title_line(view: TimelineView, times: Times, now: float, about: str = "") ->
     """`Events  1,204 changes since 13:12:00`, and how many more there were once."""
     name = Run(f"Events{about}", Tone.TITLE)
     if view.since is None:
-        return (name, Run("  nothing has been read yet", Tone.MUTED))
+        return (name, Run("  not loaded", Tone.MUTED))
     changes = Run(f"  {counted(view.kept, 'change')} since {times.short(view.since, now)}", Tone.MUTED)
     if not view.dropped:
         return (name, changes)
-    return (name, changes, Run(f"  {number(view.dropped)} older ones dropped", Tone.WARN))
+    return (name, changes, Run(f"  {number(view.dropped)} older events dropped", Tone.WARN))

@@ -30,14 +30,18 @@ from ktui.widgets.text.cells import Line
 
 class EventsView(DetailedTableView):
     ABOUT = HelpPage(
-        "What happened, in which order, and why?",
+        "Cluster events, newest first, grouped by cause.",
         (
-            ("▸", "a story: what one cause has led to, folded into a line"),
-            ("≈", "known from two looks: it happened at some time before"),
-            ("open, healed", "whether what it broke is well, and how long it took"),
-            ("dropped", "the oldest, to keep within a limit of memory"),
+            ("▸", "an event group: one cause and its effects, collapsed"),
+            ("≈", "detected by polling: it happened at or before this time"),
+            ("ongoing", "not resolved yet; resolved shows how long it lasted"),
+            ("dropped", "the oldest events, discarded to limit memory use"),
         ),
-        (("open", "unfold; or go to the thing"), ("filter", "by name or kind"), ("export", "into files")),
+        (
+            ("open", "expand a group, or open the event's subject"),
+            ("filter", "filter by name or event type"),
+            ("export", "export to files"),
+        ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {"open": "open", "filter": "filter", "export": "export"}
     COLUMNS = events.COLUMNS
@@ -89,24 +93,27 @@ class EventsView(DetailedTableView):
         return story_lines(story, look, self.size.width, self.detail_height)
 
     def title(self) -> Line:
-        about = "" if self._broker is None else f" of broker {self._broker}"
+        about = "" if self._broker is None else f" for broker {self._broker}"
         return events.title_line(self.state.timeline, self.state.times, self.state.now(), about)
 
     def empty_text(self, model: RowModel) -> str:
         since = self.state.timeline.since
         if since is None:
-            return "Nothing has been read yet."
+            return "Nothing has been loaded yet."
         if not self.name_filter.is_empty:
             return super().empty_text(model)
         brokers = (one for one in self.state.snapshot.brokers if self._broker in (None, one.id))
         if starts := [(one.registered_at, one.id) for one in brokers if one.registered_at is not None]:
             (at, last), short, now = max(starts), self.state.times.short, self.state.now()
             if at < since:
-                return f"Nothing since {short(since, now)}. Before that, broker {last} started last: {short(at, now)}."
-        whom = "" if self._broker is None else f" to broker {self._broker}"
+                return (
+                    f"No events since {short(since, now)}. "
+                    f"Most recent broker start: broker {last} ({short(at, now)})."
+                )
+        whom = "" if self._broker is None else f" for broker {self._broker}"
         # After a jump, the timeline of a replay begins about half an hour before the moment.
-        when = "this console began to watch" if self.state.player is None else self.state.times.clock(since)
-        return f"Nothing has happened{whom} since {when}."
+        when = "the console started" if self.state.player is None else self.state.times.clock(since)
+        return f"No events{whom} since {when}."
 
     def offers(self) -> frozenset[str]:
         offered = super().offers() | {"export"}

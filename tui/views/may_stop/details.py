@@ -20,7 +20,7 @@ from ktui.widgets.text.fitting import wrap_line
 
 _INDENT: Final = Run("   ")
 _HANGING: Final = Run("     ")
-_WOULD: Final = {ReasonKind.OFFLINE: "would be offline", ReasonKind.REFUSES_WRITES: "would refuse writes"}
+_WOULD: Final = {ReasonKind.OFFLINE: "would be offline", ReasonKind.REFUSES_WRITES: "would be under min ISR"}
 _NOUNS: Final = {Role.BROKER: "Broker", Role.CONTROLLER: "Controller", Role.BOTH: "Broker and controller"}
 LEAST_LISTED: Final = 4
 """Lines: a blank, headings, and two partitions."""
@@ -32,12 +32,15 @@ def of_one(verdict: Verdict, word: str, looked: Looked, move_key: str, width: in
     what = _NOUNS[verdict.role]
     yield heading((Run(f"{what} {verdict.id}: ", Tone.TITLE), Run(word, ANSWER_TONE[word])), width)
     if verdict.is_away:
-        yield from said("●", Tone.GOOD, "it is already down, so a stop changes nothing", width)
+        yield from said("●", Tone.GOOD, "it is already down, so stopping it changes nothing", width)
         return
     yield from _reasons(verdict, width)
     if verdict.may_stop and any(reason.kind is ReasonKind.OFFLINE for reason in verdict.warnings):
         yield from said(
-            "", Tone.MUTED, f"{move_key} with factor 2 makes a second copy; then nothing is offline", width
+            "",
+            Tone.MUTED,
+            f"to avoid downtime, press {move_key} and raise the replication factor to 2",
+            width,
         )
     for sign, tone, text in _harmless(verdict, looked.snapshot) if verdict.may_stop else ():
         yield from said(sign, tone, text, width)
@@ -71,7 +74,7 @@ def of_several(together: Verdict, word: str, looked: Looked, width: int) -> Iter
     yield heading((Run(f"{who} together: ", Tone.TITLE), Run(word, ANSWER_TONE[word])), width)
     yield from _reasons(together, width)
     if word == "yes":
-        yield from said("●", Tone.GOOD, "nothing is down, and nothing refuses writes", width)
+        yield from said("●", Tone.GOOD, "no partitions would be offline or under min ISR", width)
 
 
 def _reasons(verdict: Verdict, width: int) -> Iterator[Line]:
@@ -88,24 +91,24 @@ def _harmless(verdict: Verdict, snapshot: ClusterSnapshot) -> Iterator[tuple[str
     """What goes on all the same, and what to mind."""
     share = snapshot.shares.get(verdict.id)
     if share is not None and not any(reason.total for reason in verdict.warnings):
-        text = f"its {counted(share.replicas, 'partition')} stay up and take writes"
+        text = f"its {counted(share.replicas, 'partition')} would stay online and writable"
         yield "●", Tone.GOOD, text
     if edge := verdict.one_from_refusing + verdict.one_from_offline:
-        text = f"{counted(edge, 'partition')} would have no spare copy: stop no other until it is back"
+        text = f"{counted(edge, 'partition')} would be at min ISR: keep the other brokers running"
         yield "▲", Tone.WARN, text
     if (moving := verdict.leaders - hit(verdict, ReasonKind.OFFLINE)) > 0:
         yield (
             "●",
             Tone.GOOD,
-            f"other brokers take over {counted(moving, 'leader')}: a short pause for clients",
+            f"{counted(moving, 'leader')} would move to other brokers, briefly pausing clients",
         )
     if verdict.controllers_left is not None and not any(
         reason.kind is ReasonKind.NO_MAJORITY for reason in verdict.warnings
     ):
         left, voters = verdict.controllers_left
-        yield "●", Tone.GOOD, f"{left} of {voters} controllers stay: they are a majority"
+        yield "●", Tone.GOOD, f"{left} of {voters} controllers would remain, which is a majority"
     if verdict.is_active:
-        yield "●", Tone.GOOD, "it is the active controller: stop it last, so that the lead moves only once"
+        yield "●", Tone.GOOD, "it is the active controller: stop it last to fail over only once"
 
 
 def said(sign: str, tone: Tone, text: str, width: int) -> Iterator[Line]:

@@ -30,7 +30,7 @@ PICTURE_S: Final = 1.0
 QUORUM_S: Final = 2.0
 RESTS: Final = 2.0
 """Every broker tells all of its topics: where that takes long it is asked for less often."""
-_WHAT: Final = "may it stop"
+_WHAT: Final = "safe-to-stop check"
 
 
 @frozen

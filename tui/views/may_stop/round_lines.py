@@ -25,7 +25,7 @@ def round_lines(
     """`keys`: those of commands, by name. `harm`: what suffers when the next one stops."""
     done = len(turns.at(Stage.DONE))
     of = len(turns.turns) - len(turns.at(Stage.LEFT_OUT))
-    title = (Run("Round of restarts", Tone.TITLE), Run(f"  {done} of {of} done", Tone.MUTED))
+    title = (Run("Rolling restart", Tone.TITLE), Run(f"  {done} of {of} done", Tone.MUTED))
     points = (said(*point, width) for point in _advice(turns, problems, keys, now, harm))
     return [heading(title, width), *chain.from_iterable(points)]
 
@@ -36,39 +36,47 @@ def _advice(
     following = turns.next
     match turns.advice:
         case Advice.TROUBLE:
-            yield "✕", Tone.BAD, f"Stop nobody: {_troubles(turns, problems)}, and no restart explains it."
+            yield (
+                "✕",
+                Tone.BAD,
+                f"Do not stop any node. Not explained by a restart: {_troubles(turns, problems)}.",
+            )
             yield (
                 "",
                 Tone.MUTED,
-                f"To go on all the same, put it off: {keys['problems']}, then {keys['put-off']}.",
+                f"To continue anyway, snooze the problem: press {keys['problems']}, then {keys['put-off']}.",
             )
         case Advice.STOP if following is not None:
             sign, tone, but = ("▲", Tone.WARN, f", but {harm}") if harm else ("●", Tone.GOOD, "")
-            yield sign, tone, f"Next: {name_of(following)}{but}. Stop it yourself; {_then(following, keys)}."
+            yield sign, tone, f"Next: {name_of(following)}{but}. Stop it manually. {_then(following, keys)}."
         case Advice.NOT_YET if following is not None:
-            yield "▲", Tone.WARN, f"Stop nobody now: {name_of(following)} is next, and has to wait."
+            yield "▲", Tone.WARN, f"Wait: {name_of(following)} is next, but it is not safe to stop yet."
         case Advice.LOOKING:
-            yield "○", Tone.MUTED, "Stop nobody yet: every broker is asked twice, which takes some seconds."
+            yield "○", Tone.MUTED, "Wait: checking every broker twice, which takes a few seconds."
         case Advice.DONE:
-            yield "✓", Tone.GOOD, "All have been restarted."
+            yield "✓", Tone.GOOD, "All nodes have been restarted."
     for turn in turns.waits_for:
         yield "○", Tone.WARN, _waiting(turn, keys, now)
     if len(away := turns.at(Stage.AWAY)) > 1:
-        yield "✕", Tone.BAD, f"{ids(turn.node.id for turn in away)} are away at once. Stop no other one."
+        yield (
+            "✕",
+            Tone.BAD,
+            f"Nodes {ids(turn.node.id for turn in away)} are down at the same time. Do not stop any other node.",
+        )
 
 
 def _then(turn: Turn, keys: Mapping[str, str]) -> str:
     """Nobody tells of a controller that was back within two seconds."""
     if turn.node.is_controller:
-        return f"if it is back too soon to be seen, {keys['put-off']} goes on without it"
-    return "this line says when the next may go"
+        return f"If it restarts too quickly to be detected, press {keys['put-off']} to skip it"
+    return "The next step will appear here"
 
 
 def _troubles(turns: Round, problems: Mapping[str, Problem]) -> str:
     """The first, and how many more."""
     told = [what(problem) for key, problem in problems.items() if key in turns.troubles]
     if not told:
-        return "something broke"
+        return "a new problem"
     return told[0] + (f" and {counted(len(told) - 1, 'more problem')}" if len(told) > 1 else "")
 
 
@@ -79,20 +87,20 @@ def name_of(turn: Turn) -> str:
 def _waiting(turn: Turn, keys: Mapping[str, str], now: float) -> str:
     node, who = turn.node, name_of(turn).capitalize()
     if turn.stage is Stage.AWAY and node.is_only_silent:
-        return f"{who} does not answer. Stop no other one until it does."
+        return f"{who} is not responding. Do not stop another node until it responds."
     if turn.stage is Stage.AWAY:
-        lasts = "" if turn.since is None else f" for {age(now - turn.since)}"
-        return f"{who} is away{lasts}. Stop no other one until it is back."
+        state = "is down" if turn.since is None else f"has been down for {age(now - turn.since)}"
+        return f"{who} {state}. Do not stop another node until it is back."
     if turn.stage is Stage.LEADERS_AWAY:
-        leaders = "" if node.leaders_away is None else f"{number(node.leaders_away)} of "
+        leaders = "its partitions" if node.leaders_away is None else counted(node.leaders_away, "partition")
         return (
-            f"{who} is in sync, but {leaders}its leaders are still elsewhere: {keys['elect']} gives them back,"
-            " or Kafka does within minutes."
+            f"{who} is in sync, but has not regained leadership of {leaders}. "
+            f"Press {keys['elect']} to elect preferred leaders, or wait a few minutes for Kafka to do it."
         )
     back = age(now - (turn.back_at or now))
     if not node.behind:
-        return f"{who} is back for {back} and looks in sync. Wait a few seconds until that is sure."
+        return f"{who} came back {back} ago and appears to be in sync. Wait a few seconds for confirmation."
     left_s = turn.left_s(now)
-    left = "" if left_s is None else f", about {age(left_s)} at this pace"
-    behind = f"{number(node.behind)} of {counted(node.copies, 'copy', 'copies')}"
-    return f"{who} is back for {back}: {behind} still catch up{left}."
+    left = "" if left_s is None else f", about {age(left_s)} left"
+    behind = f"{number(node.behind)} of {counted(node.copies, 'replica')}"
+    return f"{who} came back {back} ago: {behind} still catching up{left}."

@@ -20,13 +20,13 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
 COLUMNS: Final = (
     ColumnSpec("node", "NODE", 7),
     ColumnSpec("rack", "RACK", 10, min_width=4, rank=4),
-    ColumnSpec("answer", "STOP IT?", 9),
-    ColumnSpec("why", "IF IT STOPS NOW", 46, grow=True, min_width=36),
-    ColumnSpec("down", "DOWN", 5, Align.RIGHT, rank=2),
-    ColumnSpec("refuses", "NO WRITES", 10, Align.RIGHT, rank=1),
-    ColumnSpec("edge", "NO SPARE LEFT", 15, Align.RIGHT, rank=3),
+    ColumnSpec("answer", "SAFE?", 9),
+    ColumnSpec("why", "IF STOPPED NOW", 46, grow=True, min_width=36),
+    ColumnSpec("down", "OFFLINE", 7, Align.RIGHT, rank=2),
+    ColumnSpec("refuses", "UNDER MIN ISR", 13, Align.RIGHT, rank=1),
+    ColumnSpec("edge", "AT MIN ISR", 11, Align.RIGHT, rank=3),
     ColumnSpec("leaders", "LEADERS", 9, Align.RIGHT, rank=5),
-    ColumnSpec("round", " ROUND", 15),
+    ColumnSpec("round", " RESTART", 16),
 )
 ANSWER_TONE: Final = {
     "yes": Tone.GOOD,
@@ -34,15 +34,15 @@ ANSWER_TONE: Final = {
     "no": Tone.BAD,
     "unknown": Tone.WARN,
     "wait": Tone.WARN,
-    "away": Tone.WARN,
-    "asking": Tone.MUTED,
+    "down": Tone.WARN,
+    "checking": Tone.MUTED,
 }
 _SHORT: Final = {
     ReasonKind.OFFLINE: "{} would be offline",
-    ReasonKind.REFUSES_WRITES: "{} would refuse writes",
-    ReasonKind.MAY_BE_THE_CURE: "it has to catch up on {}",
-    ReasonKind.MOVING: "{} on the way to it",
-    ReasonKind.NO_MAJORITY: "too few controllers would be left",
+    ReasonKind.REFUSES_WRITES: "{} would be under min ISR",
+    ReasonKind.MAY_BE_THE_CURE: "it must catch up on {}",
+    ReasonKind.MOVING: "{} being reassigned to it",
+    ReasonKind.NO_MAJORITY: "too few controllers would remain",
 }
 _NO_COUNTS: Final = (Run(""),) * 4
 _SIGN: Final = {
@@ -51,21 +51,21 @@ _SIGN: Final = {
     "no": "✕",
     "unknown": "?",
     "wait": "○",
-    "away": "○",
-    "asking": "○",
+    "down": "○",
+    "checking": "○",
 }
 
 
 def answer(verdict: Verdict, *, is_sure: bool, is_held: bool = False) -> str:
     """In a word or two; a yes takes two looks at every broker. `is_held`: the round says to stop nobody."""
     if verdict.is_away:
-        return "away"
+        return "down"
     if any(reason.unseen is not Unseen.CONFIRMATION for reason in verdict.blocks):
         return "unknown" if verdict.answer is Answer.UNKNOWN else "no"
     if is_held:
         return "wait"
     if verdict.blocks or not is_sure:
-        return "asking"
+        return "checking"
     return "yes, but" if verdict.warnings else "yes"
 
 
@@ -126,9 +126,9 @@ def in_short(verdict: Verdict) -> str:
     reason = next(iter((*verdict.blocks, *verdict.warnings)), None)
     if reason is None and verdict.role is Role.CONTROLLER and verdict.controllers_left is not None:
         left, voters = verdict.controllers_left
-        return f"{left} of {voters} controllers stay"
+        return f"{left} of {voters} controllers would remain"
     if reason is None:
-        return "nothing is down, nothing refuses writes"
+        return "partitions stay online and writable"
     short = _SHORT.get(reason.kind)
     is_short = short is not None and reason.unseen is None and not reason.is_so_now
     if short is None or not is_short:
@@ -144,15 +144,15 @@ def stage_cell(turns: Round, turn: Turn | None, now: float) -> Run:
     node = turn.node
     match turn.stage:
         case Stage.AWAY:
-            return Run("away" if turn.since is None else f"away {age(now - turn.since)}", Tone.WARN)
+            return Run("down" if turn.since is None else f"down {age(now - turn.since)}", Tone.WARN)
         case Stage.CATCHING_UP:
-            return Run(f"{number(node.behind)} catch up" if node.behind else "just back", Tone.ACCENT)
+            return Run(f"{number(node.behind)} catching up" if node.behind else "back up", Tone.ACCENT)
         case Stage.LEADERS_AWAY:
-            return Run("leaders away", Tone.ACCENT)
+            return Run("needs election", Tone.ACCENT)
         case Stage.DONE:
             return Run("✓ done", Tone.GOOD)
         case Stage.LEFT_OUT:
-            return Run("left out", Tone.MUTED)
+            return Run("skipped", Tone.MUTED)
     if turn is turns.next and turns.advice is Advice.STOP:
         return Run("next", Tone.TITLE)
-    return Run("last" if node.is_active else "to go", Tone.MUTED)
+    return Run("last" if node.is_active else "pending", Tone.MUTED)

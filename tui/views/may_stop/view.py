@@ -40,26 +40,26 @@ class MayStopView(DetailedTableView):
     """Follows the round also while another screen is shown, once it was opened."""
 
     ABOUT = HelpPage(
-        "May this broker be stopped now, and who goes next?",
+        "Check whether a node is safe to stop, and follow a rolling restart.",
         (
-            ("STOP IT?", "yes, but: so it is at each restart; wait: see the round"),
-            ("DOWN", "partitions that could be neither read nor written"),
-            ("NO WRITES", "they refuse acks=all, and readers get nothing new"),
-            ("NO SPARE", "one more loss, and they refuse writes or are down"),
-            ("ROUND", "who went, is back in sync, leads again; who is next"),
+            ("SAFE?", "yes, but: unavoidable impact; wait: see Rolling restart"),
+            ("OFFLINE", "partitions that could not be read or written"),
+            ("UNDER MIN ISR", "would reject acks=all writes and serve no new records"),
+            ("AT MIN ISR", "would be unwritable or offline after one more failure"),
+            ("RESTART", "each node's progress in the rolling restart"),
         ),
         (
-            ("mark", "several: may they be stopped together"),
-            ("put-off", "leave one out of the round, or have it go again"),
-            ("tell-me", "ring when the next may go"),
+            ("mark", "mark several nodes to check them together"),
+            ("put-off", "skip a node, or queue it for another restart"),
+            ("tell-me", "ring the bell when the next node is safe to stop"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
-        "elect": "leaders back",
-        "move": "second copy",
-        "tell-me": "tell me when",
-        "put-off": "leave out",
-        "mark": "together",
+        "elect": "elect leaders",
+        "move": "add replica",
+        "tell-me": "notify",
+        "put-off": "skip",
+        "mark": "mark",
         "open": "partitions",
     }
     COLUMNS = rows.COLUMNS
@@ -127,7 +127,7 @@ class MayStopView(DetailedTableView):
         if isinstance(subject, str):
             nodes, unknown = named(subject, self.state.newest)
             if unknown:
-                self.post_message(Say(f"There is no broker, controller or rack {safe(unknown[0])}."))
+                self.post_message(Say(f"No broker, controller or rack is named {safe(unknown[0])}."))
                 nodes = set()
             self.marks = frozenset(nodes)
             self._seeks = min(nodes, default=None)
@@ -192,10 +192,10 @@ class MayStopView(DetailedTableView):
         return frozenset(mark for mark in self.marks if isinstance(mark, int))
 
     def title(self) -> Line:
-        return (Run("May this broker be stopped?", Tone.TITLE),)
+        return (Run("Safe to stop?", Tone.TITLE),)
 
     def remarks(self) -> Sequence[Line]:
-        told = (Run("rings when the next may go", Tone.ACCENT),) if self._is_told else ()
+        told = (Run("bell rings when the next node is safe to stop", Tone.ACCENT),) if self._is_told else ()
         return tuple(remark for remark in (told, *super().remarks()) if remark)
 
     def faults(self) -> Sequence[Fault]:
@@ -203,7 +203,7 @@ class MayStopView(DetailedTableView):
 
     def empty_text(self, model: RowModel) -> str:
         error = self._looks.error
-        return "Looking…" if error is None else f"The cluster could not be asked: {safe(str(error))}."
+        return "Checking…" if error is None else f"Cannot query the cluster: {safe(str(error))}."
 
     def _is_there(self, marked: Hashable) -> bool:
         looked = self._looks.value

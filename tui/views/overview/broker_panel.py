@@ -35,7 +35,7 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     """Those that are not up come first where there is no room for all."""
     snapshot = facts.snapshot
     if not snapshot.brokers_loaded:
-        return Panel((Run("Brokers", Tone.TITLE),), rows=(PanelRow((Run("not known yet", Tone.MUTED),)),))
+        return Panel((Run("Brokers", Tone.TITLE),), rows=(PanelRow((Run("loading…", Tone.MUTED),)),))
     about = [PanelRow(line, Opens(QUORUM, at)) for at, line in enumerate(_controllers(snapshot, width))]
     about += [PanelRow(line) for line in _cluster(snapshot, is_replay=facts.is_replay)]
     brokers = snapshot.brokers
@@ -43,7 +43,7 @@ def broker_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
         brokers = tuple(sorted(brokers, key=lambda broker: broker.state is BrokerState.UP))[: rows - 1]
     most = max((share.leaders for share in snapshot.shares.values()), default=0)
     spare = rows - max(1, len(brokers)) - len(about) - 1
-    shown = [] if brokers else [PanelRow((Run("no broker yet", Tone.MUTED),))]
+    shown = [] if brokers else [PanelRow((Run("no brokers yet", Tone.MUTED),))]
     for broker in brokers:
         shown.append(PanelRow(_broker(facts, broker, most, width), Opens(_place(broker))))
         if spare >= len(brokers):
@@ -162,13 +162,13 @@ def _leader(snapshot: ClusterSnapshot) -> Line:
     tone = Tone.MUTED if well == voters else Tone.WARN
     return (
         Run(f"  {CONTROLLER_SIGN} controller {quorum.leader_id}", Tone.ACCENT),
-        Run(f"  {well} of {voters} well", tone),
+        Run(f"  {well} of {voters} healthy", tone),
     )
 
 
 def _voter(snapshot: ClusterSnapshot, voter: QuorumReplica, leader_id: int) -> Line:
     if voter.id == leader_id:
-        return (Run(f"{CONTROLLER_SIGN} {voter.id} leads", Tone.ACCENT),)
+        return (Run(f"{CONTROLLER_SIGN} {voter.id} leader", Tone.ACCENT),)
     sign, tone = {True: ("●", Tone.GOOD), False: ("▲", Tone.BAD), None: (UNKNOWN, Tone.MUTED)}[
         has_log(snapshot, voter)
     ]
@@ -178,7 +178,7 @@ def _voter(snapshot: ClusterSnapshot, voter: QuorumReplica, leader_id: int) -> L
 def _controller(snapshot: ClusterSnapshot) -> Run:
     controller = snapshot.controller
     if controller is None:
-        reason = safe(snapshot.controller_reason or "not known yet")
+        reason = safe(snapshot.controller_reason or "unknown")
         return Run(reason, Tone.BAD if snapshot.controller_reason else Tone.MUTED)
     epoch = "" if controller.epoch is None else f", epoch {controller.epoch}"
     return Run(f"{CONTROLLER_SIGN} {controller.id}{epoch}", Tone.ACCENT)
@@ -195,7 +195,7 @@ def _cluster(snapshot: ClusterSnapshot, *, is_replay: bool) -> Iterator[Line]:
     if source is not None:
         yield (Run(f"Source  {source}", Tone.WARN if source is ASKED else Tone.MUTED),)
     if snapshot.cluster_id:
-        yield (Run(f"id {safe(snapshot.cluster_id)}", Tone.MUTED),)
+        yield (Run(f"ID {safe(snapshot.cluster_id)}", Tone.MUTED),)
 
 
 def brokers_wanted(brokers: Sequence[Broker]) -> int:

@@ -33,8 +33,8 @@ def event_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     longest = max((text_width(each.what.text) for each in told if each.then), default=0)
     shown = [PanelRow(_line(facts, each, min(_WHAT, longest)), each.opens) for each in told]
     if not shown:
-        shown = [PanelRow((Run("Nothing yet.", Tone.MUTED),), Opens(EVENTS))]
-    return Panel((Run("What happened", Tone.TITLE),), notes, tuple(shown))
+        shown = [PanelRow((Run("No events yet.", Tone.MUTED),), Opens(EVENTS))]
+    return Panel((Run("Events", Tone.TITLE),), notes, tuple(shown))
 
 
 def _told(facts: OverviewFacts, most: int) -> Iterator[_Told]:
@@ -42,11 +42,11 @@ def _told(facts: OverviewFacts, most: int) -> Iterator[_Told]:
         then = ", ".join(part for part in (consequences(story), outcome(story, facts.now)) if part)
         what = Run(title(story), story_tone(story))
         yield _Told(story.started_at, what, then, Opens(EVENTS, story.id))
-    for which, word in (("stopped", "stopped"), ("began", "gets messages")):
+    for which, word in (("stopped", "went idle"), ("began", "became active")):
         for change in changes_of_late(facts.rates, which, facts.now)[:most]:
             if is_internal(facts.snapshot.topics, change.topic):
                 continue
-            before = f"{rate(change.before)} msg/s before" if change.before else ""
+            before = f"was {rate(change.before)} msg/s" if change.before else ""
             what = Run(f"{safe(change.topic)} {word}")
             yield _Told(change.at, what, before, Opens(Place(ScreenName.TOPIC, change.topic), which))
 

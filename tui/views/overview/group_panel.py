@@ -28,12 +28,12 @@ _WORDS: Final = 24
 _LEAST_NAME: Final = 8
 GROUPS: Final = Place(ScreenName.GROUPS)
 _TROUBLE: Final[Mapping[LagStatus | None, tuple[str, Tone]]] = {
-    LagStatus.BEYOND_END: ("read beyond the end", Tone.BAD),
-    LagStatus.STOPPED: ("nobody reads", Tone.BAD),
-    LagStatus.STALLED: ("stuck: commits nothing", Tone.BAD),
-    LagStatus.OPEN_TRANSACTION: ("waits for a transaction", Tone.WARN),
-    LagStatus.REWIND: ("went back", Tone.WARN),
-    LagStatus.WARNING: ("too slow", Tone.WARN),
+    LagStatus.BEYOND_END: ("offset beyond log end", Tone.BAD),
+    LagStatus.STOPPED: ("no consumers", Tone.BAD),
+    LagStatus.STALLED: ("stuck: no commits", Tone.BAD),
+    LagStatus.OPEN_TRANSACTION: ("open transaction", Tone.WARN),
+    LagStatus.REWIND: ("rewound", Tone.WARN),
+    LagStatus.WARNING: ("falling behind", Tone.WARN),
 }
 
 
@@ -63,7 +63,7 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     calm = [name for name in current if _keeps_up(view.details.get(name))]
     shown = [PanelRow(_late(detail, width), _opens(detail)) for detail in late[:rows]]
     if calm and len(shown) < rows:
-        names = f"keep up: {', '.join(map(safe, calm))}"
+        names = f"keeping up: {', '.join(map(safe, calm))}"
         shown.append(PanelRow((Run(names, Tone.MUTED),), Opens(GROUPS)))
     if not shown:
         words = f"{counted(len(view.listed), 'group')}, {_unsaid(view)}"
@@ -71,19 +71,19 @@ def group_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     count = number(len(view.listed))
     counts: Line = (Run(f"  {count}", Tone.MUTED),)
     if late:
-        counts = (Run(f" behind {number(len(late))}", Tone.WARN), Run(f" of {count}", Tone.MUTED))
-    heads = Run(f"lag{fit('for', _BEHIND + 1, Align.RIGHT)}", Tone.MUTED)
+        counts = (Run(f"  {number(len(late))} lagging", Tone.WARN), Run(f" of {count}", Tone.MUTED))
+    heads = Run(f"lag{fit('time', _BEHIND + 1, Align.RIGHT)}", Tone.MUTED)
     return Panel((title, *counts), (heads,) if late else (), tuple(shown))
 
 
 def _why_empty(facts: OverviewFacts) -> str:
     if not facts.groups.is_listed:
-        return "not in the recording" if facts.is_replay else "reading…"
+        return "not in the recording" if facts.is_replay else "loading…"
     if facts.groups.stale_coordinators:
         return "Unknown: not every broker listed its groups."
     if why_no_groups(facts.snapshot) is not None:
         return f"None: {OFFSETS_TOPIC} cannot be created."
-    return "None that you may see."
+    return "No groups are visible to you."
 
 
 def _unsaid(view: GroupsView) -> str:
@@ -92,15 +92,15 @@ def _unsaid(view: GroupsView) -> str:
         return "lag unknown: coordinator unavailable"
     told = [view.details.get(group.name) for group in view.listed[:ASKED]]
     if any(one is None or (one.parts is None and one.reason is None) for one in told):
-        return "being read…"
+        return "loading…"
     if any(one is not None and one.is_partial for one in told):
-        return "lag not known: needs Describe on Topic"
+        return "lag unknown: requires Describe on Topic"
     if any(one is not None and one.parts is None for one in told):
         return "offsets could not be read"
     has_committed = any(part.committed is not None for one in told if one for part in one.parts or ())
     if has_committed and not any(has_members(one) for one in told if one):
         return "no members"
-    return "being read…" if has_committed else "nothing committed"
+    return "loading…" if has_committed else "no committed offsets"
 
 
 def _opens(detail: GroupDetail) -> Opens:
@@ -113,7 +113,7 @@ def _keeps_up(detail: GroupDetail | None) -> bool:
 
 def _late(detail: GroupDetail, width: int) -> Line:
     is_gaining = detail.status is LagStatus.OK and (detail.trend or 0) < 0
-    words, tone = _TROUBLE.get(detail.status, (CATCHES_UP if is_gaining else "behind", Tone.NORMAL))
+    words, tone = _TROUBLE.get(detail.status, (CATCHES_UP if is_gaining else "lagging", Tone.NORMAL))
     if detail.status is LagStatus.OK and detail.lost:
         words, tone = "records lost", Tone.BAD
     if detail.status is LagStatus.WARNING and detail.trend and detail.trend > 0:

@@ -15,7 +15,7 @@ from ktui.tui.problems.lines import consequences, next_line, short_lines
 from ktui.tui.problems.places import place_of
 from ktui.tui.problems.verdict import headline
 from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE
-from ktui.tui.text.formats import age, number
+from ktui.tui.text.formats import age, counted
 from ktui.tui.text.verdict import OK_SIGN
 from ktui.tui.views.brokers.rows import absence, whereabouts
 from ktui.tui.views.overview.facts import Opens, OverviewFacts
@@ -68,7 +68,7 @@ def _since(facts: OverviewFacts, worst: Problem) -> Line:
     since = facts.now - worst.since
     if worst.is_at_least and since < 1:
         return ()
-    return (Run(f"open for {age(since)}{' or longer' if worst.is_at_least else ''}", Tone.MUTED),)
+    return (Run(f"ongoing for {'at least ' if worst.is_at_least else ''}{age(since)}", Tone.MUTED),)
 
 
 def _costs(facts: OverviewFacts, worst: Problem, width: int) -> Iterator[PanelRow]:
@@ -88,13 +88,13 @@ def _others(facts: OverviewFacts, width: int) -> Iterator[PanelRow]:
     for problem, line in zip(shown, short_lines(shown, width, facts.hint), strict=True):
         yield PanelRow(line, Opens(place_of(problem), problem.key))
     if left := len(others) - len(shown):
-        more = Run(f" shows {number(left)} more that are wrong", Tone.MUTED)
+        more = Run(f" shows {counted(left, 'more problem')}", Tone.MUTED)
         yield PanelRow((Run(facts.key("problems"), Tone.KEY), more), Opens(PROBLEMS, "more"))
 
 
 def _calm(facts: OverviewFacts) -> Panel:
     snapshot = facts.snapshot
     if not snapshot.is_loaded or not snapshot.brokers_loaded:
-        return Panel((Run("Reading…", Tone.MUTED),))
+        return Panel((Run("Loading…", Tone.MUTED),))
     calm = Run(calm_sentence(snapshot, facts.problems, elect_key=facts.hint("elect")), Tone.TITLE)
     return Panel((Run(f"{OK_SIGN} ", Tone.GOOD), calm) if facts.problems.is_well else (calm,))

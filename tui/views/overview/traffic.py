@@ -52,14 +52,14 @@ def curve_of(rates: RatesView, before: Points) -> Points:
 
 def chart_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     rates = facts.rates
-    name = Run("Messages a second", Tone.TITLE)
+    name = Run("Messages per second", Tone.TITLE)
     if rates is EMPTY_VIEW or facts.snapshot.sees_no_topic:
-        return Panel((name,), rows=(PanelRow((Run("not known yet", Tone.MUTED),)),), key=Opens(CHART))
+        return Panel((name,), rows=(PanelRow((Run("no data yet", Tone.MUTED),)),), key=Opens(CHART))
     notes = [bytes_words(rates.bytes_per_s(CLUSTER))]
     out = rates.bytes_out_per_s(CLUSTER)
     notes += [f"out {size(round(out))}/s"] if out is not None else []
     by_applications, internal = written(rates)
-    notes += [f"and {rate(internal)} internal"] if internal else []
+    notes += [f"+{rate(internal)} internal"] if internal else []
     now = Run(f"  {rate(by_applications)}", Tone.KEY)
     words = "   ".join(filter(None, notes))
     lines: Sequence[Line] = ((Run(_no_traffic(rates), Tone.MUTED),),)
@@ -71,7 +71,7 @@ def chart_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
 
 def _no_traffic(rates: RatesView) -> str:
     """Leaders that do not answer may well be written to."""
-    return "not known yet" if rates.per_s(CLUSTER) is None else "Nothing is written."
+    return "no data yet" if rates.per_s(CLUSTER) is None else "No records are being produced."
 
 
 def _area(facts: OverviewFacts) -> AreaData:
@@ -152,7 +152,7 @@ def large_panel(facts: OverviewFacts, width: int, rows: int) -> Panel:
     if not shown:
         words = Run(_no_traffic(facts.rates), Tone.MUTED)
         return Panel((Run("Busiest topics", Tone.TITLE),), rows=(PanelRow((words,), Opens(TOPICS)),))
-    return Panel((Run("Largest topics", Tone.TITLE),), (Run("leaders' bytes", Tone.MUTED),), shown)
+    return Panel((Run("Largest topics", Tone.TITLE),), (Run("size on leaders", Tone.MUTED),), shown)
 
 
 def changes_of_late(rates: RatesView, which: str | None, now: float) -> list[ActivityChange]:

@@ -39,18 +39,18 @@ LISTED: Final = 15
 
 class OverviewView(View):
     ABOUT = HelpPage(
-        "Is the cluster well, and if not, what broke first?",
+        "Cluster health, throughput, consumer lag and recent events.",
         (
-            ("The box", "what is lost, what is one loss away, and what to press"),
+            ("Top panel", "the worst problem, its impact and the next step"),
             ("Brokers", "● up, ▲ fenced, ▼ shutting down, ✕ missing"),
-            ("Busiest topics", "the mean of half a minute; before: of the minutes before"),
-            ("Groups", "those that are behind, then those that keep up"),
+            ("Busiest topics", "30-second average; before: the preceding minutes"),
+            ("Groups", "lagging groups first, with their lag and time lag"),
         ),
         (
-            ("open", "what is selected"),
-            ("next-tab", "the next panel"),
-            ("problems", "all that is wrong"),
-            ("events", "what happened, and why"),
+            ("open", "open the selected item"),
+            ("next-tab", "go to the next panel"),
+            ("problems", "show all problems"),
+            ("events", "show events and their causes"),
         ),
     )
 
@@ -60,7 +60,7 @@ class OverviewView(View):
         "create": "new topic",
         "schema-here": "schemas",
         "chart": "chart",
-        "elect": "leaders back",
+        "elect": "elect leaders",
     }
 
     def __init__(self, state: ConsoleState) -> None:

@@ -31,15 +31,17 @@ async def elect(app: DialogHost, chosen: Selection) -> None:
     """What is marked or under the cursor, or what a broker there should lead; else all that another replica leads."""
     partitions, newest, broker = dict(chosen.partitions), app.state.newest, _broker(chosen)
     if not partitions and not newest.knows_topics:
-        app.refuse("The topics are not known yet, or may not be seen.")
+        app.refuse("Topics have not been loaded yet, or you are not authorized to describe them.")
         return
     if not partitions:
         partitions = not_preferred(newest, chosen.topics or None, broker)
     if not partitions:
         whose = f" of {', '.join(map(safe, chosen.topics))}" if chosen.topics else ""
         if broker is not None:
-            whose = f" that broker {broker} should lead"
-        app.say(f"All partitions{whose} have their preferred leader, where that is in sync.")
+            whose = f" that prefer broker {broker}"
+        app.say(
+            f"No election is needed for partitions{whose}: every in-sync preferred replica is already the leader."
+        )
         return
     await show_change(app, ElectLeaders(partitions), "Elect preferred leaders", "Elect")
 
@@ -64,12 +66,12 @@ async def move(app: DialogHost, chosen: Selection) -> None:
         offered |= {"how": OFF_BROKER, "how broker": str(broker.id), "topics": safe(broker.topic or "")}
     count = sum(map(len, chosen.partitions.values()))
     here = {"topics": chosen.partitions} if count else {}
-    about = f"Move {counted(count, 'partition') if count else 'partitions'}"
+    about = f"Reassign {counted(count, 'partition') if count else 'partitions'}"
     if broker is not None and not (count or broker.topic):
         is_full = any(each.about.broker == broker.id for each in app.state.problems.of(Kind.DISK_FULL))
         if found := await asyncio.to_thread(first_to_go, app.state.newest, broker.id, is_full=is_full):
             offered["topics"] = safe(found[0])
-            about += f": the largest topic that can leave has {size(found[1])} here"
+            about += f": the largest movable topic uses {size(found[1])} on this broker"
     await fill_in(app, ReassignOperation(), here, about, offered=offered, finish=finish)
 
 

@@ -177,14 +177,18 @@ class PartitionTableView(TableView):
 
 class PartitionsView(PartitionTableView):
     ABOUT = HelpPage(
-        "Who leads each partition, and is it in sync?",
+        "The leader, replicas and ISR of every partition.",
         (
             *REPLICAS,
-            ("EPOCH", "counts the elections of its leader"),
-            ("SIZE", "on its leader's disk"),
+            ("EPOCH", "leader epoch: increases with each leader election"),
+            ("SIZE", "size of the leader's replica"),
             *HEALTH,
         ),
-        (("open", "its topic"), ("problems-only", "those that are not well"), ("elect", "preferred leaders")),
+        (
+            ("open", "open its topic"),
+            ("problems-only", "show only unhealthy partitions"),
+            ("elect", "elect preferred leaders"),
+        ),
     )
 
     def __init__(self, state: ConsoleState) -> None:
@@ -200,14 +204,14 @@ class PartitionsView(PartitionTableView):
     def title(self) -> Line:
         name = Run("Partitions", Tone.TITLE)
         if not self.state.snapshot.is_loaded:
-            return (name, Run("  not read yet", Tone.MUTED))
+            return (name, Run("  not loaded", Tone.MUTED))
         words = Run(self.count_words(self.table.model), Tone.MUTED)
         only = (Run("  problems only", Tone.ACCENT),) if self._troubled_only else ()
         return (name, words, *only)
 
     def empty_text(self, model: RowModel) -> str:
         if self.state.snapshot.knows_topics and self._troubled_only and self.name_filter.is_empty:
-            return "No partition is in trouble."
+            return "No partitions have problems."
         if self.state.snapshot.knows_topics and not self.state.snapshot.topics:
             return NO_TOPICS
         return super().empty_text(model)
@@ -227,15 +231,15 @@ class BrokerView(PartitionTableView):
     """Everything on one broker."""
 
     ABOUT = HelpPage(
-        "What is on this broker, and what fills its disk?",
-        (*REPLICAS, ("SIZE", "of the replica on this broker"), *HEALTH),
+        "The replicas on one broker and the disk space they use.",
+        (*REPLICAS, ("SIZE", "size of the replica on this broker"), *HEALTH),
         (
-            ("leaders-only", "what it leads"),
-            ("out-of-sync", "what it is behind with"),
-            ("move", "take the topic here off it, or the marked partitions"),
+            ("leaders-only", "show only the partitions it leads"),
+            ("out-of-sync", "show only its out-of-sync replicas"),
+            ("move", "reassign this topic or the marked partitions elsewhere"),
         ),
     )
-    KEYS: ClassVar[Mapping[str, str]] = {"open": "open", "sort": "sort", "move": "move off"}
+    KEYS: ClassVar[Mapping[str, str]] = {"open": "open", "sort": "sort", "move": "reassign"}
     SORTS = ("topic", SIZE, "health", "leader", "isr", "epoch")
 
     def __init__(self, state: ConsoleState) -> None:
@@ -279,13 +283,13 @@ class BrokerView(PartitionTableView):
         name = Run(f"Broker {self._broker}", Tone.TITLE)
         broker = self.state.snapshot.broker(self._broker)
         if broker is None:
-            return (name, Run("  not known in this cluster", Tone.WARN))
+            return (name, Run("  not found in this cluster", Tone.WARN))
         state = brokers.state_cell(broker, self.state.now())
         where = Run(f"  {brokers.address(broker)}  ", Tone.MUTED)
         asked = counted(self.table.model.count, "partition")
         only = {
             PartitionQuestion.ALL: "",
-            PartitionQuestion.LEADERS: ", led by it",
+            PartitionQuestion.LEADERS: ", as leader",
             PartitionQuestion.OUT_OF_SYNC: ", out of sync",
         }[self._ask]
         tone = Tone.MUTED if self._ask is PartitionQuestion.ALL else Tone.ACCENT
@@ -298,7 +302,7 @@ class BrokerView(PartitionTableView):
         if snapshot.is_loaded and self.name_filter.is_empty and not snapshot.sees_no_topic:
             nothing = {
                 PartitionQuestion.ALL: "No partition has a replica on this broker.",
-                PartitionQuestion.LEADERS: "This broker leads no partition.",
+                PartitionQuestion.LEADERS: "This broker leads no partitions.",
                 PartitionQuestion.OUT_OF_SYNC: "Every replica on this broker is in sync.",
             }
             if snapshot.topics.health.without_replicas and self._ask is not PartitionQuestion.LEADERS:

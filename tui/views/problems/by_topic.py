@@ -29,10 +29,10 @@ COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 22, grow=True, min_width=18, max_width=40, holds_names=True),
     ColumnSpec("class", "STATE", 16),
     ColumnSpec("partitions", "PARTITIONS", 13, Align.RIGHT, min_width=10),
-    ColumnSpec("isr", "IN SYNC", 7, Align.RIGHT, rank=3),
-    ColumnSpec("why", "WHAT IT MEANS", 34, min_width=24, grow=True, max_width=48),
+    ColumnSpec("isr", "ISR", 7, Align.RIGHT, rank=3),
+    ColumnSpec("why", "IMPACT", 34, min_width=24, grow=True, max_width=48),
     ColumnSpec("rate", "MSG/S", 6, Align.RIGHT, rank=2),
-    ColumnSpec("groups", "READ BY", 24, rank=4, grow=True),
+    ColumnSpec("groups", "GROUPS", 24, rank=4, grow=True),
 )
 
 
@@ -69,7 +69,7 @@ class TopicProblemRows:
         topic = self.index.at(index)
         if topic is None:
             name = self.index.name_at(index)
-            return Row(name, (Run(safe(name)), Run("gone", Tone.MUTED)), Tone.MUTED)
+            return Row(name, (Run(safe(name)), Run("deleted", Tone.MUTED)), Tone.MUTED)
         return _row(topic, self._look)
 
     def index_of(self, key: Hashable) -> int | None:

@@ -43,7 +43,7 @@ def course_lines(
 ) -> Sequence[Line]:
     """Nothing where nothing is known."""
     if (story := own_story(problem, timeline)) is not None:
-        return (heading((Run("What happened", Tone.TITLE),), width), *_drawn(_steps(story, times, now)))
+        return (heading((Run("Events", Tone.TITLE),), width), *_drawn(_steps(story, times, now)))
     if problem.since is None or problem.is_at_least:
         return ()
     before = list(_before(problem.since, timeline))
@@ -57,7 +57,7 @@ def course_lines(
         )
         for story in before[-_FEW:]
     )
-    return (heading((Run("Around that time", Tone.TITLE),), width), *_drawn(steps))
+    return (heading((Run("Events around that time", Tone.TITLE),), width), *_drawn(steps))
 
 
 def own_story(problem: Problem, timeline: TimelineView) -> Story | None:
@@ -107,10 +107,10 @@ def _more(story: Story, head: Entry) -> str:
     if head.stamp.source is not SourceName.METADATA_LOG:
         return ""
     if head.kind is Kind.BROKER_SHUTTING_DOWN:
-        return "it was shut down"
+        return "controlled shutdown"
     # A broker that leads nothing may go at once: it is fenced then, as if it had crashed.
     if head.kind is Kind.BROKER_FENCED and not OF_LEADERS.isdisjoint(story.counts):
-        return "no shutdown: it crashed or is cut off"
+        return "crashed or lost its connection"
     return ""
 
 

@@ -12,7 +12,7 @@ from ktui.tui.cells.loss_lines import loss_line
 from ktui.tui.lists.damage import Damage, Loss
 from ktui.tui.problems.lines import HintOf, consequences, next_line, short_lines
 from ktui.tui.problems.words import SEVERITY_TONE, what
-from ktui.tui.text.formats import age, number
+from ktui.tui.text.formats import age, counted
 from ktui.tui.text.times import Times
 from ktui.tui.views.brokers.rows import whereabouts
 from ktui.tui.views.detailed_table import heading
@@ -55,7 +55,7 @@ def detail_lines(
         yield ()
         yield (
             _INDENT,
-            Run(f"{number(len(follows))} more follow{'s' * (len(follows) == 1)} from it", Tone.MUTED),
+            Run(f"Causes {counted(len(follows), 'other problem')}", Tone.MUTED),
         )
         for line in short_lines(follows[:FOLLOW], room, key):
             yield (_INDENT, *line)

@@ -27,7 +27,7 @@ MOST_PARTS: Final = 3
 MOST_READ: Final = 100
 """Topics whose readers are looked up."""
 _OF_KAFKA: Final = {
-    CONSUMER_OFFSETS: "commits of groups",
+    CONSUMER_OFFSETS: "offset commits",
     TRANSACTION_STATE: "transactions",
     "__share_group_state": "share groups",
 }
@@ -56,7 +56,7 @@ def felt_lines(problem: Problem, damage: Damage, users: Users) -> Iterator[Line]
         yield _felt(_writers_and_readers(problem, stopped, users.readers))
     elif at_risk:
         told = _writers_and_readers(problem, at_risk, users.readers)
-        yield _felt(f"nobody yet; one more loss stops {told}")
+        yield _felt(f"no clients yet. One more failure would block {told}")
 
 
 def _felt(words: str) -> Line:
@@ -84,17 +84,16 @@ def _writers_and_readers(problem: Problem, topics: Sequence[str], readers: Reade
     if not others:
         return listing(of_kafka, "and")
     # The topic that the problem is about stands above.
-    writers = f"writers of {_some(others)}" if problem.about.topic is None else "its writers"
-    return f"{', '.join([*of_kafka, 'and ']) if of_kafka else ''}{writers}; {_readers(others, readers)}"
+    writers = f"producers to {_some(others)}" if problem.about.topic is None else "its producers"
+    return f"{', '.join([*of_kafka, 'and ']) if of_kafka else ''}{writers} ({_readers(others, readers)})"
 
 
 def _readers(topics: Sequence[str], readers: Readers) -> str:
     names = list(dict.fromkeys(reader.name for topic in topics[:MOST_READ] for reader in readers.of(topic)))
     if names:
-        return f"read by {_some(sorted(names))}"
-    them = "it" if len(topics) == 1 else "them"
+        return f"consumed by {_some(sorted(names))}"
     is_known = readers.is_complete and len(topics) <= MOST_READ
-    return f"no group reads {them}" if is_known else f"who reads {them} is not known"
+    return "no consumer groups" if is_known else "consumer groups unknown"
 
 
 def _some(names: Sequence[str]) -> str:
@@ -122,11 +121,11 @@ def _standing(part: GroupPart) -> Iterator[str]:
     if part.lost:
         yield f"{counted(part.lost, 'record')} lost"
     if part.lag:
-        yield f"{counted(part.lag, 'record')} wait{'s' if part.lag == 1 else ''}"
+        yield f"lag {number(part.lag)}"
     if part.standing is not None:
-        yield f"stands still for {age(part.standing.for_s)}"
+        yield f"no progress for {age(part.standing.for_s)}"
     if part.member is not None:
-        yield f"read by {safe(part.member.client_id)} at {safe(part.member.host.removeprefix('/'))}"
+        yield f"assigned to {safe(part.member.client_id)} at {safe(part.member.host.removeprefix('/'))}"
 
 
 def _without(problem: Problem, users: Users) -> Iterator[Line]:
@@ -134,9 +133,11 @@ def _without(problem: Problem, users: Users) -> Iterator[Line]:
     connector = users.connectors.by_name.get(problem.about.connector or "")
     if connector is None or not connector.topics:
         return
-    what = "some records" if problem.effect.tasks_running else "no records"
+    what = "only some records" if problem.effect.tasks_running else "no records"
     topics = _some(connector.topics)
     if connector.kind == SINK:
-        yield _felt(f"whoever needs {topics} in {safe(connector.class_name)}: {what} get there")
+        yield _felt(f"the destination of {safe(connector.class_name)}, which receives {what} from {topics}")
     else:
-        yield _felt(f"readers of {topics}: {what} come from it; {_readers(connector.topics, users.readers)}")
+        yield _felt(
+            f"{topics} ({_readers(connector.topics, users.readers)}): the connector is producing {what}"
+        )

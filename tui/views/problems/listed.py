@@ -25,7 +25,7 @@ _DAY_S: Final = 86_400.0
 SPANS_S: Final = (300.0, 900.0, 3_600.0, 6 * 3_600.0, _DAY_S, 7 * _DAY_S)
 _WHAT: Final = 27
 _SINCE: Final = ColumnSpec("since", "SINCE", 8)
-_DOES: Final = ColumnSpec("does", "WHAT IT DOES", 26, min_width=16, grow=True, max_width=70, rank=1)
+_DOES: Final = ColumnSpec("does", "IMPACT", 26, min_width=16, grow=True, max_width=70, rank=1)
 """Left out where there is no room: what helps stands nowhere else in the list, and this below it."""
 _NEXT: Final = ColumnSpec("next", "NEXT", 14, grow=True, max_width=28)
 
@@ -45,7 +45,7 @@ def span_of(problems: Sequence[Problem], now: float) -> float:
 
 
 def columns(room: int, axis: str = "") -> tuple[ColumnSpec, ...]:
-    name = ColumnSpec("what", "WHAT IS WRONG", max(_WHAT, min(44, room // 4)))
+    name = ColumnSpec("what", "PROBLEM", max(_WHAT, min(44, room // 4)))
     bar = (ColumnSpec("bar", axis, BAR),) if room >= BARS_FROM else ()
     return (_SINCE, name, _DOES, *bar, _NEXT)
 
@@ -99,7 +99,7 @@ class ListedRows:
 
     def _put_off(self, problem: Problem) -> Run:
         until = self._until(problem.key)
-        words = f"{self._key('put-off')} again" if isinf(until) else f"back in {age(until - self._now)}"
+        words = f"{self._key('put-off')} unsnooze" if isinf(until) else f"snoozed {age(until - self._now)}"
         return Run(words, Tone.MUTED)
 
     def _next(self, problem: Problem) -> Line:
@@ -110,7 +110,7 @@ class ListedRows:
             return told
         if problem.start_first:
             return (Run(f"start {','.join(map(str, problem.start_first))} first"),)
-        return (Run("start them" if problem.kind is Kind.CLUSTER_UNREACHABLE else "start it"),)
+        return (Run("start brokers" if problem.kind is Kind.CLUSTER_UNREACHABLE else "start it"),)
 
     def index_of(self, key: Hashable) -> int | None:
         return self._index.get(key) if isinstance(key, str) else None

@@ -28,13 +28,13 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
 
 COLUMNS: Final = (
     ColumnSpec("class", "PROBLEM", 16),
-    ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=18, holds_names=True),
+    ColumnSpec("topic", "TOPIC", 24, grow=True, min_width=17, holds_names=True),
     ColumnSpec("partition", "PART", 4, Align.RIGHT),
     ColumnSpec("replicas", "REPLICAS", 16, min_width=8, rank=1),
     ColumnSpec("isr", "ISR", 4, Align.RIGHT),
     ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=2),
     ColumnSpec("since", "FOR", 4, Align.RIGHT),
-    ColumnSpec("why", "WHY", 26, min_width=16, grow=True),
+    ColumnSpec("why", "CAUSE", 26, min_width=17, grow=True),
 )
 
 WORST_FIRST: Final = (
@@ -43,7 +43,7 @@ WORST_FIRST: Final = (
     PartitionClass.AT_MIN_ISR,
     PartitionClass.UNDER_REPLICATED,
 )
-MOVING_WORD: Final = "being moved"
+MOVING_WORD: Final = "reassigning"
 
 
 class ProblemSearch:

@@ -49,7 +49,7 @@ class Shown(Enum):
 
     ALL = "by topic"
     TOPICS = "by partition"
-    PARTITIONS = "all that is wrong"
+    PARTITIONS = "all problems"
     """The value says what `tab` leads to."""
 
 
@@ -59,29 +59,29 @@ MOST_DAYS_OFF: Final = 30
 
 class ProblemsView(DetailedTableView):
     ABOUT = HelpPage(
-        "What is wrong now, worst first, since when, and what helps?",
+        "Current problems, worst first, with their impact and the next step.",
         (
-            ("✕", "somebody cannot read or write, or never will without help"),
-            ("▲", "the next failure does harm, or it gets worse"),
-            ("·", "worth knowing"),
+            ("✕", "critical: clients are blocked or need intervention"),
+            ("▲", "warning: at risk from another failure, or getting worse"),
+            ("·", "note: for information only"),
             *HEALTH,
             *REPLICAS,
         ),
         (
-            ("open", "what it is about"),
-            ("next-tab", "the partitions that are not well"),
-            ("put-off", "not now: until it heals or gets worse; or :not-now 2h"),
-            ("events", "what led to it"),
+            ("open", "open the affected broker, topic, group or connector"),
+            ("next-tab", "list unhealthy partitions, by topic or individually"),
+            ("put-off", "snooze until it resolves or worsens (or :snooze 2h)"),
+            ("events", "show the events that led to it"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "open": "open",
-        "why-here": "why",
+        "why-here": "diagnose",
         "restart-connector": "restart",
         "next-tab": "by topic, partition",
-        "put-off": "not now",
+        "put-off": "snooze",
         "filter": "filter",
-        "elect": "leaders back",
+        "elect": "elect leaders",
     }
     FAULTS_SHOWN = MOST_SHOWN
     COLUMNS = listed.columns(80)
@@ -172,12 +172,12 @@ class ProblemsView(DetailedTableView):
     def title(self) -> Line:
         name = Run("Problems", Tone.TITLE)
         if not self.state.snapshot.is_loaded:
-            return (name, Run("  not known yet", Tone.MUTED))
+            return (name, Run("  loading…", Tone.MUTED))
         model = self.table.model
         if isinstance(model, listed.ListedRows):
             return self._count()
         if isinstance(model, problems.ProblemRows) and model.problems.is_full:
-            return (name, Run(f"  the worst {number(model.count)} of more", Tone.WARN))
+            return (name, Run(f"  showing only the worst {number(model.count)}", Tone.WARN))
         if isinstance(model, topic_problems.TopicProblemRows) and model.count:
             words = counted(model.count, "topic")
             if self.name_filter.is_empty:
@@ -190,12 +190,12 @@ class ProblemsView(DetailedTableView):
         """`5 things are wrong, worst first`."""
         view = self.state.problems
         wrong = len(view.wrong)
-        words = f"{counted(wrong, 'thing')} {'is' if wrong == 1 else 'are'} wrong"
+        words = counted(wrong, "problem")
         if not wrong:
-            nothing = "Nothing else is" if put_off(view) else "Nothing is"
-            words = f"{nothing} {'seen to be wrong' if view.not_known else 'wrong'}"
+            nothing = "No active problems" if put_off(view) else "No problems found"
+            words = f"{nothing} so far" if view.not_known else nothing
         order = ", worst first" if wrong > 1 else ""
-        missing = f"  not known: {gaps(view)}" if view.not_known else ""
+        missing = f"  unknown: {gaps(view)}" if view.not_known else ""
         return (Run(words, Tone.TITLE), Run(order), Run(missing, Tone.MUTED))
 
     def remarks(self) -> Sequence[Line]:
@@ -207,7 +207,7 @@ class ProblemsView(DetailedTableView):
             return super().empty_text(model)
         snapshot = self.state.snapshot
         if self._shown is not Shown.ALL and self.state.problems.wrong and snapshot.knows_topics:
-            return "No partition is in trouble."
+            return "No partitions have problems."
         return calm_sentence(snapshot, self.state.problems, elect_key=self.state.hint("elect"))
 
     def offers(self) -> frozenset[str]:
@@ -232,7 +232,9 @@ class ProblemsView(DetailedTableView):
             if not problem.is_put_off and problem.kind is Kind.UNCLEAN_ELECTION:
                 self.post_message(Say("Dismissed until the next unclean election."))
             elif not problem.is_put_off:
-                self.post_message(Say("Put off until it heals or gets worse. For a time: :not-now 2h"))
+                self.post_message(
+                    Say("Snoozed until it resolves or gets worse. To set a duration, use :snooze 2h")
+                )
         else:
             super().run_command(name)
 
@@ -241,7 +243,7 @@ class ProblemsView(DetailedTableView):
         if name != "put-off" or problem is None:
             return super().run_typed(name, argument)
         self.state.put_off(problem, _seconds_off(argument))
-        return f"Put off for {safe(argument)}, unless it gets worse."
+        return f"Snoozed for {safe(argument)}, unless it gets worse."
 
     @on(BigTable.Selected)
     def _open(self, event: BigTable.Selected) -> None:
@@ -289,5 +291,5 @@ def _seconds_off(text: str) -> float:
     except ValueError:
         seconds = 0
     if not 1 <= seconds <= MOST_DAYS_OFF * 86_400:
-        raise NotUnderstood(f":not-now takes a time from 1s to {MOST_DAYS_OFF}d, such as 30m or 2h.")
+        raise NotUnderstood(f":snooze requires a duration from 1s to {MOST_DAYS_OFF}d, such as 30m or 2h.")
     return seconds

@@ -18,7 +18,7 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 LOOKED_AT: Final = 100
 """Of the newest stories."""
-NOBODY: Final = "nobody"
+NOBODY: Final = "none"
 LANES_FROM: Final = 100
 """Cells across, from which on reigns are drawn; else they are listed."""
 _KINDS: Final = frozenset({Kind.CONTROLLER_MOVED, Kind.QUORUM_LOST, Kind.QUORUM_REGAINED})
@@ -67,7 +67,7 @@ def reign_lines(
     """With a title, in as many lines as there are at most."""
     if height < 2 or all(reign.began is None for reign in known):
         return ()  # who leads now is told elsewhere
-    title = heading((Run("Who led", Tone.TITLE),), width)
+    title = heading((Run("Leader history", Tone.TITLE),), width)
     lanes = {reign.name for reign in known}
     if len(known) > 1 and width >= LANES_FROM and height >= len(lanes) + 2:
         return (title, *_lanes(known, watched_since, times, now, width))

@@ -30,8 +30,8 @@ COLUMNS: Final = (
     ColumnSpec("role", "ROLE", 8),
     ColumnSpec("state", "STATE", 13),
     ColumnSpec("offset", "LOG END", 11, Align.RIGHT),
-    ColumnSpec("lag", "BEHIND", 7, Align.RIGHT),
-    ColumnSpec("age", "LAST HEARD", 10, Align.RIGHT),
+    ColumnSpec("lag", "LAG", 7, Align.RIGHT),
+    ColumnSpec("age", "LAST SEEN", 10, Align.RIGHT),
     ColumnSpec("endpoint", "ADDRESS", 22, min_width=15, rank=1),
     ColumnSpec("reason", "NOTE", 30, min_width=20, grow=True, rank=2),
 )
@@ -64,11 +64,11 @@ def _asked(snapshot: ClusterSnapshot, times: Times, now: float) -> Iterator[Row]
 def _silent(asked: AskedController, times: Times, now: float) -> Row:
     """Gone, or out of our reach."""
     if asked.answers is None:
-        state, heard = Run("not reached", Tone.WARN), UNKNOWN
+        state, heard = Run("unreachable", Tone.WARN), UNKNOWN
     elif asked.since is None:
-        state, heard = Run("no answer", Tone.BAD), UNKNOWN
+        state, heard = Run("no response", Tone.BAD), UNKNOWN
     else:
-        state, heard = Run(f"gone for {age(now - asked.since)}", Tone.BAD), times.clock(asked.since)
+        state, heard = Run(f"down for {age(now - asked.since)}", Tone.BAD), times.clock(asked.since)
     sign = Run(GONE_SIGN if asked.answers is False else "", Tone.BAD)
     return _row_of(asked, state, Run(heard, Tone.MUTED), Run(safe(asked.reason or ""), Tone.MUTED), sign)
 
@@ -76,11 +76,11 @@ def _silent(asked: AskedController, times: Times, now: float) -> Row:
 def _answering(asked: AskedController) -> Row:
     epoch = "" if asked.epoch is None else f"epoch {asked.epoch}"
     if asked.reason is not None:
-        state, said = Run("answers", Tone.GOOD), safe(asked.reason)
+        state, said = Run("responding", Tone.GOOD), safe(asked.reason)
     elif asked.leader_id is None:
-        state, said = Run("no leader", Tone.WARN), f"looks for one, {epoch}"
+        state, said = Run("no leader", Tone.WARN), f"electing, {epoch}"
     else:
-        state, said = Run("answers", Tone.GOOD), f"{asked.leader_id} leads, {epoch}"
+        state, said = Run("responding", Tone.GOOD), f"leader {asked.leader_id}, {epoch}"
     sign = Run(STATE_SIGN[BrokerState.UP], Tone.GOOD)
     return _row_of(asked, state, Run("now", Tone.MUTED), Run(said, Tone.MUTED), sign)
 
@@ -108,7 +108,7 @@ def _waiting(snapshot: ClusterSnapshot) -> Iterator[Row]:
             state = Run(STATE_WORD[broker.state], STATE_TONE[broker.state])
             is_up = broker.state is BrokerState.UP
             if is_up:
-                state = unknown if snapshot.is_unanswered else Run("waits", Tone.MUTED)
+                state = unknown if snapshot.is_unanswered else Run("waiting", Tone.MUTED)
             address = f"{broker.host}:{broker.port}" if broker.host else UNKNOWN
             cells = (
                 Run(str(broker.id)),
@@ -129,7 +129,7 @@ def _row(
     """`address`: where the quorum does not tell of one."""
     is_leader = replica.id == quorum.leader_id
     caught_up = has_log(snapshot, replica)
-    state = {True: Run("caught up", Tone.MUTED), False: Run("behind", Tone.BAD), None: Run(UNKNOWN)}[
+    state = {True: Run("caught up", Tone.MUTED), False: Run("lagging", Tone.BAD), None: Run(UNKNOWN)}[
         caught_up
     ]
     broker = snapshot.broker(replica.id)
@@ -176,7 +176,7 @@ def _facts(snapshot: ClusterSnapshot, times: Times, now: float, width: int) -> I
         )
         yield line("Quorum      ", majority_sentence(quorum))
         yield line(
-            "High water  ", f"{number(quorum.high_watermark)} records of the metadata log are committed"
+            "Committed   ", f"up to offset {number(quorum.high_watermark)} (metadata log high watermark)"
         )
         yield from _lacking(snapshot, now)
     else:
@@ -188,7 +188,7 @@ def _facts(snapshot: ClusterSnapshot, times: Times, now: float, width: int) -> I
 def _lacking(snapshot: ClusterSnapshot, now: float) -> Iterator[Line]:
     """Controllers that the leader has to do without, and how many more it could."""
     for problem in controllers(snapshot):
-        since = "" if problem.since is None else f" for {age(now - problem.since)}"
+        since = "" if problem.since is None else f" ({age(now - problem.since)})"
         step = next_step(problem)
         advice = f"  Next: {step.words}" if step.command is None else ""
         tone, sign = SEVERITY_TONE[problem.severity], SEVERITY_SIGN[problem.severity]
@@ -200,7 +200,7 @@ def _lacking(snapshot: ClusterSnapshot, now: float) -> Iterator[Line]:
 def _controller_facts(snapshot: ClusterSnapshot, times: Times) -> Iterator[Line]:
     controller = snapshot.controller
     if controller is None:
-        yield line("Controller  ", Run(safe(snapshot.controller_reason or "not known yet"), Tone.BAD))
+        yield line("Controller  ", Run(safe(snapshot.controller_reason or "unknown"), Tone.BAD))
         return
     epoch = UNKNOWN if controller.epoch is None else str(controller.epoch)
     yield line("Controller  ", Run(f"{CONTROLLER_SIGN} {controller.id}", Tone.ACCENT), f"   epoch {epoch}")
@@ -208,23 +208,23 @@ def _controller_facts(snapshot: ClusterSnapshot, times: Times) -> Iterator[Line]
     if controller.since is not None:
         yield line("Since       ", times.full(controller.since))
     yield line(
-        "Said by     ", SAYS[controller.source] if controller.source in SAYS else safe(controller.source)
+        "Source      ", SAYS[controller.source] if controller.source in SAYS else safe(controller.source)
     )
 
 
 SAYS: Final = {
     "quorum": "the leader of the metadata quorum",
-    "zookeeper": "the znode /controller",
-    "metadata": "a broker's word",
+    "zookeeper": "the /controller znode",
+    "metadata": "broker metadata",
 }
 
 
 def no_rows_sentence(snapshot: ClusterSnapshot) -> str:
     """Why there is no table of voters."""
     if snapshot.mode is Mode.ZOOKEEPER:
-        return "This cluster keeps its metadata in ZooKeeper: there is no quorum of controllers."
+        return "This cluster stores its metadata in ZooKeeper, so it has no controller quorum."
     if snapshot.mode is Mode.MIGRATING and snapshot.migration is not None:
-        return "Brokers in ZooKeeper mode do not tell of the quorum: name a controller with --bootstrap-controller."
+        return "Brokers in ZooKeeper mode do not report the quorum. Specify a controller with --bootstrap-controller."
     if not snapshot.brokers_loaded:
-        return "Nothing is known of the quorum yet."
-    return f"The quorum is not known: {safe(snapshot.controller_reason or 'no answer yet')}."
+        return "The quorum has not been loaded yet."
+    return f"The quorum state is unknown: {safe(snapshot.controller_reason or 'no response yet')}."

@@ -28,19 +28,16 @@ LEAST_PAST: Final = 5
 
 class QuorumView(TableView):
     ABOUT = HelpPage(
-        "Can the controllers still elect, and which of them lags?",
+        "The controller quorum: its leader, voters and replication lag.",
         (
-            ("voter", "it has a vote; observers follow the log: brokers"),
-            ("BEHIND", "records of the metadata log that it does not have yet"),
-            (
-                "LAST HEARD",
-                "when it last had all of it, or without a leader answered",
-            ),
-            ("High water", "records that a majority has: they cannot be lost"),
+            ("voter", "a controller that votes; observers only follow the log"),
+            ("LAG", "metadata log records that it has not fetched yet"),
+            ("LAST SEEN", "last caught up or, if there is no leader, last responded"),
+            ("Committed", "records stored by a majority, which cannot be lost"),
         ),
-        (("brokers", "the brokers"), ("events", "when the controller moved")),
+        (("brokers", "show the brokers"), ("events", "show controller changes")),
     )
-    KEYS: ClassVar[Mapping[str, str]] = {"history": "history", "refresh": "ask again", "copy": "copy"}
+    KEYS: ClassVar[Mapping[str, str]] = {"history": "history", "refresh": "refresh", "copy": "copy"}
     COLUMNS = quorum.COLUMNS
     HAS_FILTER = False
 
@@ -101,4 +98,4 @@ class QuorumView(TableView):
 
     def title(self) -> Line:
         mode = MODE_WORD[self.state.snapshot.mode]
-        return (Run("Controllers", Tone.TITLE), Run(f"  {mode}", Tone.MUTED))
+        return (Run("Quorum", Tone.TITLE), Run(f"  {mode}", Tone.MUTED))

@@ -19,9 +19,9 @@ COLUMNS: Final = (
     ColumnSpec("adding", "TO", 9, min_width=6),
     ColumnSpec("done", "DONE", 5, Align.RIGHT),
     ColumnSpec("copied", "COPIED", 8, Align.RIGHT),
-    ColumnSpec("total", "OF", 8, Align.RIGHT, rank=1),
+    ColumnSpec("total", "TOTAL", 8, Align.RIGHT, rank=1),
     ColumnSpec("rate", "BYTES/S", 8, Align.RIGHT),
-    ColumnSpec("left", "LEFT", 6, Align.RIGHT),
+    ColumnSpec("left", "ETA", 6, Align.RIGHT),
 )
 MovedPartition = tuple[str, int]
 
@@ -103,5 +103,5 @@ def throttle_remark(throttled: Throttled) -> Line:
     if not throttled.brokers:
         return ()
     told = [per_s for per_s in throttled.brokers.values() if per_s is not None]
-    limit = f"to {rate(float(min(told)))} bytes/s" if told else "to a rate that brokers do not tell"
+    limit = f"to {rate(float(min(told)))} bytes/s" if told else "to an unknown rate"
     return (Run(f"throttled {limit}", Tone.WARN),)

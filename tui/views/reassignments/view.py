@@ -36,19 +36,22 @@ class MovesView(TableView):
     """Asks again and again while it is shown, and never twice at once."""
 
     ABOUT = HelpPage(
-        "Which partitions are being moved, and how far are they?",
+        "Partition reassignments in progress.",
         (
-            ("FROM TO", "who gives replicas away, who gets them"),
-            ("DONE", "copied, of all that is to be copied"),
+            ("FROM TO", "brokers that lose a replica, and brokers that gain one"),
+            ("DONE", "percentage of the data copied so far"),
         ),
-        (("cancel-move", "stop one"), ("clear-throttle", "what slowed a move and was left behind")),
+        (
+            ("cancel-move", "cancel a reassignment"),
+            ("clear-throttle", "remove a leftover replication throttle"),
+        ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
-        "cancel-move": "stop moving",
-        "clear-throttle": "throttle off",
+        "cancel-move": "cancel",
+        "clear-throttle": "remove throttle",
         "mark": "mark",
         "open": "topic",
-        "move": "move others",
+        "move": "reassign",
     }
     COLUMNS = moves.COLUMNS
     CAN_MARK = True
@@ -91,9 +94,9 @@ class MovesView(TableView):
         return TupleModel(moves.rows(shown, self._pace, self.marks))
 
     def title(self) -> Line:
-        name = Run("Moves", Tone.TITLE)
+        name = Run("Reassignments", Tone.TITLE)
         if self._moves is None:
-            return (name, Run("  not read yet", Tone.MUTED))
+            return (name, Run("  not loaded", Tone.MUTED))
         return (name, Run(f"  {moves.summary(self._moves, self._pace)}", Tone.MUTED))
 
     def remarks(self) -> Sequence[Line]:
@@ -101,13 +104,13 @@ class MovesView(TableView):
         return tuple(remark for remark in (throttled, *super().remarks()) if remark)
 
     def faults(self) -> Sequence[Fault]:
-        return (*super().faults(), *self._reader.faults("moves"))
+        return (*super().faults(), *self._reader.faults("reassignments"))
 
     def empty_text(self, model: RowModel) -> str:
         if self._moves is None:
             error = self._reader.error
-            return "Reading…" if error is None else f"The moves could not be read: {safe(str(error))}."
-        return "No partition is being moved." if self.name_filter.is_empty else super().empty_text(model)
+            return "Loading…" if error is None else f"Cannot list reassignments: {safe(str(error))}."
+        return "No reassignments are in progress." if self.name_filter.is_empty else super().empty_text(model)
 
     def offers(self) -> frozenset[str]:
         offered = super().offers() | {"move"}

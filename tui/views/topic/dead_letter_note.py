@@ -51,12 +51,12 @@ class DeadLetterNote:
         if words is None:
             return ()
         is_live = self._state.player is None
-        way = f"   {self._state.key(SCREEN)} shows them by cause" if is_live else ""
-        return ((Run(words, Tone.ACCENT), Run(way, Tone.MUTED)),)
+        way = f"   {self._state.key(SCREEN)} groups them by cause" if is_live else ""
+        return ((Run(f"Contains {words}", Tone.ACCENT), Run(way, Tone.MUTED)),)
 
     def _words(self, topic: str) -> str | None:
         if (connector := connector_of(self._state.connectors, topic)) is not None:
-            return f"dead letters of the connector {safe(connector.key)}"
+            return f"dead letters from connector {safe(connector.key)}"
         if topic != self._topic:
             self._topic = topic
             self._writer.make_stale()

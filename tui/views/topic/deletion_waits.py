@@ -28,7 +28,7 @@ def waiting_words(topic: Topic, snapshot: ClusterSnapshot) -> str | None:
     if found.moving:
         is_one = len(found.moving) == 1
         named = f"partition {found.moving[0]} is" if is_one else f"{len(found.moving):,} partitions are"
-        reasons.append(f"{named} being moved")
+        reasons.append(f"{named} being reassigned")
     if found.has_no_controller:
-        reasons.append("there is no controller")
+        reasons.append("no active controller")
     return ", ".join(reasons) or None

@@ -31,7 +31,7 @@ def title(topic: Topic, snapshot: ClusterSnapshot) -> Line:
     if topic.is_deleting:
         runs.append(Run(f"  {deletion_words(topic, snapshot)}", Tone.WARN))
     if topic.id is not None:
-        runs.append(Run(f"  id {topic_id(topic.id)}", Tone.MUTED))
+        runs.append(Run(f"  ID {topic_id(topic.id)}", Tone.MUTED))
     return tuple(runs)
 
 
@@ -65,7 +65,7 @@ def _traffic(topic: Topic, look: RateLook) -> Line:
     words = [bytes_words(rates.bytes_per_s(topic.name))]
     held = rates.record_bytes(topic.name)
     if held is not None:
-        words.append(f"{size_in_words(round(held))} a record")
+        words.append(f"{size_in_words(round(held))} per record")
     drawn = spark(samples(rates, topic.name, width), width)
     tone = Tone.NORMAL if value else Tone.MUTED
     return line(
@@ -83,17 +83,17 @@ def _health(topic: Topic) -> Iterator[Run]:
     for which in PartitionClass:
         how_many = health.of_class(which)
         if how_many:
-            yield Run(f"{gap}{CLASS_WORD[which]} {how_many:,}", CLASS_TONE[which])
+            yield Run(f"{gap}{how_many:,} {CLASS_WORD[which]}", CLASS_TONE[which])
             gap = "   "
 
 
 def _all_in_sync(topic: Topic) -> str:
     health = topic.health
     if health.not_loaded:
-        return f"{counted(health.not_loaded, 'partition')} not read yet"
+        return f"{counted(health.not_loaded, 'partition')} not loaded yet"
     if health.without_replicas:
         return f"the server lists no replicas for {counted(health.without_replicas, 'partition')}"
     words = "every partition has a leader and all replicas in sync"
     if health.not_preferred_leader:
-        words += f"; {health.not_preferred_leader:,} not led by the preferred replica"
+        words += f"; {health.not_preferred_leader:,} with a non-preferred leader"
     return words

@@ -19,12 +19,12 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
 COLUMNS: Final = (
     ColumnSpec("name", "GROUP", 28, grow=True, min_width=16, holds_names=True),
     ColumnSpec("state", "STATE", 19, min_width=10),
-    ColumnSpec("members", "READ BY", 7, Align.RIGHT),
-    ColumnSpec("behind", "BEHIND", 6, Align.RIGHT),
-    ColumnSpec("lag", "LAG HERE", 12, Align.RIGHT, min_width=9),
+    ColumnSpec("members", "MEMBERS", 7, Align.RIGHT),
+    ColumnSpec("behind", "TIME LAG", 8, Align.RIGHT),
+    ColumnSpec("lag", "LAG", 12, Align.RIGHT, min_width=9),
     ColumnSpec("trend", "TREND", 9, Align.RIGHT, min_width=8),
-    ColumnSpec("left", "CATCHES UP", 10, Align.RIGHT, rank=1),
-    ColumnSpec("status", "STATUS", 16, min_width=12),
+    ColumnSpec("left", "CATCH-UP", 10, Align.RIGHT, rank=1),
+    ColumnSpec("status", "STATUS", 16, min_width=14),
 )
 
 

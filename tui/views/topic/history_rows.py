@@ -22,8 +22,8 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Run, Tone
 COLUMNS: Final = (
     ColumnSpec("time", "TIME", 13),
     ColumnSpec("partition", "PART", 4, Align.RIGHT),
-    ColumnSpec("what", "WHAT", 30, grow=True, min_width=20),
-    ColumnSpec("why", "BECAUSE", 22, grow=True, min_width=12),
+    ColumnSpec("what", "EVENT", 30, grow=True, min_width=20),
+    ColumnSpec("why", "CAUSE", 22, grow=True, min_width=12),
 )
 MOST: Final = 10_000
 """Entries that are shown; the older ones are on the screen of events."""

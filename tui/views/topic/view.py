@@ -28,18 +28,22 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 class TopicView(TabbedView):
     ABOUT = HelpPage(
-        "Everything about one topic.",
+        "The partitions, configs, clients, ACLs and history of one topic.",
         (
-            ("partitions", "leader, replicas, offsets of each"),
-            ("configuration", "overrides first; the rest are defaults of the broker"),
-            ("groups", "who reads it, and how far behind"),
-            ("producers", "who writes to it, and whose transaction is open"),
-            ("access", "what a principal may do with it, by which rule"),
-            ("END START", "the next offset to be written, the oldest that is kept"),
-            ("ELIGIBLE", "replicas that may lead without losing records"),
+            ("partitions", "leader, replicas and offsets of each partition"),
+            ("configuration", "overrides first, then broker defaults"),
+            ("groups", "consumer groups and their lag on this topic"),
+            ("producers", "idempotent producers and their open transactions"),
+            ("access", "each principal's permissions and the ACLs behind them"),
+            ("END START", "end offset and log start offset"),
+            ("ELIGIBLE", "replicas that can become leader without data loss"),
             *REPLICAS,
         ),
-        (("next-tab", "the next tab"), ("tail-here", "its records"), ("edit-config", "change a setting")),
+        (
+            ("next-tab", "go to the next tab"),
+            ("tail-here", "tail its records"),
+            ("edit-config", "edit a config"),
+        ),
     )
 
     def __init__(self, state: ConsoleState) -> None:

@@ -79,7 +79,7 @@ async def produce(app: DialogHost, chosen: Selection) -> None:
     """Show the form, then where the record landed."""
     state, topic = app.state, chosen.topic or ""
     if state.newest.is_loaded and state.newest.topics.get(topic) is None:
-        app.refuse(f"There is no topic {topic} in this cluster.")
+        app.refuse(f"Topic {topic} does not exist in this cluster.")
         return
     form = ProduceForm(state, topic)
     if await app.push_screen_wait(form) is not None:
@@ -90,17 +90,17 @@ async def delete(app: DialogHost, chosen: Selection) -> None:
     """Show the dialog of one topic, or of several."""
     names = chosen.topics
     if not names:
-        app.refuse("There is no topic here.")
+        app.refuse("No topic is selected.")
         return
     if len(names) > MOST:
-        app.refuse(f"{len(names)} topics are marked; at most {MOST} are deleted at once.")
+        app.refuse(f"{len(names)} topics are marked, but at most {MOST} can be deleted at once.")
         return
     state = app.state
     if len(names) > 1:
         change = DeleteTopicsOperation().asked(chosen.values)
-        dialog = ChangeDialog(state, change, f"Delete {len(names)} topics", action="Delete them all")
+        dialog = ChangeDialog(state, change, f"Delete {len(names)} topics", action="Delete all")
     elif state.newest.is_loaded and state.newest.topics.get(names[0]) is None:
-        app.refuse(f"There is no topic {names[0]} in this cluster.")
+        app.refuse(f"Topic {names[0]} does not exist in this cluster.")
         return
     else:
         dialog = DeleteTopicDialog(state, names[0])
@@ -114,7 +114,7 @@ async def recreate(app: DialogHost, chosen: Selection) -> None:
     folder, name = Paths().definitions, chosen.topic
     found = await asyncio.to_thread(newest_definition, folder, name, app.state.newest.cluster_id)
     if found is None:
-        app.refuse(f"There is no saved definition of {name or 'a topic of this cluster'} in {folder}.")
+        app.refuse(f"No saved definition of {name or 'any topic in this cluster'} was found in {folder}.")
         return
     await _create(app, found.name, None, again=found)
 
@@ -122,10 +122,10 @@ async def recreate(app: DialogHost, chosen: Selection) -> None:
 async def edit_config(app: DialogHost, chosen: Selection) -> None:
     owners = _owners(chosen)
     if not owners:
-        app.refuse("There is nothing here whose settings could be changed.")
+        app.refuse("Select a topic or broker to edit its configs.")
         return
     if len(owners) > MOST:
-        app.refuse(f"{len(owners)} topics are marked; at most {MOST} are changed at once.")
+        app.refuse(f"{len(owners)} topics are marked, but at most {MOST} can be changed at once.")
         return
     known = await _settings(app.state, owners[0])
 
@@ -147,7 +147,7 @@ async def edit_config(app: DialogHost, chosen: Selection) -> None:
     def form() -> EditConfigForm:
         return EditConfigForm(owners, known, chosen.setting)
 
-    await ask_and_show(app, form, change_of, title="Change a setting", action="Change")
+    await ask_and_show(app, form, change_of, title="Change a config", action="Change")
 
 
 def _owners(chosen: Selection) -> tuple[ConfigOwner, ...]:

@@ -25,27 +25,27 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 class TopicChoice(TopicsView):
     ABOUT = HelpPage(
-        "Which topic shall be read?",
-        (("MSG/S", "records a second, the mean of half a minute: the busiest come first"),),
+        "Select a topic to view its records.",
+        (("MSG/S", "messages per second (30-second average), busiest first"),),
         (
-            ("open", "its records, live"),
-            ("filter", "by name; orders c42 finds the key c42 in orders"),
-            ("tail", "back to the one that was read last"),
-            ("internal", "those of Kafka itself too"),
+            ("open", "tail its records"),
+            ("filter", "filter by name; orders c42 finds key c42 in orders"),
+            ("tail", "return to the last topic you tailed"),
+            ("internal", "show or hide internal topics"),
         ),
     )
 
     FILTER_HINTS = (
-        ("TOPIC KEY", "finds a key, as in: orders c42"),
-        ("WHOLE NAME", "reads it"),
+        ("TOPIC KEY", "search for a key, e.g. orders c42"),
+        ("FULL NAME", "tail it"),
         ("esc", "clear"),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
-        "open": "read",
+        "open": "tail",
         "filter": "topic and key",
         "sort": "sort",
         "internal": "internal",
-        "produce": "new record",
+        "produce": "produce",
     }
 
     def __init__(self, state: ConsoleState) -> None:
@@ -91,7 +91,7 @@ class TopicChoice(TopicsView):
         shown = number(self.table.model.count)
         return (
             Run(
-                f"Find {safe(self._sought)} in which topic?" if self._sought else "Read which topic?",
+                f"Select a topic to search for {safe(self._sought)}" if self._sought else "Select a topic",
                 Tone.TITLE,
             ),
             Run(f"  {shown} of {counted(len(topics), 'topic')}", Tone.MUTED),

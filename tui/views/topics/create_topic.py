@@ -39,8 +39,8 @@ if TYPE_CHECKING:
     from ktui.adapters.live.connect import Cluster
 
 
-_DEFAULT: Final = "the brokers' default"
-_SAFER: Final = "safer than the brokers' default of 1"
+_DEFAULT: Final = "broker default"
+_SAFER: Final = "safer than the broker default of 1"
 SAFE_COPIES: Final = 3
 """One broker may be restarted, and another fail meanwhile."""
 
@@ -81,10 +81,10 @@ class CreateTopicForm(FormScreen):
         self._defaults = defaults
         self.outcome: Outcome | None = None
         title = "Create a topic" if like is None else f"Create a topic like {safe(like.topic.name)}"
-        title = title if again is None else f"Create {safe(again.name)} again, empty"
-        intro = Run("ctrl+y copies the same for a shell; ctrl+n completes a setting.", Tone.MUTED)
+        title = title if again is None else f"Recreate {safe(again.name)} as an empty topic"
+        intro = Run("ctrl+y copies the shell command. ctrl+n completes a config name.", Tone.MUTED)
         if like is not None and like.overrides is None:
-            intro = Run("▲ Its settings could not be read: none of them is copied.", Tone.WARN)
+            intro = Run("▲ Its configs could not be read, so they are not copied.", Tone.WARN)
         offer = _Offer.of(defaults, _up(state.newest), like, again, len(state.newest.brokers))
         super().__init__(
             title,
@@ -135,7 +135,7 @@ class CreateTopicForm(FormScreen):
         command = self._command(self.values())
         if command is not None:
             self.app.copy_to_clipboard(command)
-            self.notify("The command is copied.", markup=False)
+            self.notify("Copied the command.", markup=False)
 
     async def _send_off(self, values: Mapping[str, str]) -> FormOutcome:
         try:
@@ -179,11 +179,11 @@ class _Offer:
         """`up`: those of the `brokers` that can hold copies."""
         if again is not None:
             shape = (again.partitions, again.replication_factor, again.configs)
-            return _Offer("as it had", *shape, defaults.min_isr)
+            return _Offer("previous value", *shape, defaults.min_isr)
         if like is not None:
             topic = like.topic
             shape = (topic.partition_count, topic.replication_factor, like.overrides or {})
-            return _Offer("as that topic has", *shape, defaults.min_isr)
+            return _Offer("from the source topic", *shape, defaults.min_isr)
         copies = min(SAFE_COPIES, up)
         if defaults.replication_factor == 1 <= copies < min(SAFE_COPIES, brokers):
             why = f"only {up} of {brokers} brokers {'is' if up == 1 else 'are'} up"
@@ -210,7 +210,7 @@ def _fields(defaults: Defaults, name: str, offer: _Offer, known: tuple[str, ...]
         ("min_isr", texts["min_isr"] or defaults.min_isr, copies if texts["min_isr"] else _DEFAULT),
     ):
         if number is None:
-            specs[key] = replace(specs[key], hint="empty: the brokers' default, not readable")
+            specs[key] = replace(specs[key], hint="leave empty for the broker default (unknown)")
         else:
             specs[key] = replace(specs[key], value=str(number), origin=origin)
     return tuple(specs.values())

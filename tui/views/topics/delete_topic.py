@@ -19,7 +19,7 @@ _BUSY_S: Final = 60.0
 
 class DeleteTopicDialog(ChangeDialog):
     def __init__(self, state: ConsoleState, name: str) -> None:
-        prompt = "Type the name to delete it:"
+        prompt = "Type the topic name to confirm:"
         super().__init__(state, DeleteTopic(name), "Delete a topic", action="Delete", prompt=prompt)
         self._topic_name = name
 
@@ -49,16 +49,16 @@ def _lines(
     yield line("   ".join(facts))
     yield line(f"{rate(per_s)} msg/s now   {_records(impact, now)}")
     if impact.topic_id is not None:
-        yield line(Run(f"id {topic_id(impact.topic_id)}, deleted by this id", Tone.MUTED))
+        yield line(Run(f"Will be deleted by topic ID {topic_id(impact.topic_id)}", Tone.MUTED))
     if impact.is_internal:
-        yield (Run("▲ Kafka itself keeps its state in this topic.", Tone.BAD),)
+        yield (Run("▲ This is an internal topic: Kafka stores its own state in it.", Tone.BAD),)
     if per_s:
         yield (Run("▲ It is being written to right now.", Tone.BAD),)
     elif _was_busy(impact, now):
         yield (Run("▲ It was written to within the last minute.", Tone.BAD),)
     yield from warning_lines(plan)
     if not plan.refusals:
-        yield line("Its definition will be saved, its data will not.")
+        yield line("The topic's definition will be saved, but its data will be lost.")
 
 
 def _records(impact: Impact, now: float) -> str:
@@ -69,7 +69,7 @@ def _records(impact: Impact, now: float) -> str:
     if impact.last_write_ms is None:
         return f"newest record {UNKNOWN}{held}"
     passed = now - impact.last_write_ms / 1000
-    return f"newest record from {'the future' if passed < -_BUSY_S else f'{age(passed)} ago'}{held}"
+    return f"newest record {'dated in the future' if passed < -_BUSY_S else f'{age(passed)} ago'}{held}"
 
 
 def _was_busy(impact: Impact, now: float) -> bool:

@@ -93,23 +93,23 @@ def topic_lines(topic: Topic, around: Surroundings, width: int, height: int) -> 
 
 def _troubled_title(topic: Topic, readers: Readers) -> Iterator[Run]:
     yield Run(safe(topic.name), Tone.TITLE)
-    yield Run("  its partitions in trouble, worst first", Tone.MUTED)
+    yield Run("  unhealthy partitions, worst first", Tone.MUTED)
     names = [safe(reader.name) for reader in readers.of(topic.name)]
     if names:
-        yield Run(f"  read by {first_few(names, MOST_READERS)}", Tone.MUTED)
+        yield Run(f"  consumed by {first_few(names, MOST_READERS)}", Tone.MUTED)
 
 
 def _title(topic: Topic, written: LastWrites) -> Iterator[Run]:
     yield Run(safe(topic.name), Tone.TITLE)
     if is_named_so(topic.name):
-        yield Run("  dead letters", Tone.ACCENT)
+        yield Run("  dead-letter topic", Tone.ACCENT)
     words = [counted(topic.partition_count, "partition")]
     if (at := written.at_ms.get(topic.name)) is not None:
         words.append(f"last write {written.times.short(at / 1_000, written.now)}")
     if (how_long := kept(topic)) != UNKNOWN:
-        words.append("compacted" if topic.settings.is_only_compacted else f"kept {how_long}")
+        words.append("compacted" if topic.settings.is_only_compacted else f"retention {how_long}")
     if topic.settings.min_isr is not None:
-        words.append(f"writes need {number(topic.settings.min_isr)} in sync")
+        words.append(f"min ISR {number(topic.settings.min_isr)}")
     yield Run(f"  {', '.join(words)}", Tone.MUTED)
 
 
@@ -119,7 +119,7 @@ def _readers(topic: Topic, around: Surroundings, width: int, height: int) -> Seq
     if not found:
         if topic.is_internal:
             return ()
-        words = "No consumer group reads it." if around.readers.is_complete else "Who reads it is not known."
+        words = "No consumer groups." if around.readers.is_complete else "Consumer groups unknown."
         return ((Run(f"   {words}", Tone.MUTED),),)
     room = height - 1
     shown = found if len(found) <= room else found[: room - 1]
@@ -156,7 +156,7 @@ def _chart(topic: Topic, around: Surroundings, width: int) -> Sequence[Line]:
     span = next((span for span in SPANS_S if span >= known[-1] - known[0]), SPANS_S[-1])
     data = AreaData(points, points[-1][0], span, short_number, around.zone)
     drawn = area_chart(data, width, CHART_ROWS - 1, around.glyphs)
-    return ((Run("   Messages a second", Tone.MUTED),), *drawn)
+    return ((Run("   Messages per second", Tone.MUTED),), *drawn)
 
 
 def _partitions(topic: Topic, around: Surroundings, width: int, height: int) -> Sequence[Line]:

@@ -18,8 +18,8 @@ from ktui.widgets.forms.form_fields import FieldKind, FieldSpec
 from ktui.widgets.text.cells import Run, Tone, line
 
 SET: Final = "set"
-SEVERAL: Final = "set, and more with it"
-RESET: Final = "reset to what it inherits"
+SEVERAL: Final = "set several configs"
+RESET: Final = "reset to inherited value"
 _NUMBERS: Final = frozenset({ConfigType.INT, ConfigType.LONG, ConfigType.SHORT})
 
 _MEANT_FIRST: Final = frozenset(
@@ -62,26 +62,26 @@ class EditConfigForm(FormScreen):
         names = _in_order(self._known)
         fields: tuple[FieldSpec, ...] = (
             FieldSpec(
-                "key", "Setting", value=key or "", required=True, suggestions=names,
-                hint="type until the right name is suggested",
+                "key", "Config", value=key or "", required=True, suggestions=names,
+                hint="start typing for suggestions",
             ),
-            FieldSpec("what", "Do", kind=FieldKind.CHOICE, choices=(SET, RESET, SEVERAL), value=SET),
-            FieldSpec("value", "Value", value=text, hint="times and sizes also as 2d, 36h, 1 GiB"),
+            FieldSpec("what", "Action", kind=FieldKind.CHOICE, choices=(SET, RESET, SEVERAL), value=SET),
+            FieldSpec("value", "Value", value=text, hint="units are accepted, e.g. 2d, 36h, 1 GiB"),
             replace(line_of(SETTINGS), required=False, suggestions=names, when=("what", frozenset({SEVERAL}))),
         )  # fmt: skip
         if first.kind is ResourceType.BROKER:
             whose = (first.text, ConfigOwner.all_brokers().text)
             fields = (
                 *fields,
-                FieldSpec("whose", "For", kind=FieldKind.CHOICE, choices=whose, value=first.text),
+                FieldSpec("whose", "Apply to", kind=FieldKind.CHOICE, choices=whose, value=first.text),
             )
         super().__init__(
-            f"Settings of {safe(first.text) if self._is_one else f'{len(owners)} topics'}",
+            f"Edit configs of {safe(first.text) if self._is_one else f'{len(owners)} topics'}",
             fields,
             check=self.faults,
             preview=self._about,
-            action="Show the difference",
-            intro=(line(Run("Only what you name changes; all other settings stay.", Tone.MUTED)),),
+            action="Preview changes",
+            intro=(line(Run("Only the configs that you specify are changed.", Tone.MUTED)),),
         )
 
     def values(self) -> dict[str, str]:
@@ -93,19 +93,22 @@ class EditConfigForm(FormScreen):
         text = plain_value(key, values["value"].strip())
         known = self._known.get(key)
         if self._known and known is None and key:
-            return {"key": "there is no such setting that can be changed here"}
+            return {"key": "unknown or read-only config"}
         try:
             if key in more_settings(values):
-                return {SETTINGS.name: f"{safe(key)} stands above already"}
+                return {SETTINGS.name: f"{safe(key)} is already specified above"}
         except ConfigError as error:
             return {SETTINGS.name: safe(str(error))}
         if values["what"] == RESET:
             is_typed = values["value"].strip() not in ("", self._offered)
-            return {"value": f'goes with "Do: {SET}"; a reset takes none'} if is_typed else {}
+            return {"value": f'leave empty to reset, or choose the action "{SET}"'} if is_typed else {}
         if known is None:
             return {}
         if known.type in _NUMBERS and not text.removeprefix("-").isdecimal():
-            units = {".ms": ", or as 3d, 36h, 90m", ".bytes": ", or as 20M, 1 GiB"}
+            units = {
+                ".ms": " or a duration such as 3d, 36h or 90m",
+                ".bytes": " or a size such as 20M or 1 GiB",
+            }
             told = next((words for end, words in units.items() if key.endswith(end)), "")
             return {"value": f"must be a whole number{told}"}
         if known.type is ConfigType.BOOLEAN and text.lower() not in ("true", "false"):

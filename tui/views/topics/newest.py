@@ -80,7 +80,7 @@ class NewestRecords:
         import_module("ktui.tui.views.tail.lines")
         topic, before = self._rested_on, self._found
         if topic is None:
-            raise AdapterError("the cursor has gone on")
+            raise AdapterError("the selection changed")
         try:
             known = None if isinstance(before, AdapterError) else before
             return topic, await newest_records(cluster.pool, topic, known)
@@ -93,9 +93,11 @@ class NewestRecords:
         if found is None:
             return ((_INDENT, title),)
         if isinstance(found, AdapterError):
-            return ((_INDENT, title, Run(f"  not read: {safe(str(found))}", Tone.MUTED)),)
+            return ((_INDENT, title, Run(f"  unavailable: {safe(str(found))}", Tone.MUTED)),)
         count = 0 if self._topic is None else self._topic.partition_count
-        some = f" of {number(count - found.left_out)} of {number(count)} partitions" if found.left_out else ""
+        some = (
+            f" from {number(count - found.left_out)} of {number(count)} partitions" if found.left_out else ""
+        )
         head = (_INDENT, title, Run(f"{some}  ", Tone.MUTED))
         if not found.records:
             return ((*head, Run("none found", Tone.MUTED)),)
@@ -112,7 +114,7 @@ class NewestRecords:
             at = Run(f"{look.time_of(records[0])}  ", Tone.MUTED)
             return ((*head, at, *look.line(records[0])[1:]),)
         rows = (look.heading(), *map(look.line, records))
-        reads_on = (Run(self._state.key("tail-here"), Tone.KEY), Run(" reads on", Tone.MUTED))
+        reads_on = (Run(self._state.key("tail-here"), Tone.KEY), Run(" to tail", Tone.MUTED))
         return ((*head, *reads_on), *((_INDENT, *row) for row in rows))
 
 

@@ -18,7 +18,7 @@ from ktui.tui.text.formats import UNKNOWN
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Cell, Run, Tone
 
-NO_GROUP: Final = "no group"
+NO_GROUP: Final = "none"
 MOST_NAMED: Final = 4
 AT_ONCE: Final = 2_000
 """Partitions of groups."""
@@ -26,10 +26,10 @@ _OF_WORKERS: Final = ("connect", "sr")
 """Protocols of groups that only elect a leader: those of Kafka Connect and of a schema registry."""
 _ORDER: Final = {severity: place for place, severity in enumerate(Severity)}
 _WORDS: Final = {
-    Kind.GROUP_LOSING_RECORDS: " loses records",
+    Kind.GROUP_LOSING_RECORDS: " losing records",
     Kind.GROUP_STUCK: " stuck",
-    Kind.GROUP_BEHIND: " too slow",
-    Kind.OPEN_TRANSACTION: " waits",
+    Kind.GROUP_BEHIND: " falling behind",
+    Kind.OPEN_TRANSACTION: " blocked",
     Kind.CONNECTOR_FAILED: " failed",
     Kind.TASK_FAILED: " failed",
 }

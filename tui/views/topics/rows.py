@@ -35,7 +35,7 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone, line
 
 NAME_LEAST: Final = 18
-ONE_COPY: Final = "one copy"
+ONE_COPY: Final = "RF 1"
 WRITTEN: Final = "written"
 """The column of last writes: they are asked for only while it is shown."""
 _OK: Final = Run("ok", Tone.MUTED)
@@ -71,16 +71,16 @@ def columns(spark_width: int, held: Held = ANYTHING) -> tuple[ColumnSpec, ...]:
     return (
         ColumnSpec("name", "NAME", held.name, min_width=min(NAME_LEAST, held.name), holds_names=True),
         ColumnSpec("partitions", "PART", 6, Align.RIGHT, min_width=5),
-        ColumnSpec("rf", "COPIES", 7, Align.RIGHT, min_width=6),
+        ColumnSpec("rf", "RF", 4, Align.RIGHT),
         ColumnSpec("min", "MIN", 3, Align.RIGHT, rank=4),
-        ColumnSpec("health", "HEALTH", held.health),
+        ColumnSpec("health", " HEALTH", held.health + 1),
         rates.column(spark_width),
         rates.bytes_column(rank=3),
         ColumnSpec("size", "SIZE", held.size, Align.RIGHT),
-        ColumnSpec("day", "A DAY", 6, Align.RIGHT, rank=6, leaves=14),
-        ColumnSpec("kept", "KEPT", 11, min_width=7, rank=2),
+        ColumnSpec("day", "GROWTH/DAY", 10, Align.RIGHT, rank=6, leaves=14),
+        ColumnSpec("kept", "RETENTION", 11, min_width=9, rank=2),
         ColumnSpec(WRITTEN, "LAST WRITE", 10, rank=5, leaves=10),
-        ColumnSpec("readers", "READ BY", 16, grow=True, min_width=10, max_width=48, rank=1),
+        ColumnSpec("readers", "GROUPS", 16, grow=True, min_width=10, max_width=48, rank=1),
     )
 
 
@@ -202,7 +202,7 @@ def topic_row(topic: Topic, look: TopicLook) -> Row:
         partitions,
         (copies, warning),
         least,
-        health,
+        Run(f" {health.text}", health.tone),  # Keeps its count apart from the number in the column before.
         look.rates.cell(topic.name),
         bytes_cell(coming),
         Run(look.size_unknown if bytes_on_disk is None else size(bytes_on_disk)),
@@ -251,7 +251,7 @@ def kept(topic: Topic) -> str:
 
 def gone_row(name: str) -> Row:
     blank = Run("", Tone.MUTED)
-    gone = Run("gone", Tone.MUTED)
+    gone = Run(" deleted", Tone.MUTED)
     cells = (Run(safe(name), Tone.MUTED), blank, blank, blank, gone, *(blank,) * 7)
     return Row(name, cells, Tone.MUTED)
 

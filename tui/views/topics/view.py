@@ -42,32 +42,33 @@ CHANGES: Final = frozenset({"add-partitions", "edit-config", "elect", "move"})
 BUSIEST: Final = "busiest"
 STOPPED: Final = "stopped"
 OF_LATE: Final = {
-    STOPPED: "stopped in the last five minutes",
-    "began": "began in the last five minutes",
+    STOPPED: "went idle in the last five minutes",
+    "began": "became active in the last five minutes",
 }
 """Aspects of the place: what is in the title."""
 
 
 class TopicsView(DetailedTableView):
     ABOUT = HelpPage(
-        "Which topics are there, how big, how busy, how healthy?",
+        "Topics with their health, throughput, size and consumer groups.",
         (
-            ("HEALTH", "the worst trouble of its partitions, and how many have it"),
-            ("MSG/S", "a second; all curves have one scale, `=`: each its own"),
-            ("COPIES", "of each partition; ▲: only one, lost with its broker"),
-            ("READ BY", "groups, those in trouble first; readers without one: unseen"),
-            ("KEPT", "how long; compact: the newest record of each key stays"),
-            ("BYTES/S", "est.: estimated from how the leaders' logs grow"),
-            ("SIZE", "on the disks of the leaders; A DAY: written at this rate"),
-            ("LAST WRITE", "the newest time that a record has; Kafka 3.0 and later"),
+            ("HEALTH", "the worst partition state and how many are in it"),
+            ("MSG/S", "messages per second; = toggles a shared sparkline scale"),
+            ("RF", "replication factor; ▲ warns of a single replica"),
+            ("GROUPS", "consumer groups, worst first; no standalone consumers"),
+            ("RETENTION", "retention time; compact keeps each key's latest record"),
+            ("BYTES/S", "est. means estimated from the growth of the leaders' logs"),
+            ("SIZE", "total size of the leader replicas"),
+            ("GROWTH/DAY", "bytes written per day at the current rate"),
+            ("LAST WRITE", "latest record timestamp (Kafka 3.0 and later)"),
             *HEALTH,
         ),
         (
-            ("open", "everything about the topic"),
-            ("tail-here", "its records"),
-            ("chart", "its history"),
-            ("mark", "several, for one change"),
-            ("filter", "by name"),
+            ("open", "show topic details"),
+            ("tail-here", "tail its records"),
+            ("chart", "chart its throughput"),
+            ("mark", "mark several topics to change them together"),
+            ("filter", "filter by name"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
@@ -258,7 +259,7 @@ class TopicsView(DetailedTableView):
         topics = self.state.snapshot.topics
         name = Run("Topics", Tone.TITLE)
         if not self.state.snapshot.is_loaded:
-            return (name, Run("  not read yet", Tone.MUTED))
+            return (name, Run("  not loaded", Tone.MUTED))
         shown = self.table.model.count
         if self._of_late is not None:
             late = Run(f"  {number(shown)} {OF_LATE[self._of_late]}, newest first", Tone.ACCENT)
@@ -279,7 +280,7 @@ class TopicsView(DetailedTableView):
         if self.state.snapshot.knows_topics and self._of_late is not None and self.name_filter.is_empty:
             return f"No topic {OF_LATE[self._of_late]}."
         if self.state.snapshot.knows_topics and self._troubled_only and self.name_filter.is_empty:
-            return "No topic is in trouble."
+            return "No topics have problems."
         if self.state.snapshot.knows_topics and not self.state.snapshot.topics:
             return NO_TOPICS
         return super().empty_text(model)

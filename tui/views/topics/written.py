@@ -12,7 +12,7 @@ from ktui.tui.text.times import Times
 from ktui.widgets.text.cells import Run, Tone
 
 NOW: Final = "now"
-NO_RECORD: Final = "no record"
+NO_RECORD: Final = "no records"
 
 
 @frozen

@@ -27,14 +27,14 @@ def test_a_healthy_cluster_has_none() -> None:
 def test_a_topic_with_one_copy_is_told_where_there_are_other_brokers() -> None:
     alone = topic("audit", [partition(0, (2,))])
     (told,) = notes(kraft([alone, topic("orders")]))
-    assert (told.key, what(told), told.next) == ("one-copy:audit", "audit has one copy only", Act.REASSIGN)
+    assert (told.key, what(told), told.next) == ("one-copy:audit", "audit has only one replica", Act.REASSIGN)
     assert notes(kraft([alone], brokers=(broker(2),))) == ()
 
 
 def test_the_first_fifty_topics_are_named_and_the_others_are_one() -> None:
     told = notes(kraft([topic(f"t{number:03}", [partition(0, (2,))]) for number in range(600)]))
     assert [problem.about.topic for problem in told[:50]] == [f"t{number:03}" for number in range(50)]
-    assert [what(problem) for problem in told[50:]] == ["550 more topics have one copy only"]
+    assert [what(problem) for problem in told[50:]] == ["550 more topics have only one replica"]
 
 
 def test_brokers_of_several_releases() -> None:
@@ -71,11 +71,11 @@ def test_a_deletion_that_waits_for_a_broker_is_explained_by_it() -> None:
     (told,) = notes(kraft([doomed], brokers=brokers))
     assert (told.key, told.explained_by) == ("deletion-waits:old", "broker-missing:2")
     (moving,) = notes(kraft([replace(doomed, moving=(1,))]))
-    assert moving.reason == "it is being moved"
+    assert moving.reason == "a reassignment is in progress"
 
 
 def test_leaders_that_are_elsewhere_can_be_given_back_once_all_brokers_are_there() -> None:
     rows = [partition(0, (1, 2, 3), leader=2), partition(1, (2, 3, 1))]
     (away,) = notes(kraft([topic("a", rows)]))
-    assert (away.next, what(away)) == (Act.ELECT, "1 partition led by another broker than planned")
+    assert (away.next, what(away)) == (Act.ELECT, "1 non-preferred leader")
     assert notes(without_broker_2(small())) == ()

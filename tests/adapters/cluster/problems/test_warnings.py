@@ -26,11 +26,11 @@ def test_a_certificate_that_many_brokers_show_is_one_problem() -> None:
     )
     assert (soon.severity, what(soon), effect_words(soon.effect)) == (
         Severity.RED,
-        "the certificate of this client ends",
-        "in 3d",
+        "certificate expiry: this client",
+        "expires in 3d",
     )
     assert (later.severity, later.key) == (Severity.AMBER, "certificate-ends:2026-12-13")
-    assert what(later) == "the certificate of one:9093 and 1 more ends"
+    assert what(later) == "certificate expiry: one:9093 and 1 more"
 
 
 def test_the_problem_stays_the_same_while_brokers_are_given_new_certificates_one_by_one() -> None:
@@ -42,5 +42,5 @@ def test_the_problem_stays_the_same_while_brokers_are_given_new_certificates_one
 def test_throttles_of_all_brokers_are_taken_off_together() -> None:
     (left,) = problems(*(Fault(THROTTLE, f"broker {number}", "slow", NOW) for number in (1, 2)))
     assert (left.key, left.severity) == ("throttle-left", Severity.AMBER)
-    assert what(left) == "an old throttle slows copies down on 2 brokers"
+    assert what(left) == "leftover throttle on 2 brokers"
     assert shell_step(left) == "ktui partition reassignments --clear-throttle"

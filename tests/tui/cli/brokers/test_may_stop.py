@@ -82,7 +82,7 @@ async def test_each_node_by_itself(cluster: Cluster, capsys: pytest.CaptureFixtu
         "broker 1: yes",
         "broker 2: yes",
         "broker 3: yes",
-        "  audit-0 would be offline meanwhile: it has no other copy",
+        "  audit-0 would be offline during the restart: it has no other replica",
         "controller 101: yes, but stop it after the other controllers because it is the active controller",
         "controller 102: yes",
         "controller 103: yes",
@@ -96,7 +96,11 @@ async def test_a_no_names_the_partitions_and_whom_to_wait_for(
     assert await may_stop(1) == 1
     assert capsys.readouterr().out.splitlines() == [
         "broker 1: no",
-        "  2 partitions of orders would refuse writes and show readers nothing new until broker 3 is back in sync",
+        (
+            "  2 partitions of orders would be under min ISR (no acks=all writes, "
+            ""
+            "no new records for consumers) until broker 3 is back in sync"
+        ),
         "    orders-0, orders-1",
     ]
     assert await may_stop(3) == 0
@@ -106,7 +110,11 @@ async def test_several_together_and_a_rack(cluster: Cluster, capsys: pytest.Capt
     assert await may_stop(1, 2) == 1
     assert capsys.readouterr().out.splitlines() == [
         "brokers 1 and 2 together: no",
-        "  2 partitions of orders would refuse writes and show readers nothing new: do not stop all of these at once",
+        (
+            "  2 partitions of orders would be under min ISR (no acks=all writes, "
+            ""
+            "no new records for consumers): do not stop these nodes at the same time"
+        ),
         "    orders-0, orders-1",
     ]
     assert await may_stop(rack="b") == 0
@@ -161,7 +169,8 @@ async def test_a_wait_ends_with_the_first_yes(cluster: Cluster, capsys: pytest.C
     told = capsys.readouterr()
     assert told.out == "broker 1: yes\n"
     assert told.err == (
-        "ktui: note: waiting: broker 1: 2 partitions of orders would refuse writes and show readers nothing new"
+        "ktui: note: waiting: broker 1: 2 partitions of orders would be under min ISR "
+        "(no acks=all writes, no new records for consumers)"
         " until broker 3 is back in sync\n"
     )
 
@@ -191,7 +200,7 @@ async def test_who_could_not_look_says_neither_yes_nor_no(
     assert await may_stop(1) == 2
     assert capsys.readouterr() == (
         "broker 1: unknown\n"
-        "  not all of the cluster could be read\n"
+        "  the cluster metadata is incomplete\n"
         "  not verified: complete metadata, partition availability\n",
         "ktui: could not read settings (topics): time ran out after 10 s\n",
     )
@@ -276,7 +285,7 @@ async def test_a_controller_gets_a_no_amid_an_election(
     assert await may_stop(102) == 1
     assert capsys.readouterr().out.splitlines() == [
         "controller 102: no",
-        "  the state of the controllers is not known",
+        "  the state of the controllers is unknown",
         "  not verified: active controller",
     ]
 

@@ -84,6 +84,6 @@ async def test_a_story_is_a_line_and_another_when_it_ends() -> None:
     scripted.tell(scripted.topics(topic("a", partition(0), partition(1, 1, epoch=1), partition(2, 3))))
     await written(lines.write, paper, 2)
     assert [line.split("≈ ")[1] for line in paper.lines] == [
-        "broker 2 left: 1 leader moved, 3 out of sync, open",
-        "broker 2 left: 1 leader moved, 3 out of sync, healed after 21 s",
+        "broker 2 left: 1 leader moved, 3 ISR shrinks, ongoing",
+        "broker 2 left: 1 leader moved, 3 ISR shrinks, resolved after 21s",
     ]

@@ -49,7 +49,7 @@ def test_each_is_asked_as_its_profile_says_and_nobody_for_a_password(tmp_path: P
     assert (told["a"]["error"], told["a"]["worst"], told["a"]["counts"]["partitions"]) == (None, None, 2)
     assert "refused" in told["dead"]["error"]
     assert (told["typed"]["error"], told["typed"]["brokers"], told["typed"]["age_s"]) == (
-        "needs a login",
+        "authentication required",
         None,
         None,
     )

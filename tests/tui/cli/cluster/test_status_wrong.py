@@ -43,7 +43,7 @@ def test_each_problem_says_since_when_what_it_does_and_what_helps() -> None:
         "red",
         "broker 2 is missing",
         "41s",
-        "6 partitions refuse writes, 24 are one loss from refusing writes",
+        "6 partitions under min ISR, 24 at min ISR",
         "start broker 2",
     ]
 

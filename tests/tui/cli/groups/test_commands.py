@@ -105,10 +105,10 @@ async def test_one_described_and_one_that_is_not_there(capsys: pytest.CaptureFix
     assert told.err == "ktui: Group nope does not exist, or you are not authorized to describe it.\n"
     lines = told.out.splitlines()
     assert lines[0] == "billing  classic  Stable   2 members   assignor range   coordinator: broker 1"
-    assert lines[1] == "  behind 40s   lag 100   trend -2.0/s   catches up 50s   status catches up"
+    assert lines[1] == "  behind 40s   lag 100   trend -2.0/s   catches up 50s   status catching up"
     assert lines[2] == "  ▲ Retention soon deletes records that it has not read: orders-0."
     assert lines[4].split() == [
-        "orders", "0", "900", "1,000", "100", "40s", "-2.0/s", "catches", "up", "billing-1", "10.0.0.7",
+        "orders", "0", "900", "1,000", "100", "40s", "-2.0/s", "catching", "up", "billing-1", "10.0.0.7",
     ]  # fmt: skip
 
 

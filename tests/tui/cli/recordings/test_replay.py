@@ -82,7 +82,10 @@ def test_a_moment_is_read_in_utc_too(path: Path) -> None:
 
 def test_a_moment_outside_the_recording_is_told(path: Path) -> None:
     done = ktui("replay", str(path), "--from", "-1h", TZ="UTC")
-    assert "2023-11-14 21:16:40 UTC is before the recording begins: 2023-11-14 22:13:21 UTC." in done.stderr
+    assert (
+        "2023-11-14 21:16:40 UTC is before the start of the recording (2023-11-14 22:13:21 UTC)."
+        in done.stderr
+    )
     assert ", showing 2023-11-14T22:13:21+00:00\n" in done.stdout
 
 
@@ -140,7 +143,7 @@ def test_nothing_to_play_is_one_sentence(path: Path, content: bytes | None, sent
     [
         (["replay"], "specify either a recording"),
         (["replay", "PATH", "--metadata-log", "PATH"], "specify either a recording"),
-        (["replay", "PATH", "--from", "noon"], "--from: 'noon' is not a moment such as"),
+        (["replay", "PATH", "--from", "noon"], "--from: 'noon' is not a valid time. Use a value such as"),
         (["replay", "PATH", "--speed", "0"], "--speed"),
         (["record", "PATH"], "no cluster specified"),
         (["record", "PATH", "-b", "h:1", "--max-size", "1K"], "must be at least 1M"),

@@ -133,7 +133,7 @@ async def test_list_for_people(stage: Stage, capsys: pytest.CaptureFixture[str])
     assert told.out.splitlines() == [
         "TOPIC   PARTITIONS  RF  MIN ISR  SIZE  HEALTH",
         "orders           2   3        2  4.9K  ok",
-        "short            4   3        2     ?  offline 1",
+        "short            4   3        2     ?  1 offline",
     ]
     assert told.err == "ktui: could not read log dirs (broker 3): needs Describe on Cluster\n"
 
@@ -363,7 +363,7 @@ def test_details_of_a_topic_seen_hold_its_leaders() -> None:
     [
         (["topic", "delete", "orders", "-b", "127.0.0.1:1"], 3, "was not confirmed"),
         (["topic", "delete", "orders", "--confirm", "order", "-b", "127.0.0.1:1"], 3, "does not match any"),
-        (["topic", "create", "a b", "-b", "127.0.0.1:1"], 2, "has space"),
+        (["topic", "create", "a b", "-b", "127.0.0.1:1"], 2, "Found: space"),
         (["topic", "create", "a", "--config", "x", "-b", "127.0.0.1:1"], 2, "NAME=VALUE"),
         (["topic", "create", "a", "--replica-assignment", "1;2", "-b", "127.0.0.1:1"], 2, "by colon"),
         (["topic", "create", "a", "--partitions", "many", "-b", "127.0.0.1:1"], 2, "must be a whole number"),

@@ -16,7 +16,7 @@ async def test_the_partitions_in_trouble_or_those_that_it_leads() -> None:
         await ui.press("j")
         await ui.give(without_broker_2(small()))
         assert "─ ✕ Broker 2 " in ui.text
-        assert ui.text.index("writes are refused") < ui.text.index("one more loss: no writes")
+        assert ui.text.index("acks=all writes rejected") < ui.text.index("next failure blocks writes")
 
 
 async def test_a_long_list_takes_all_of_the_room() -> None:
@@ -34,7 +34,7 @@ async def test_a_broker_that_left_is_selected_first_with_what_its_absence_costs(
         await shown.press("1", "2")
         assert selected(shown) == "2"
         await shown.until(lambda: "✕ Broker 2 left at 13:59:19" in shown.text)
-        assert "refuse writes (acks=all)" in shown.text
+        assert "under min ISR" in shown.text
         assert "orders ×6" in shown.text
         await shown.press("up", "1", "2")
         assert selected(shown) == "1"  # it was seen

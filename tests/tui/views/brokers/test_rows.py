@@ -107,9 +107,9 @@ def test_orders(sort: tuple[str, bool], order: list[int]) -> None:
 def test_titles_and_the_line_of_controllers() -> None:
     assert plain(brokers.title(small())) == "Brokers  3 known"
     assert plain(brokers.title(without_broker_2(small()))) == "Brokers  3 known, 1 missing"
-    assert plain(brokers.title(kraft([], brokers_loaded=False))) == "Brokers  not known yet"
+    assert plain(brokers.title(kraft([], brokers_loaded=False))) == "Brokers  loading…"
     assert plain(brokers.controllers_line(small())) == (
-        "Controllers  101 ◆ leader e7  102 caught up  103 caught up"
+        "Controllers  101 ◆ leader (epoch 7)  102 caught up  103 caught up"
     )
     assert brokers.controllers_line(zookeeper([])) == ()
 

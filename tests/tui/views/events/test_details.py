@@ -27,7 +27,7 @@ def after_a_death() -> ScriptedCluster:
 
 def test_what_a_story_set_off_in_its_own_order() -> None:
     shown = lines(after_a_death(), 20)
-    assert shown[0] == "─ broker 2 left  1 leader moved, 3 out of sync, open for 41s"
+    assert shown[0] == "─ broker 2 left  1 leader moved, 3 ISR shrinks, ongoing for 41s"
     assert shown[1] == "   ≈00:16:40.000  broker 2        left"
     assert shown[2] == "   ≈00:16:40.000  orders-1        leader 2 → 1  epoch 1"
     assert len(shown) == 6

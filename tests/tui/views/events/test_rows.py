@@ -57,7 +57,7 @@ def test_the_newest_story_comes_first_in_one_line() -> None:
     assert texts(model)[1:] == [
         "new-2|topic created  3 partitions, RF 3",
         "new-1|topic created  3 partitions, RF 3",
-        "broker 2 left|2 leaders moved, 6 out of sync",
+        "broker 2 left|2 leaders moved, 6 ISR shrinks",
     ]
 
 
@@ -65,7 +65,7 @@ def test_an_open_story_is_followed_by_its_entries_the_cause_first() -> None:
     view = eventful(1).reducer.timeline.view
     model = rows(view, opened={view.stories[0].id})
     assert texts(model)[:3] == [
-        "broker 2 left|2 leaders moved, 6 out of sync|open 1h",
+        "broker 2 left|2 leaders moved, 6 ISR shrinks|ongoing 1h",
         "broker 2|left",
         "a-1|leader 2 → 1  epoch 1",
     ]
@@ -78,7 +78,7 @@ def test_a_source_that_is_stale_says_why_in_the_wide_cell() -> None:
     for reason in ("it does not answer", None):
         scripted.tell(SourceState(scripted.stamp(), "connection", "zookeeper", reason, blocks=True))
         assert texts(rows(scripted.reducer.timeline.view))[0].startswith(
-            "ZooKeeper|tells nothing new: it does not answer"
+            "ZooKeeper|is not updating: it does not answer"
         )
         scripted.wait(5)
 
@@ -122,9 +122,9 @@ def test_the_title_says_how_much_is_kept_and_what_was_dropped() -> None:
     view = TimelineView(kept=1_204, dropped=3, since=4_000.0)
     assert (
         plain(title_line(view, LOOK.times, LOOK.now))
-        == "Events  1,204 changes since 01:06:40  3 older ones dropped"
+        == "Events  1,204 changes since 01:06:40  3 older events dropped"
     )
-    assert "nothing has been read" in plain(title_line(TimelineView(), LOOK.times, LOOK.now))
+    assert "not loaded" in plain(title_line(TimelineView(), LOOK.times, LOOK.now))
 
 
 def test_a_time_finds_what_began_then_and_a_number_is_no_time() -> None:

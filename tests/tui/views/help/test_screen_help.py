@@ -23,6 +23,6 @@ def test_every_screen_says_what_it_answers_in_eighty_columns(screen: str) -> Non
 async def test_the_help_begins_with_the_screen_and_the_users_own_keys() -> None:
     async with console(small(), size=(80, 40), keymap={"chart": "f5"}) as shown:
         await shown.press("3", "question_mark")
-        assert "Which topics are there, how big, how busy, how healthy?" in shown.lines[2]
-        assert "f5" in shown.line_with("its history")
+        assert "Topics with their health, throughput, size and consumer groups." in shown.lines[2]
+        assert "f5" in shown.line_with("chart its throughput")
         assert "by name" in shown.text

@@ -83,7 +83,7 @@ def moving(snapshot: ClusterSnapshot) -> OverviewFacts:
         kraft([], quorum=quorum(lag=900)),
         kraft([], brokers=()),
     ],
-    ids=["healthy", "broker gone", "nothing known", "empty", "quorum", "no broker yet"],
+    ids=["healthy", "broker gone", "nothing known", "empty", "quorum", "no brokers yet"],
 )
 def test_panels_fill_the_terminal_and_no_two_rows_are_the_same(size: Size, snapshot: ClusterSnapshot) -> None:
     for made in (facts(snapshot), moving(snapshot)):
@@ -107,20 +107,20 @@ def inside(placed: PlacedPanel) -> Sequence[object]:
 
 def test_all_is_well_in_one_line() -> None:
     panel = health_panel(facts(small()), 156)
-    assert plain(panel.title) == "● Nothing is wrong: 5 topics, 30 partitions, all in sync."
+    assert plain(panel.title) == "● No problems found: 5 topics, 30 partitions, all in sync."
     assert panel.rows == ()
-    assert plain(health_panel(facts(ClusterSnapshot()), 76).title) == "Reading…"
+    assert plain(health_panel(facts(ClusterSnapshot()), 76).title) == "Loading…"
 
 
 def test_a_dead_broker_says_what_it_costs_by_topic_and_what_to_press() -> None:
     panel = health_panel(facts(without_broker_2(small())), 150)
     assert plain(panel.title) == "✕ Broker 2 left at 13:59:19Z  10.0.0.12:9092, rack b"
-    assert plain(panel.notes) == "open for 41s"
+    assert plain(panel.notes) == "ongoing for 41s"
     assert lines(panel) == [
-        "refuse writes (acks=all) 6 orders ×6 fewer copies in sync than min ISR",
-        "one loss from no writes 24 payments ×12 invoices ×6 __consumer_offsets ×3 audit.log ×3"
-        " just as many copies in sync as min ISR",
-        "Next: start broker 2. All of this then heals by itself; E gives back 12 leaders",
+        "under min ISR 6 orders ×6 acks=all writes are rejected",
+        "at min ISR 24 payments ×12 invoices ×6 __consumer_offsets ×3 audit.log ×3"
+        " one more failure blocks acks=all writes",
+        "Next: start broker 2, then press E to elect 12 preferred leaders. Replicas catch up automatically.",
     ]
 
 
@@ -138,7 +138,7 @@ def test_one_copy_left_is_not_the_same_as_writes_at_risk() -> None:
 def test_many_topics_are_counted_where_they_do_not_fit() -> None:
     many = kraft([topic(f"topic-{at:02}", [partition(0, [2], [2], leader=-1)]) for at in range(40)])
     (row, *_) = lines(health_panel(facts(many), 76))
-    assert row.startswith("cannot be read or written 40 topic-00-0 topic-01-0")
+    assert row.startswith("offline 40 topic-00-0 topic-01-0")
     assert row.endswith("38 more topics")
 
 
@@ -163,32 +163,32 @@ def test_the_worst_says_what_it_does_and_the_others_have_a_line_each() -> None:
         "bad JSON",
     )
     panel = health_panel(facts(small(), problems=ProblemBook().take([*groups, stuck], (), NOW)), 100)
-    assert (plain(panel.title), plain(panel.notes)) == ("✕ group reports is stuck", "open for 1m")
+    assert (plain(panel.title), plain(panel.notes)) == ("✕ group reports is stuck", "ongoing for 1m")
     assert lines(panel) == [
-        "2,593 records wait",
+        "lag 2,593",
         "bad JSON",
-        "Next: W why",
-        "▲ group g0 falls behind 9 records wait W why",
-        "▲ group g1 falls behind 8 records wait W why",
-        "▲ group g2 falls behind 7 records wait W why",
-        "5 shows 3 more that are wrong",
+        "Next: W diagnose",
+        "▲ group g0 is falling behind lag 9 W diagnose",
+        "▲ group g1 is falling behind lag 8 W diagnose",
+        "▲ group g2 is falling behind lag 7 W diagnose",
+        "5 shows 3 more problems",
     ]
 
 
 def test_a_cluster_that_does_not_answer_has_the_whole_box() -> None:
     silence = Fault(*NO_BROKER, "connection refused", NOW - 61, blocks=True)
     panel = health_panel(facts(replace(small(), faults=(silence,))), 100)
-    assert plain(panel.title) == "✕ All 3 brokers are gone since 13:58:59"
+    assert plain(panel.title) == "✕ All 3 brokers unreachable since 13:58:59"
     assert lines(panel) == [
-        "Goes on the controllers: 3 of 3 are up, 101 leads",
-        "Stopped reading and writing, and all else",
+        "Working the controllers: 3 of 3 up, led by 101",
+        "Blocked producing, consuming and all other requests",
         "connection refused",
-        "Next: start the brokers. All of this then heals by itself",
+        "Next: start the brokers. Recovery is automatic.",
     ]
 
 
 def test_a_cluster_to_which_no_broker_has_come_yet_is_told_as_such() -> None:
-    assert lines(broker_panel(facts(kraft([], brokers=())), 60, 12))[0] == "no broker yet"
+    assert lines(broker_panel(facts(kraft([], brokers=())), 60, 12))[0] == "no brokers yet"
 
 
 def test_brokers_with_what_they_lead_and_how_full_they_are() -> None:
@@ -196,7 +196,7 @@ def test_brokers_with_what_they_lead_and_how_full_they_are() -> None:
         "● 1 a ━━━━━━━━━━━━━━━━━━── 14 ━━━━────── 41%",
         "✕ 2 b missing 41s 30 out of sync",
         "● 3 c ━━━━━━━━━━━━━━━━━━━━ 16 ━━━━────── 43%",
-        "Controllers ◆ 101 leads ● 102 ● 103",
+        "Controllers ◆ 101 leader ● 102 ● 103",
         "majority caught up: 3 of 3",
     ]
     assert "◆ 2, epoch 12" in lines(broker_panel(facts(zookeeper([])), 60, 12))[-3]
@@ -205,7 +205,7 @@ def test_brokers_with_what_they_lead_and_how_full_they_are() -> None:
 def test_in_a_narrow_box_blanks_and_racks_go_before_words() -> None:
     shown = broker_panel(facts(without_broker_2(small())), 36, 5).rows
     assert "missing 41s   30 out of sync" in plain(shown[1].line)
-    assert plain(shown[3].line) == "Controllers ◆ 101 leads ● 102 ● 103"
+    assert plain(shown[3].line) == "Controllers ◆ 101 leader ● 102 ● 103"
     assert all(cell_width(row.line) <= 36 for row in shown)
 
 
@@ -225,10 +225,10 @@ def test_long_ids_keep_a_blank_before_the_rack() -> None:
 def test_disks_one_may_not_ask_for() -> None:
     faults = tuple(Fault("log dirs", f"broker {at}", "needs Describe on Cluster", NOW) for at in (1, 2, 3))
     shown = lines(broker_panel(facts(replace(small(), sizes=Sizes(), faults=faults)), 60, 5))
-    assert shown[0].endswith("no right")
+    assert shown[0].endswith("denied")
 
 
-@pytest.mark.parametrize(("trend", "said"), [(0.9, "behind"), (-0.9, "catches up")])
+@pytest.mark.parametrize(("trend", "said"), [(0.9, "lagging"), (-0.9, "catching up")])
 def test_a_late_group_catches_up_only_while_its_lag_shrinks(trend: float, said: str) -> None:
     late = detail("billing", part(0, 0, 50, status=LagStatus.OK, trend=trend, behind_s=90))
     groups = view(listed("billing"), details={"billing": late})
@@ -244,7 +244,7 @@ def test_empty_and_unreachable_groups_are_not_said_to_keep_up() -> None:
     }
     names = listed("dead", "Empty"), listed("live"), listed("stale", coordinator=2)
     groups = view(*names, details=details, stale_coordinators=frozenset({2}))
-    assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == ["keep up: live"]
+    assert lines(group_panel(facts(small(), groups=groups), 70, 8)) == ["keeping up: live"]
 
 
 def test_groups_that_are_behind_come_first_then_the_names_of_those_that_keep_up() -> None:
@@ -257,8 +257,12 @@ def test_groups_that_are_behind_come_first_then_the_names_of_those_that_keep_up(
         },
     )  # fmt: skip
     panel = group_panel(facts(small(), groups=groups), 70, 8)
-    assert plain(panel.title) == "Consumer groups behind 2 of 4"
-    assert lines(panel) == ["report nobody reads 4,000 2h", "billing too slow, +12/s 50 1m", "keep up: calm"]
+    assert plain(panel.title) == "Consumer groups  2 lagging of 4"
+    assert lines(panel) == [
+        "report no consumers 4,000 2h",
+        "billing falling behind, +12/s 50 1m",
+        "keeping up: calm",
+    ]
     narrow = group_panel(facts(small(), groups=groups), 38, 8)
     assert [plain(row.line).split()[-2:] for row in narrow.rows[:2]] == [["4,000", "2h"], ["50", "1m"]]
     assert all(cell_width(row.line) <= 38 for row in narrow.rows)
@@ -277,7 +281,7 @@ def test_the_largest_topics() -> None:
 def test_the_curve_and_the_busiest_with_how_much_they_wrote_before() -> None:
     made = moving(small())
     chart = chart_panel(made, 70, 6)
-    assert plain(chart.title) == "Messages a second  12.0k"
+    assert plain(chart.title) == "Messages per second  12.0k"
     assert plain(chart.notes) == "1.6 MiB/s est."
     assert len(chart.rows) == 6
     assert [line.split()[0] for line in lines(busy_panel(made, 70, 6))] == ["payments", "orders"]
@@ -285,16 +289,16 @@ def test_the_curve_and_the_busiest_with_how_much_they_wrote_before() -> None:
     assert times_more(grown) == "×25"
     assert times_more(grown._replace(before=400.0)) == times_more(grown._replace(before=None)) == ""
     assert times_more(grown._replace(before=0.0)) == "new"
-    assert lines(chart_panel(facts(small()), 70, 6)) == ["not known yet"]
+    assert lines(chart_panel(facts(small()), 70, 6)) == ["no data yet"]
     unanswered = facts(replace(small(), sizes=Sizes()), rates=RatesView(revision=1))
-    assert lines(chart_panel(unanswered, 70, 6)) == lines(busy_panel(unanswered, 70, 6)) == ["not known yet"]
+    assert lines(chart_panel(unanswered, 70, 6)) == lines(busy_panel(unanswered, 70, 6)) == ["no data yet"]
 
 
 def test_the_headline_is_what_applications_write() -> None:
     now = rates({"orders": (14.5,) * 4, "__consumer_offsets": (24.0,) * 4, CLUSTER: (38.5,) * 4})
     chart = chart_panel(facts(small(), rates=now, curve=curve_of(now, ())), 70, 6)
-    assert plain(chart.title) == "Messages a second  14"
-    assert "and 24 internal" in plain(chart.notes)
+    assert plain(chart.title) == "Messages per second  14"
+    assert "+24 internal" in plain(chart.notes)
 
 
 def test_the_curve_stands_still_while_nothing_is_written() -> None:
@@ -312,8 +316,8 @@ def test_what_stopped_and_began_stands_among_what_happened() -> None:
         began=(ActivityChange("payments", NOW - 5, 0.0), ActivityChange("__consumer_offsets", NOW - 5, 0.0)),
     )
     assert lines(event_panel(facts(small(), rates=changed), 70, 6)) == [
-        "13:59:55 payments gets messages",
-        "13:59:30 orders stopped 402 msg/s before",
+        "13:59:55 payments became active",
+        "13:59:30 orders went idle was 402 msg/s",
     ]
 
 
@@ -332,12 +336,12 @@ def test_groups_of_which_nothing_can_be_said_are_not_read_for_ever() -> None:
         return plain(group_panel(facts(small(), groups=groups), 70, 8).rows[0].line)
 
     new, secret = detail("new", part(0, None, 5)), replace(detail("secret"), is_partial=True, reason="needs")
-    assert said(new) == "2 groups, being read…"
-    assert said(new, secret) == "2 groups, lag not known: needs Describe on Topic"
-    assert said(new, detail("secret", part(0, None, 5))) == "2 groups, nothing committed"
+    assert said(new) == "2 groups, loading…"
+    assert said(new, secret) == "2 groups, lag unknown: requires Describe on Topic"
+    assert said(new, detail("secret", part(0, None, 5))) == "2 groups, no committed offsets"
     unread = replace(detail("secret"), parts=None, reason="no answer")
     assert said(new, unread) == "2 groups, offsets could not be read"
-    assert said(new, detail("secret", part(0, 5, None))) == "2 groups, being read…"
+    assert said(new, detail("secret", part(0, 5, None))) == "2 groups, loading…"
 
 
 def test_a_broker_whose_id_is_0_is_told_like_any_other() -> None:

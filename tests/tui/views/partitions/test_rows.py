@@ -35,14 +35,14 @@ def test_replicas_out_of_sync_are_marked_by_whether_their_broker_is_up() -> None
 
 def test_no_leader_not_read_and_not_known_look_different() -> None:
     assert texts(partition(0, [1, 2], [], leader=-1))[2] == "none"
-    assert texts(UNREAD) == ["orders", "0", "?", "?", "?", "2", "?", "?", "?", "not read yet"]
+    assert texts(UNREAD) == ["orders", "0", "?", "?", "?", "2", "?", "?", "?", "not loaded"]
     assert texts(partition(0, [1], epoch=-1))[6] == "?"
 
 
 def test_moving_is_planned_and_not_red() -> None:
     row = partition(0, [1, 2, 3])
     cell = partition_row(topic("orders", [row], moving=(0,)), row, LOOK).cells[-1]
-    assert plain(cell) == "ok, moving"
+    assert plain(cell) == "reassigning"
     assert as_line(cell)[0].tone is Tone.MUTED
 
 
@@ -69,10 +69,10 @@ def test_the_parts_that_differ() -> None:
 @pytest.mark.parametrize(
     ("row", "which", "words"),
     [
-        (partition(0, [1, 2, 3], [1, 3]), PartitionClass.AT_MIN_ISR, "broker 2 not up"),
-        (partition(0, [1, 2, 4], [1]), PartitionClass.UNDER_MIN_ISR, "2, 4 not up"),
-        (partition(0, [1, 2, 3], [1]), PartitionClass.UNDER_MIN_ISR, "2 not up, 3 lags"),
-        (partition(0, [1, 3], [1]), PartitionClass.UNDER_REPLICATED, "broker 3 lags"),
+        (partition(0, [1, 2, 3], [1, 3]), PartitionClass.AT_MIN_ISR, "broker 2 down"),
+        (partition(0, [1, 2, 4], [1]), PartitionClass.UNDER_MIN_ISR, "2, 4 down"),
+        (partition(0, [1, 2, 3], [1]), PartitionClass.UNDER_MIN_ISR, "2 down, 3 lagging"),
+        (partition(0, [1, 3], [1]), PartitionClass.UNDER_REPLICATED, "broker 3 lagging"),
         (partition(0, [1]), PartitionClass.UNDER_MIN_ISR, "RF below min ISR"),
         (partition(0, [2, 4], [2], leader=-1), PartitionClass.OFFLINE, "needs broker 2"),
         (partition(0, [2, 4], [], leader=-1), PartitionClass.OFFLINE, "needs an eligible leader"),

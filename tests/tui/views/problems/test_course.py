@@ -40,14 +40,14 @@ def told(scripted: ScriptedCluster, problem: Problem) -> list[str]:
 
 def test_what_followed_is_counted_and_told_with_the_new_leaders() -> None:
     assert told(after_a_death(), BROKER_2) == [
-        "─ What happened",
+        "─ Events",
         "≈00:16:40.000 broker 2 left",
         "≈00:16:40.000 2 leaders moved 2 to broker 1",
-        "≈00:16:40.000 6 out of sync",
+        "≈00:16:40.000 6 ISR shrinks",
     ]
 
 
-@pytest.mark.parametrize(("has_led", "word"), [(True, " no shutdown: it crashed or is cut off"), (False, "")])
+@pytest.mark.parametrize(("has_led", "word"), [(True, " crashed or lost its connection"), (False, "")])
 def test_only_of_a_broker_that_led_something_it_is_known_that_it_crashed(has_led: bool, word: str) -> None:
     """One that leads nothing is fenced at once when it is shut down."""
     scripted = ScriptedCluster(SourceName.METADATA_LOG)
@@ -66,7 +66,7 @@ def test_what_was_forgotten_for_want_of_memory_is_still_counted() -> None:
     assert told(scripted, BROKER_2)[1:] == [
         "≈00:16:40.000 broker 2 left",
         "4,000 leaders moved",
-        "4,000 out of sync",
+        "4,000 ISR shrinks",
     ]
 
 
@@ -81,7 +81,10 @@ def test_why_a_connector_failed() -> None:
 def test_what_happened_shortly_before_is_told_where_a_thing_has_no_story_of_its_own() -> None:
     scripted = after_a_death()
     shown = told(scripted, stuck(1_010.0))
-    assert shown == ["─ Around that time", "≈00:16:40.000 broker 2 left 2 leaders moved, 6 out of sync"]
+    assert shown == [
+        "─ Events around that time",
+        "≈00:16:40.000 broker 2 left 2 leaders moved, 6 ISR shrinks",
+    ]
 
 
 @pytest.mark.parametrize(

@@ -39,9 +39,9 @@ def felt(
 
 def test_those_who_use_what_is_stopped() -> None:
     told = felt(About(topic="orders"), Kind.PARTITIONS_OFFLINE, Effect(offline=1))
-    assert told == ["Affects  its writers; read by billing and reports"]
+    assert told == ["Affects  its producers (consumed by billing and reports)"]
     told = felt(About(topic="clicks"), Kind.UNDER_MIN_ISR, Effect(refuse_writes=1))
-    assert told == ["Affects  its writers; no group reads it"]
+    assert told == ["Affects  its producers (no consumer groups)"]
 
 
 def test_whom_kafkas_own_topics_serve() -> None:
@@ -51,31 +51,31 @@ def test_whom_kafkas_own_topics_serve() -> None:
     ]
     snapshot = kraft([*own, topic("clicks", [partition(0, [2, 3, 1])])])
     (told,) = felt(About(broker=2), snapshot=snapshot)
-    assert told == "Affects  commits of groups and transactions"
+    assert told == "Affects  offset commits and transactions"
     told = felt(About(topic="__consumer_offsets"), Kind.UNDER_MIN_ISR, Effect(refuse_writes=1))
-    assert told == ["Affects  commits of groups"]
+    assert told == ["Affects  offset commits"]
     (told,) = felt(About(broker=2), snapshot=kraft([own[0], topic("orders", [partition(0, [2])])]))
-    assert told == "Affects  commits of groups, and writers of orders; read by billing and reports"
+    assert told == "Affects  offset commits, and producers to orders (consumed by billing and reports)"
 
 
 def test_what_a_broker_stops_is_found_by_its_topics() -> None:
     (told,) = felt(About(broker=2))
-    assert told.startswith("Affects  writers of ")
+    assert told.startswith("Affects  producers to ")
     assert "orders" in told
-    assert told.endswith("read by billing and reports")
+    assert told.endswith("(consumed by billing and reports)")
 
 
 def test_nobody_feels_yet_what_only_the_next_loss_stops() -> None:
     (told,) = felt(About(topic="orders"), Kind.UNDER_REPLICATED, Effect(one_from_refusing=1))
-    assert told.startswith("Affects  nobody yet; one more loss stops its writers; read by")
+    assert told.startswith("Affects  no clients yet. One more failure would block its producers (consumed by")
 
 
 def test_where_a_group_does_not_get_on() -> None:
     (told,) = felt(About(group="reports"), Kind.GROUP_STUCK)
-    assert told.startswith("At  payments-2 offset 55, 2,593 records wait")
+    assert told.startswith("At  payments-2 offset 55, lag 2,593")
     assert felt(About(group="unknown"), Kind.GROUP_STUCK) == []
 
 
 def test_what_a_failed_connector_does_not_bring() -> None:
     (told,) = felt(About(connector="to-warehouse"), Kind.CONNECTOR_FAILED)
-    assert told == "Affects  whoever needs orders in JdbcSink: no records get there"
+    assert told == "Affects  the destination of JdbcSink, which receives no records from orders"

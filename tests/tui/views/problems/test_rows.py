@@ -59,7 +59,7 @@ def test_a_row_says_since_when_and_why() -> None:
         "offline", "b", "1", "2✕ 1! 3!", "0/3", "2", "41s", "needs an eligible leader",
     ]  # fmt: skip
     assert plain(model.row(1).cells[6]) == "?"
-    assert plain(model.row(3).cells[0]) == "being moved"
+    assert plain(model.row(3).cells[0]) == "reassigning"
     assert len(model.row(0).cells) == len(COLUMNS)
     assert model.index_of(("b", 2)) == 1
 
@@ -103,7 +103,7 @@ def test_what_could_not_be_read_is_a_sentence_each() -> None:
     shown = [plain(line) for line in fault_lines(faults, NOW)]
     assert shown == [
         "▲ zookeeper, z:2181: connection lost\\x1b[2J  for 5s",
-        "▲ 2 more could not be read   5 shows them",
+        "▲ 2 more could not be read   press 5 to see all",
     ]
     assert len(fault_lines(faults, NOW, 3)) == 3
 
@@ -114,7 +114,7 @@ def test_no_right_is_not_unknown() -> None:
         Fault("log dirs", "broker 2", "did not answer in 2 s", NOW),
     )
     snapshot = kraft([], faults=faults)
-    assert mark_for(snapshot, "log dirs", "broker 3") == "no right"
+    assert mark_for(snapshot, "log dirs", "broker 3") == "denied"
     assert mark_for(snapshot, "log dirs", "broker 2") == "?"
-    assert mark_for(snapshot, "log dirs") == "no right"
+    assert mark_for(snapshot, "log dirs") == "denied"
     assert mark_for(snapshot, "configs") == "?"

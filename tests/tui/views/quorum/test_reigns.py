@@ -23,7 +23,7 @@ def test_without_a_move_it_is_the_controller_of_now() -> None:
 
 def test_a_narrow_window_lists_the_newest_first_as_far_as_there_is_room() -> None:
     lines = [plain(line).split() for line in reign_lines(KNOWN, NOW - 900, UTC, NOW, 80, 3)]
-    assert lines[1:] == [["13:59:48Z", "nobody", "12s"], ["13:48:00Z", "102", "11m"]]
+    assert lines[1:] == [["13:59:48Z", "none", "12s"], ["13:48:00Z", "102", "11m"]]
 
 
 def test_a_wide_window_draws_them_to_scale() -> None:

@@ -50,7 +50,7 @@ def test_voters_then_observers_with_their_lag() -> None:
     assert [row.key for row in rows] == [101, 102, 103, 1, 2, 3]
     assert [row.sign for row in rows[:2]] == ["◆", ""]
     assert [plain(cell) for cell in rows[1].cells] == [
-        "102", "voter", "behind", "4,600", "400", "1m ago", "10.0.1.102:9093", "",
+        "102", "voter", "lagging", "4,600", "400", "1m ago", "10.0.1.102:9093", "",
     ]  # fmt: skip
 
 
@@ -63,7 +63,7 @@ def test_facts_in_kraft() -> None:
     assert texts(quorum.facts(small(), UTC, NOW)) == [
         "Leader      ◆ 101   epoch 7",
         "Quorum      majority caught up: 3 of 3",
-        "High water  5,000 records of the metadata log are committed",
+        "Committed   up to offset 5,000 (metadata log high watermark)",
         "Metadata    version 4.4-IV2",
     ]
     assert texts(quorum.facts(replace(small(), mode=Mode.MIGRATING), UTC, NOW))[0].startswith(
@@ -76,9 +76,9 @@ def test_facts_in_zookeeper_mode() -> None:
         "Controller  ◆ 2   epoch 12",
         "Address     10.0.0.12:9092",
         "Since       2026-11-23 13:00:00 UTC",
-        "Said by     the znode /controller",
+        "Source      the /controller znode",
     ]
-    assert "there is no quorum" in quorum.no_rows_sentence(zookeeper([]))
+    assert "has no controller quorum" in quorum.no_rows_sentence(zookeeper([]))
     migrating = zookeeper([], mode=Mode.MIGRATING, migration=Migration(101, 1, None, None, (1, 2)))
     assert "--bootstrap-controller" in quorum.no_rows_sentence(migrating)
 
@@ -92,20 +92,20 @@ def test_no_controller_and_why() -> None:
         has_no_controller=True,
         metadata_version=None,
     )
-    assert texts(quorum.facts(lost, UTC, NOW))[0] == "✕ There is no controller."
-    assert quorum.no_rows_sentence(lost) == "The quorum is not known: no quorum leader."
+    assert texts(quorum.facts(lost, UTC, NOW))[0] == "✕ No active controller."
+    assert quorum.no_rows_sentence(lost) == "The quorum state is unknown: no quorum leader."
     assert quorum.no_rows_sentence(kraft([], quorum=None, brokers_loaded=False)).startswith(
-        "Nothing is known"
+        "The quorum has not been loaded"
     )
 
 
 def test_without_a_leader_each_controller_stands_there_by_its_own_word() -> None:
     rows = quorum.rows(no_quorum().snapshot, UTC, NOW)
     assert [[plain(cell) for cell in row.cells] for row in rows[:4]] == [
-        ["101", "voter", "gone for 12s", "5,000", "?", "13:59:48Z", "10.0.1.101:9093", "connection refused"],
-        ["102", "voter", "gone for 36s", "4,981", "?", "13:59:24Z", "10.0.1.102:9093", "connection refused"],
-        ["103", "voter", "no leader", "5,000", "?", "now", "10.0.1.103:9093", "looks for one, epoch 9"],
-        ["1", "observer", "waits", "?", "?", "now", "10.0.0.11:9092", ""],
+        ["101", "voter", "down for 12s", "5,000", "?", "13:59:48Z", "10.0.1.101:9093", "connection refused"],
+        ["102", "voter", "down for 36s", "4,981", "?", "13:59:24Z", "10.0.1.102:9093", "connection refused"],
+        ["103", "voter", "no leader", "5,000", "?", "now", "10.0.1.103:9093", "electing, epoch 9"],
+        ["1", "observer", "waiting", "?", "?", "now", "10.0.0.11:9092", ""],
     ]
 
 
@@ -116,8 +116,8 @@ def test_a_silent_voter_is_gone_and_the_facts_say_what_to_start() -> None:
         AskedController(103, "10.0.1.103:9093", False, NOW - 24, "connection refused"),
     )
     seen = replace(seen, controllers=asked)
-    assert [plain(row.cells[2]) for row in quorum.rows(seen, UTC, NOW)][2] == "gone for 24s"
-    told = "▲ controller 103 is missing for 24s: no more may fail.  Next: start controller 103"
+    assert [plain(row.cells[2]) for row in quorum.rows(seen, UTC, NOW)][2] == "down for 24s"
+    told = "▲ controller 103 is missing (24s): one more failure loses the quorum.  Next: start controller 103"
     assert told in texts(quorum.facts(seen, UTC, NOW))
 
 
@@ -131,17 +131,17 @@ def unheard(snapshot: ClusterSnapshot) -> ClusterSnapshot:
 def test_those_behind_in_words() -> None:
     assert quorum_lag.behind(small()) == ()
     assert [*map(quorum_lag.behind_words, quorum_lag.behind(BEHIND))] == [
-        "102 behind 1m, 400 records",
-        "103 behind 1m, 400 records",
+        "102 lagging 1m, 400 records",
+        "103 lagging 1m, 400 records",
     ]
-    assert "102 BEHIND" in plain(brokers.controllers_line(BEHIND))
+    assert "102 LAGGING" in plain(brokers.controllers_line(BEHIND))
 
 
 def test_a_controller_that_is_not_heard_of_is_behind_unless_the_leader_is_new() -> None:
     gone = unheard(small())
-    assert [*map(quorum_lag.behind_words, quorum_lag.behind(gone))] == ["103 is silent"]
-    assert "103 BEHIND" in plain(brokers.controllers_line(gone))
-    assert [plain(row.cells[2]) for row in quorum.rows(gone)][2] == "behind"
+    assert [*map(quorum_lag.behind_words, quorum_lag.behind(gone))] == ["103 is not responding"]
+    assert "103 LAGGING" in plain(brokers.controllers_line(gone))
+    assert [plain(row.cells[2]) for row in quorum.rows(gone)][2] == "lagging"
     assert gone.controller is not None
     elected = replace(gone, controller=replace(gone.controller, since=NOW - 1))
     assert quorum_lag.behind(elected) == ()
@@ -151,7 +151,7 @@ def test_a_majority_of_voters_that_are_not_known_is_not_called_none() -> None:
     first, *others = made().voters
     silent = [replace(voter, lag_records=None, caught_up_age_s=None) for voter in others]
     told = quorum.majority_sentence(replace(made(), voters=(first, *silent)))
-    assert told == Run("majority not known: 1 of 3 seen to be caught up", Tone.WARN)
+    assert told == Run("majority unknown: 1 of 3 confirmed caught up", Tone.WARN)
 
 
 def test_brokers_that_do_not_answer_are_not_said_to_wait() -> None:

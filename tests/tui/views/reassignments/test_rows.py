@@ -48,7 +48,7 @@ def test_an_empty_partition_is_through_at_once() -> None:
 
 def test_the_throttle_is_told_by_the_slowest_broker() -> None:
     assert plain(throttle_remark(Throttled({1: 5000, 2: 1000}, ()))) == "throttled to 1.0k bytes/s"
-    assert plain(throttle_remark(Throttled({1: None}, ()))) == "throttled to a rate that brokers do not tell"
+    assert plain(throttle_remark(Throttled({1: None}, ()))) == "throttled to an unknown rate"
     assert throttle_remark(Throttled({}, ("orders",))) == ()
 
 

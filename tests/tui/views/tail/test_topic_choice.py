@@ -20,7 +20,7 @@ from tests.tui.views.tailing import give
 async def test_8_lists_the_topics_to_read_and_comes_back_to_the_one_that_was_read(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8")
-        await ui.until(lambda: "Read which topic?" in ui.text and "orders" in ui.text)
+        await ui.until(lambda: "Select a topic" in ui.text and "orders" in ui.text)
         (busiest,) = busy().busiest(1)
         assert ui.app.pages.view.topic_here() != busiest
         await ui.move(busy())
@@ -31,7 +31,7 @@ async def test_8_lists_the_topics_to_read_and_comes_back_to_the_one_that_was_rea
         assert tails.last.spec.topic == busiest
         await give(ui, tails.last, [record(2, value=b"no 2;")])
         await ui.press("1", "8")
-        assert "Read which topic?" in ui.text
+        assert "Select a topic" in ui.text
         await ui.press("8")
         assert "no 2;" in ui.text
         assert tails.count == 1
@@ -59,7 +59,7 @@ async def test_a_topic_and_a_key_in_one_line_take_three_keys(tails: Tails) -> No
         await ui.press("slash")
         await ui.type("s c7")
         await ui.press("enter")
-        await ui.until(lambda: "Find key=c7 in which topic?" in ui.text)
+        await ui.until(lambda: "Select a topic to search for key=c7" in ui.text)
         await ui.press("enter")
         await ui.until(lambda: tails.count == 2)
         assert tails.last.spec.filter.exact_key == b"c7"
@@ -80,7 +80,7 @@ async def test_the_busiest_come_first_also_where_not_all_topics_can_be_listed(
 async def test_a_topic_that_was_chosen_stays_chosen_when_the_busiest_is_known(tails: Tails) -> None:
     async with console(small(), cluster=object()) as ui:
         await ui.press("8")
-        await ui.until(lambda: "Read which topic?" in ui.text and "orders" in ui.text)
+        await ui.until(lambda: "Select a topic" in ui.text and "orders" in ui.text)
         await ui.press("down", "up")
         chosen = ui.app.pages.view.topic_here()
         assert chosen not in busy().busiest(1)
@@ -104,7 +104,7 @@ async def test_t_keeps_the_key_that_was_typed_behind_the_name(tails: Tails) -> N
         await ui.press("8", "slash")
         await ui.type("s c7")
         await ui.press("enter")
-        await ui.until(lambda: "Find key=c7 in which topic?" in ui.text)
+        await ui.until(lambda: "Select a topic to search for key=c7" in ui.text)
         await ui.press("t")
         await ui.until(lambda: tails.count == 1)
         assert tails.last.spec.filter.exact_key == b"c7"
@@ -120,7 +120,7 @@ async def test_a_whole_name_is_read_at_once_and_the_way_back_stays_in_the_list(t
         assert (tails.last.spec.topic, tails.last.spec.filter.exact_key) == ("orders", None)
         await ui.press("q")
         await ui.settle()
-        assert "Read which topic?" in ui.text
+        assert "Select a topic" in ui.text
 
 
 @pytest.mark.parametrize("typed", ["orders", "orders c42"])

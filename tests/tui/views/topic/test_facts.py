@@ -24,7 +24,7 @@ def test_title_and_facts_of_a_topic_that_is_well() -> None:
     snapshot = small()
     orders = snapshot.topics.get("orders")
     assert orders is not None
-    assert plain(title(orders, snapshot)) == "orders  id AAECAwQFBgcICQoLDA0ODw"
+    assert plain(title(orders, snapshot)) == "orders  ID AAECAwQFBgcICQoLDA0ODw"
     assert texts(facts(snapshot, orders)) == [
         "6 partitions   RF 3   min ISR 2   size 12 GiB   retention 7d   cleanup delete",
         "ok   every partition has a leader and all replicas in sync",
@@ -57,7 +57,7 @@ def test_settings_also_in_words() -> None:
 
 
 def test_facts_of_a_topic_in_trouble() -> None:
-    assert plain(facts(kraft([SHORT]), SHORT)[1]) == "offline 1   at min ISR 1   under-replicated 2"
+    assert plain(facts(kraft([SHORT]), SHORT)[1]) == "1 offline   1 at min ISR   2 under-replicated"
 
 
 def test_what_is_not_known_of_a_topic() -> None:

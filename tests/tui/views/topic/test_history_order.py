@@ -43,8 +43,8 @@ def overlapping_outages() -> TimelineView:
 def test_overlapping_outages_are_listed_in_time_order_with_their_causes() -> None:
     assert [(what_happened(entry), cause) for entry, cause in history(overlapping_outages(), "a")] == [
         ("ISR 3 → 3,2", "broker 2 returned"),
-        ("ISR nobody → 3", "unclean election"),
-        ("ISR 2 → nobody", "unclean election"),
+        ("ISR empty → 3", "unclean election"),
+        ("ISR 2 → empty", "unclean election"),
         ("UNCLEAN leader none → 3  epoch 3", ""),
         ("leader 2 → none  epoch 2", "broker 2 left"),
         ("ISR 2,3 → 2", "broker 3 left"),
@@ -60,4 +60,4 @@ def test_the_limit_keeps_the_newest_rows(monkeypatch: pytest.MonkeyPatch) -> Non
 
 def test_filtering_events_by_unclean_finds_only_the_election() -> None:
     shown = at_once(StorySearch(NameFilter("unclean")).choose(overlapping_outages(), ()))
-    assert [folded(story) for story in shown.stories] == ["1 UNCLEAN election: records of a may be lost"]
+    assert [folded(story) for story in shown.stories] == ["1 UNCLEAN election: possible data loss in a"]

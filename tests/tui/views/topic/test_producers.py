@@ -43,7 +43,7 @@ def answer(monkeypatch: pytest.MonkeyPatch, told: TopicProducers | AdapterError)
 
 async def show(ui: Console) -> None:
     await ui.app.show_place(Place(ScreenName.TOPIC, "orders", "producers"))
-    await ui.until(lambda: "[producers]" in ui.text and "Asking the leaders" not in ui.text)
+    await ui.until(lambda: "[producers]" in ui.text and "Querying the partition leaders" not in ui.text)
 
 
 async def test_open_transactions_are_told_with_their_age_and_offset(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -68,7 +68,7 @@ async def test_a_hanging_transaction_does_not_get_the_age_of_a_newer_one(
 @pytest.mark.parametrize(
     ("told", "sentence"),
     [
-        (TopicProducers(), "No idempotent producer wrote of late; others are not seen here."),
+        (TopicProducers(), "No recent idempotent producers. Brokers do not track other producers."),
         (NotSupported("Brokers before Kafka 2.8 do not tell."), "Brokers before Kafka 2.8 do not tell."),
     ],
 )

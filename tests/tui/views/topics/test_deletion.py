@@ -41,15 +41,15 @@ def test_what_dies_with_a_topic() -> None:
         "invoices   in  prod-eu (production)",
         "6 partitions   RF 3   size 4.0 KiB",
         "? msg/s now   newest record ?",
-        "id AAAAAAAAAAAAAAAAAAAAAA, deleted by this id",
+        "Will be deleted by topic ID AAAAAAAAAAAAAAAAAAAAAA",
         "▲ It is\\x1b read.",
-        "Its definition will be saved, its data will not.",
+        "The topic's definition will be saved, but its data will be lost.",
     ]
 
 
 def test_a_topic_in_use_is_told_as_such() -> None:
     written = plan(impact=Impact(1, 1, last_write_ms=int((NOW - 3) * 1000)), warnings=())
-    assert "0 msg/s now   newest record from 3s ago" in card(written, 0.0)
+    assert "0 msg/s now   newest record 3s ago" in card(written, 0.0)
     assert "▲ It was written to within the last minute." in card(written, 0.0)
     long_ago = plan(impact=Impact(1, 1, last_write_ms=int((NOW - 7200) * 1000)), warnings=())
     assert not any("written to" in text for text in card(long_ago, 0.0))
@@ -64,7 +64,7 @@ def test_only_a_topic_without_records_is_called_so() -> None:
     assert told(Impact(1, 1, offsets=1_000_000)) == "newest record ?   1,000,000 offsets"
     assert told(Impact(1, 1)) == "newest record ?"
     dated = Impact(1, 1, last_write_ms=int((NOW + 7200) * 1000), offsets=1)
-    assert told(dated) == "newest record from the future   1 offset"
+    assert told(dated) == "newest record dated in the future   1 offset"
     assert not any("written to" in text for text in card(plan(impact=dated)))
 
 
@@ -78,7 +78,7 @@ def test_a_refused_deletion_promises_nothing() -> None:
         "✕ That is protected.",
         "RF ?   size ?",
         "? msg/s now   newest record ?",
-        "▲ Kafka itself keeps its state in this topic.",
+        "▲ This is an internal topic: Kafka stores its own state in it.",
     ]
 
 

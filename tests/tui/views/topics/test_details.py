@@ -38,14 +38,14 @@ def texts(of: Topic, width: int, height: int, around: Surroundings = AROUND) -> 
 def test_all_partitions_in_trouble_are_counted_also_those_that_were_not_looked_at() -> None:
     lost = topic("orders", [partition(index, [2], [2], leader=-1) for index in range(3 * MOST)])
     lines = texts(lost, 120, 12)
-    assert "read by d, a, b and 2 more" in lines[0]
+    assert "consumed by d, a, b and 2 more" in lines[0]
     assert len(lines) == 12
     assert lines[-1].strip() == f"and {3 * MOST - 9:,} more"
 
 
 def test_who_reads_a_topic_that_is_well_and_how_far_behind() -> None:
     lines = texts(topic("orders", 3), 80, 14)
-    assert lines[0].startswith("─ orders  3 partitions, kept 7d, writes need 2 in sync ─")
+    assert lines[0].startswith("─ orders  3 partitions, retention 7d, min ISR 2 ─")
     assert lines[1].split()[:2] == ["GROUP", "STATE"]
     assert lines[2].split()[:2] == ["✕", "d"]
     assert "2,593" in lines[2]
@@ -63,14 +63,14 @@ def test_readers_and_partitions_that_do_not_fit_are_counted() -> None:
 
 def test_a_wide_window_has_a_chart_beside_the_readers() -> None:
     lines = texts(topic("orders", 3), 160, 30)
-    assert "Messages a second" in lines[1]
+    assert "Messages per second" in lines[1]
     assert lines[1].index("GROUP") > 80
     idle = texts(topic("invoices", 3), 160, 30)
-    assert idle[1].strip() == "No consumer group reads it."
+    assert idle[1].strip() == "No consumer groups."
 
 
 def test_who_reads_may_not_be_known() -> None:
-    assert "Who reads it is not known." in texts(topic("orders"), 80, 12, Surroundings(STATES))[1]
+    assert "Consumer groups unknown." in texts(topic("orders"), 80, 12, Surroundings(STATES))[1]
 
 
 def test_a_connector_that_writes_is_named_and_says_so_when_it_failed() -> None:

@@ -45,7 +45,7 @@ def test_what_differs_from_the_defaults_is_sent() -> None:
     [
         ({"name": "no space"}, "name", "only ASCII letters"),
         ({"name": "orders"}, "name", "already"),
-        ({"name": "audit_log"}, "name", "collides with the topic audit.log"),
+        ({"name": "audit_log"}, "name", "collides with existing topic audit.log"),
         ({"partitions": "0"}, "partitions", "at least 1"),
         ({"replication_factor": "-1"}, "replication_factor", "at least 1"),
         ({"replication_factor": "4", "min_isr": "1"}, "replication_factor", "only 3 brokers are up"),

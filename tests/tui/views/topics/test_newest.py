@@ -43,12 +43,12 @@ async def test_only_the_topic_where_the_cursor_rests_is_read(asked: list[str], s
         await ui.pass_time(1)
         await ui.until(lambda: "c42" in ui.text)
         assert asked == ["orders"]
-        assert "of 4 of 6 partitions" in ui.text
+        assert "from 4 of 6 partitions" in ui.text
         assert "card" in ui.text
         assert "4711" not in ui.text
         await ui.press("down")
         assert "c42" not in ui.text
         await ui.pass_time(1)
-        await ui.until(lambda: "not read: " in ui.text)
+        await ui.until(lambda: "unavailable: " in ui.text)
         await ui.pass_time(2 * PERIOD_S)
         assert asked == ["orders", "payments"], "a refusal is not asked for again"

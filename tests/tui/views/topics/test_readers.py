@@ -46,7 +46,7 @@ def test_the_worst_reader_comes_first_with_its_sign_where_it_is_in_trouble() -> 
     assert read_by("payments", known) == "✕ reports stuck, billing"
     assert read_by("orders", known) == "reports"
     slow = problems(billing=(Kind.GROUP_BEHIND, Severity.AMBER), reports=(Kind.GROUP_STUCK, Severity.RED))
-    assert read_by("payments", known, slow) == "✕ reports stuck, ▲ billing too slow"
+    assert read_by("payments", known, slow) == "✕ reports stuck, ▲ billing falling behind"
     left = problems(billing=(Kind.GROUP_BEHIND, Severity.NOTE))
     assert read_by("payments", known, left) == "billing, reports"
 
@@ -64,7 +64,7 @@ def test_many_readers_are_counted() -> None:
 
 def test_nobody_is_known_only_where_all_groups_are() -> None:
     known = groups(REPORTS)
-    assert read_by("clicks", known) == "no group"
+    assert read_by("clicks", known) == "none"
     hidden = replace(REPORTS, is_partial=True)
     for unsure in (
         EMPTY_GROUPS,

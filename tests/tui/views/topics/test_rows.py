@@ -31,7 +31,7 @@ def test_a_row() -> None:
         "6",
         "3",
         "2",
-        "ok",
+        " ok",
         RATE_UNKNOWN,
         "?",
         "12G",
@@ -52,48 +52,48 @@ def test_unknown_empty_and_forbidden_sizes_look_different() -> None:
     assert texts(topic("orders"))[size] == "12G"
     assert texts(topic("invoices"))[size] == "0"
     assert texts(topic("payments"))[size] == "?"
-    assert texts(topic("payments"), rows.TopicLook({}, "no right"))[size] == "no right"
+    assert texts(topic("payments"), rows.TopicLook({}, "denied"))[size] == "denied"
 
 
 def test_marks_and_words_of_a_row() -> None:
     marked = topic("a", is_internal=True, is_deleting=True)
-    assert (texts(marked)[0], texts(marked)[4]) == ("a internal", "being deleted")
+    assert (texts(marked)[0], texts(marked)[4]) == ("a internal", " being deleted")
     queued = "deletion queued: broker 3 is down"
     assert texts(marked, rows.TopicLook(deletions={"a": queued}))[0] == f"a internal {queued}"
-    assert texts(topic("a", settings=TopicSettings()))[3:8] == ["?", "ok", RATE_UNKNOWN, "?", "?"]
+    assert texts(topic("a", settings=TopicSettings()))[3:8] == ["?", " ok", RATE_UNKNOWN, "?", "?"]
     compacted = TopicSettings(1, DAY_MS, None, "compact")
     assert texts(topic("a", settings=compacted))[9] == "compact"
     both = TopicSettings(1, DAY_MS, None, "compact,delete")
     assert texts(topic("a", settings=both))[9] == "1d compact"
     assert texts(topic("a\x1b[2J"))[0] == "a\\x1b[2J"
     short = topic("a", [partition(0, [1, 2, 3], [1]), partition(1, [1, 2, 3])])
-    assert texts(short)[4] == "under min ISR 1"
+    assert texts(short)[4] == " 1 under min ISR"
 
 
 def test_one_copy_is_said_where_there_could_be_more() -> None:
     alone = topic("audit", [partition(0, [1])])
     snapshot = kraft([alone, topic("orders")])
     look = rows.TopicLook.at(snapshot, ProblemWatch().look(snapshot, now=NOW))
-    assert texts(alone, look)[2:5] == ["1 ▲", "2", "one copy"]
-    assert texts(topic("orders"), look)[2:5] == ["3", "2", "ok"]
+    assert texts(alone, look)[2:5] == ["1 ▲", "2", " RF 1"]
+    assert texts(topic("orders"), look)[2:5] == ["3", "2", " ok"]
     single = replace(snapshot, brokers=snapshot.brokers[:1])
     look = rows.TopicLook.at(single, ProblemWatch().look(single, now=NOW))
-    assert texts(alone, look)[2:5] == ["1", "2", "ok"]
+    assert texts(alone, look)[2:5] == ["1", "2", " ok"]
 
 
 def test_one_copy_that_the_list_of_problems_does_not_tell_has_no_sign() -> None:
     snapshot = kraft([topic("audit", [partition(0, [1])])])
     look = rows.TopicLook.at(snapshot, ProblemsView())
-    assert texts(topic("audit", [partition(0, [1])]), look)[2:5] == ["1", "2", "one copy"]
+    assert texts(topic("audit", [partition(0, [1])]), look)[2:5] == ["1", "2", " RF 1"]
 
 
 def test_columns_are_no_wider_than_what_they_hold() -> None:
     calm, long = kraft([topic("orders")]), kraft([topic("a" * 70), topic("b")])
     assert rows.Held.by(calm) == (8, 8, 6)
     assert rows.Held.by(long).name == 70
-    assert rows.Held.by(without_broker_2(small())).health == len("under-replicated 1")
+    assert rows.Held.by(without_broker_2(small())).health == len("1 under-replicated")
     placed = lay_out(rows.columns(24, rows.Held.by(calm)), 300)
-    assert placed[-1].start == 118
+    assert placed[-1].start == 120
 
 
 @pytest.mark.parametrize("is_reversed", [False, True])
@@ -138,7 +138,7 @@ def test_an_order_stays_while_topics_change_and_shows_what_is_gone() -> None:
     index = at_once(ordered(topics, rows.sort_key("partitions", {}), is_reversed=False))
     moved = index.over(topics.updated([topic("orders", 50)], ["payments"]))
     assert moved.name_at(0) == "payments"
-    assert [plain(cell) for cell in rows.TopicRows(moved, LOOK).row(0).cells][4] == "gone"
+    assert [plain(cell) for cell in rows.TopicRows(moved, LOOK).row(0).cells][4] == " deleted"
     assert moved.row_of("orders") == 2
 
 

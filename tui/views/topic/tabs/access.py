@@ -50,13 +50,13 @@ class AccessTab(TopicTab):
         reader = self._reader
         if reader.value is None or reader.error is not None:
             no_authorizer = has_no_authorizer(reader.error)
-            return acl_rows.absence(reader.error, no_authorizer=no_authorizer, what="Access rules")
+            return acl_rows.absence(reader.error, no_authorizer=no_authorizer, what="ACLs")
         if not self.name_filter.is_empty:
             return self.name_filter.nothing_text
-        return "No rule is about this topic: allow.everyone.if.no.acl.found decides."
+        return "No ACLs match this topic, so allow.everyone.if.no.acl.found applies."
 
     def faults(self) -> Sequence[Fault]:
-        return self._reader.faults("Access rules")
+        return self._reader.faults("ACLs")
 
     def note(self) -> Line:
         return self.legend(acl_rows.LEGEND)
@@ -68,8 +68,8 @@ class AccessTab(TopicTab):
         principal = str(self.table.cursor_key)
         has_cidr = cluster_supports_cidr(self.state.snapshot)
         lines = acl_rows.why_lines(self._reader.value or (), principal, self.topic_name, has_cidr=has_cidr)
-        title = f"What {safe(principal)} may do with {safe(self.topic_name)}"
-        self.table.app.push_screen(Notice(title, "From any host, by the rules that there are:", lines))
+        title = f"Permissions of {safe(principal)} on {safe(self.topic_name)}"
+        self.table.app.push_screen(Notice(title, "From any host, according to the current ACLs:", lines))
 
 
 async def _fetch(cluster: Cluster) -> tuple[AclEntry, ...]:

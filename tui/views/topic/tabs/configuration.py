@@ -36,7 +36,7 @@ class ConfigurationTab(TopicTab):
             return "The configuration is not recorded."
         if (error := self.context.details.error) is not None:
             return safe(str(error))
-        return "Reading…" if self.context.details.details is None else "The configuration could not be read."
+        return "Loading…" if self.context.details.details is None else "The configuration could not be read."
 
     def chosen(self) -> Selection:
         key = self.table.cursor_key

@@ -39,12 +39,12 @@ class GroupsTab(TopicTab):
         if self.state.player is not None and self.state.groups is EMPTY_GROUPS:
             return "Groups are not in this recording."
         if self.state.player is not None and readers is not None and not readers.is_complete:
-            return "None of the groups that had been read by this moment reads this topic."
+            return "None of the groups recorded up to this point consumes this topic."
         if readers is None or not readers.is_complete:
-            return "Looking through the groups…"
+            return "Checking consumer groups…"
         if not self.name_filter.is_empty:
             return self.name_filter.nothing_text
-        return "No group reads this topic, or none that this principal may Describe."
+        return "No group that you are authorized to describe consumes this topic."
 
     def wanted_groups(self) -> Wanted:
         model = self.table.model
@@ -55,7 +55,7 @@ class GroupsTab(TopicTab):
         readers = self.state.groups.readers
         if readers is None or readers.is_complete:
             return ()
-        return (Run(f"{number(readers.asked)} of {number(readers.of)} groups looked at", Tone.MUTED),)
+        return (Run(f"{number(readers.asked)} of {number(readers.of)} groups checked", Tone.MUTED),)
 
     def faults(self) -> Sequence[Fault]:
         return self.state.groups.faults

@@ -50,10 +50,10 @@ class HistoryTab(TopicTab):
 
     def _empty_text(self) -> str:
         if self.state.timeline.since is None:
-            return "Nothing has been read yet."
+            return "Nothing has been loaded yet."
         if not self.name_filter.is_empty:
             return self.name_filter.nothing_text
-        return "Nothing has happened to this topic since this console began to watch."
+        return "No events for this topic since the console started."
 
     def note(self) -> Line:
         timeline = self.state.timeline

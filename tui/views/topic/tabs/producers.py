@@ -59,14 +59,18 @@ class ProducersTab(TopicTab):
         if self.state.player is not None:
             return "Producers are not recorded."
         if self._reader.value is None:
-            return "Asking the leaders…" if self._reader.error is None else safe(str(self._reader.error))
+            return (
+                "Querying the partition leaders…"
+                if self._reader.error is None
+                else safe(str(self._reader.error))
+            )
         if not self.name_filter.is_empty:
             return self.name_filter.nothing_text
-        return "No idempotent producer wrote of late; others are not seen here."
+        return "No recent idempotent producers. Brokers do not track other producers."
 
     def faults(self) -> Sequence[Fault]:
         told = self._reader.value
         return (*self._reader.faults("producers", self.topic_name), *(() if told is None else told.faults))
 
     def note(self) -> Line:
-        return self.legend("only those with idempotence")
+        return self.legend("idempotent producers only")

@@ -97,11 +97,13 @@ class TopicTab:
     def absent_sentence(self) -> str:
         """Why there is nothing to show, where there is no such topic."""
         if not self.state.snapshot.is_loaded:
-            return "Nothing has been read yet."
+            return "Nothing has been loaded yet."
         where = (
-            ", or this principal may not see it" if lacks_rights(self.state.snapshot) else " in this cluster"
+            ", or you are not authorized to describe it"
+            if lacks_rights(self.state.snapshot)
+            else " in this cluster"
         )
-        return f"There is no topic {safe(self.topic_name)}{where}."
+        return f"Topic {safe(self.topic_name)} does not exist{where}."
 
 
 def age_note(what: str, held_s: float | None) -> Line:
