@@ -17,6 +17,7 @@ from ktui.adapters.records.writing.new_records import NewRecord
 from ktui.frozen import frozen
 
 _CHUNK: Final = 1 << 18
+_SIGNAL_S: Final = 0.001
 _STRETCH: Final = 500
 """Records between two looks at what else there is to do."""
 
@@ -43,6 +44,9 @@ class InputRecords:
             if isinstance(chunk, Exception):
                 raise ConfigError(f"cannot read standard input: {chunk}") from chunk
             if not chunk:
+                # Ctrl-C also ends the command that feeds the pipe. Let the loop handle the signal first, or the
+                # input would look complete and a truncated last line would be written.
+                await asyncio.sleep(_SIGNAL_S)
                 break
             reading = self._next_chunk()
             first, *others = chunk.split(b"\n")

@@ -2,6 +2,7 @@ from __future__ import annotations
 
 import asyncio
 import os
+import signal
 import threading
 import time
 from collections.abc import Iterable
@@ -84,6 +85,29 @@ async def test_lines_are_found_wherever_the_pieces_end() -> None:
 async def test_numbers_count_lines_that_are_passed_over() -> None:
     records = InputRecords(JsonLines(), Chunks([b'\n{"value":"a"}\n\n{"value":"b"}']))
     assert [r.number async for r in records if r is not None] == [2, 4]
+
+
+async def test_a_signal_that_ends_the_input_is_handled_before_the_truncated_last_line() -> None:
+    loop, chunks, seen = asyncio.get_running_loop(), [b"whole\ntrunc"], []
+
+    def read(_: int) -> bytes:
+        if not chunks:
+            signal.raise_signal(signal.SIGUSR1)
+        return chunks.pop() if chunks else b""
+
+    async def consume() -> None:
+        async for record in InputRecords(TextLines(), read):
+            if record is not None:
+                seen.append(record.value)
+                time.sleep(0.05)  # noqa: ASYNC251 - the loop is busy while the signal and the end of input arrive
+
+    task = asyncio.ensure_future(consume())
+    loop.add_signal_handler(signal.SIGUSR1, task.cancel)
+    try:
+        await asyncio.wait([task])
+    finally:
+        loop.remove_signal_handler(signal.SIGUSR1)
+    assert (task.cancelled(), seen) == (True, [b"whole"])
 
 
 async def test_no_more_is_read_of_a_line_than_a_record_may_have() -> None:
