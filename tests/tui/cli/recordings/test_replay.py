@@ -51,7 +51,7 @@ def test_without_a_terminal_the_end_is_printed_in_utc(path: Path) -> None:
     done = ktui("replay", str(path), TZ="Asia/Kolkata")
     assert (done.returncode, done.stderr) == (1, "")
     assert done.stdout.startswith(
-        "Recording   2023-11-14T22:13:21+00:00 to 2023-11-14T22:16:40+00:00, here 2023-11-14T22:16:40+00:00\n"
+        "Recording   2023-11-14T22:13:21+00:00 to 2023-11-14T22:16:40+00:00, showing 2023-11-14T22:16:40+00:00\n"
     )
     assert "\n\n1 problem\n" in done.stdout
     assert "  broker 2 is missing  1m   " in done.stdout
