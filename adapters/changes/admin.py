@@ -1,23 +1,20 @@
-"""What the operator needs of a cluster, and the values it is answered with. Real: `broker_admin`; in tests: a fake."""
+"""What the operator needs of a cluster, and the values it is answered with. Real: `kafka_admin`; in tests: a fake."""
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Mapping, Sequence
-from typing import Protocol, TypeVar
+from collections.abc import Mapping, Sequence
+from typing import Protocol
 
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Lane, Link
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.model import Mode
 from ktui.adapters.records.writing.new_records import NewRecord, ProduceResult
 from ktui.frozen import frozen
-
-T = TypeVar("T")
 
 
 @frozen
@@ -79,26 +76,6 @@ class AdminClient(Protocol):
 
     async def rights(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
         """What this principal may do with a resource; None: not told, or there is no such thing."""
-
-    async def at_any(self, ask: Callable[[Link], Awaitable[T]], lane: Lane = Lane.READ) -> T:
-        """Let `ask` put a question to any broker."""
-
-    async def at_controller(self, send: Callable[[Link], Awaitable[T]], timeout_s: float) -> T:
-        """Let `send` use a link to who may decide a change, on the lane of changes.
-
-        KRaft: any broker, which forwards. ZooKeeper: the controller broker; while it is moving, that is when `send`
-        raises RequestError NOT_CONTROLLER or cannot connect, it is asked for again until the time is up.
-        """
-
-    async def answer_at_controller(
-        self, send: Callable[[Link], Awaitable[ChangeResult]], timeout_s: float
-    ) -> ChangeResult:
-        """The same for what is answered with a value, of which NOT_CONTROLLER is one."""
-
-    async def at_broker(
-        self, broker: int, send: Callable[[Link], Awaitable[T]], lane: Lane = Lane.ADMIN
-    ) -> T:
-        """Let `send` use a link to this broker."""
 
     async def topic(self, name: str) -> TopicDescription | None:
         """Return None if the topic does not exist. Raises AuthorizationError without Describe on it."""

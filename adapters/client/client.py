@@ -9,7 +9,8 @@ from functools import partial
 from typing import Final, Protocol, TypeAlias, TypeVar
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.lanes import lane_for
 from ktui.adapters.client.leaders import LeaderMap, LeaderRequest, unknown_topic
 from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal

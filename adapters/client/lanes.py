@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 
 _READS: Final[Mapping[Lane, tuple[ApiKey, ...]]] = {
     Lane.READ: (

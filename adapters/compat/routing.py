@@ -7,7 +7,7 @@ from typing import TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.groups.coordinators import change_group
-from ktui.adapters.client.client import all_values
+from ktui.adapters.client.client import all_values, before_change
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.protocol.error_codes import refusal
@@ -54,6 +54,11 @@ async def at_coordinator(
         if error not in rejections:
             raise
         return rejections[error]
+
+
+async def asked_first(question: Awaitable[T]) -> T:
+    """Await a read that precedes a change."""
+    return await before_change(question)
 
 
 def code_set(told: Mapping[TopicPartition, ChangeResult]) -> set[int]:

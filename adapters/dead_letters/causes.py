@@ -23,8 +23,8 @@ from ktui.adapters.dead_letters.letter import (
     letter_of,
     times_sent_back,
 )
-from ktui.adapters.dead_letters.logs import Brokers, TopicLog
 from ktui.adapters.dead_letters.masks import origin_headers
+from ktui.adapters.dead_letters.topic_log import Brokers, TopicLog
 from ktui.adapters.records.record import Headers
 from ktui.frozen import frozen
 

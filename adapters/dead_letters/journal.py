@@ -25,7 +25,7 @@ from typing import Any, Final, NamedTuple
 from ktui.adapters.client.reader import OffsetOutOfRangeError
 from ktui.adapters.common.errors import AuthorizationError, ConfigError
 from ktui.adapters.dead_letters.letter import LetterId
-from ktui.adapters.dead_letters.logs import Brokers, TopicLog
+from ktui.adapters.dead_letters.topic_log import Brokers, TopicLog
 from ktui.frozen import frozen
 
 _FOLDER: Final = "sent-back"

@@ -8,7 +8,7 @@ from typing import Final
 from ktui.adapters.client.reader import ReadableRange
 from ktui.adapters.common.errors import AuthorizationError
 from ktui.adapters.dead_letters.letter import Letter, known_time
-from ktui.adapters.dead_letters.logs import SMALL_BLOCK, Brokers, TopicLog
+from ktui.adapters.dead_letters.topic_log import SMALL_BLOCK, Brokers, TopicLog
 from ktui.adapters.records.reading.record_stream import END_OF_LOG
 from ktui.adapters.records.record import Record
 

@@ -9,7 +9,8 @@ from contextlib import suppress
 from typing import Final
 
 from ktui.adapters.client.client import KafkaClient, LinkPool
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.offsets.wire import MOST_PARTITIONS
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Fault
 from ktui.adapters.common.errors import AdapterError

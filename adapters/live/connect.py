@@ -71,7 +71,7 @@ class Cluster(Generic[Maker]):
     @cached_property
     def operator(self) -> Operator:
         """The one gate for changes."""
-        from ktui.adapters.changes.broker_admin import BrokerAdmin
+        from ktui.adapters.changes.kafka_admin import BrokerAdmin
         from ktui.adapters.changes.operator import Operator
 
         admin = BrokerAdmin(

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from contextlib import suppress
 from typing import Final
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.describe_quorum import describe_quorum
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError

@@ -10,7 +10,8 @@ from functools import partial
 from typing import Final
 
 from ktui import old_names_of
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.client.requests.api_versions import api_versions
 from ktui.adapters.client.requests.describe_cluster import (

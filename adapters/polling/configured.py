@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.broker_configs import describe_broker_configs
 from ktui.adapters.common.addresses import Address, parse_addresses
 from ktui.adapters.common.errors import AdapterError, ConfigError, NoResponseError

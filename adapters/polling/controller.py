@@ -14,7 +14,7 @@ from math import inf
 from typing import Final
 
 from ktui import old_names_of
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.describe_cluster import cluster_of_controller
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse, describe_quorum
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder, in_steps

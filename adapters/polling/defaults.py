@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from ktui import old_names_of
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.broker_defaults import describe_broker_defaults
 from ktui.adapters.common.errors import AdapterError, AuthorizationError, NoResponseError
 from ktui.adapters.polling.poller import QUICK_S, Poller, PollState

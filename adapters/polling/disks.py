@@ -5,7 +5,7 @@ from __future__ import annotations
 import asyncio
 from typing import Final
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.cluster.events import LogDirsObserved
 from ktui.adapters.common.errors import AdapterError

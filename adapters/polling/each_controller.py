@@ -11,7 +11,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from typing import Final
 
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.describe_cluster import controllers_by_id
 from ktui.adapters.client.requests.describe_quorum import QuorumResponse
 from ktui.adapters.client.requests.metadata_log import known_leader

@@ -11,7 +11,7 @@ from collections.abc import Callable, Mapping
 from math import inf
 from typing import Final
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.topic_partitions import PAGE, describe_partitions_of
 from ktui.adapters.cluster.elections import CandidatesByTopic, LeaderCandidates
 from ktui.adapters.cluster.events import EligibleLeadersObserved

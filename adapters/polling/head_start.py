@@ -10,7 +10,8 @@ from dataclasses import dataclass
 from typing import Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.cluster_id import verified_pool
 from ktui.adapters.client.requests.metadata.request import RawMetadata, fetch_metadata

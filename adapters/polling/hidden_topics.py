@@ -12,7 +12,8 @@ from math import inf
 from time import monotonic
 from typing import Final
 
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs
 from ktui.adapters.client.requests.metadata.missing import MissingNames, missing_names
 from ktui.adapters.cluster.model import HIDDEN, NONE_TOLD

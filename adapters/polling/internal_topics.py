@@ -7,7 +7,7 @@ from math import inf
 from time import monotonic
 from typing import Final
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.internal_topics import REPLICATION_SETTINGS, uncreatable_topics
 from ktui.adapters.cluster.model import INTERNAL_TOPIC, VERSIONS, ClusterSnapshot
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, NoResponseError

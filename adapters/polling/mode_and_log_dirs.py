@@ -10,7 +10,8 @@ from math import inf
 from time import monotonic
 from typing import Final
 
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.response_times import timed
 from ktui.adapters.client.requests.api_versions import ApiVersions, api_versions, mode_of
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs

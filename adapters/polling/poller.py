@@ -13,8 +13,9 @@ from time import monotonic
 from typing import Final
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.connections.lane import LaneTraffic
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.lane_connection import LaneTraffic
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import ClusterEvent, SourceName, SourceState, Stamp
 from ktui.adapters.cluster.model import Broker, BrokerState, Mode

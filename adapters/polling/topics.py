@@ -10,7 +10,7 @@ from functools import lru_cache
 from typing import Final
 
 from ktui import old_names_of
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.protocol.error_codes import sentence_of
 from ktui.adapters.client.requests.metadata.decoder import (
     MetadataDecoder,

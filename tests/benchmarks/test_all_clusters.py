@@ -18,7 +18,7 @@ import pytest
 from confluent_kafka import Consumer
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.describe_cluster import describe_cluster
 from ktui.adapters.live.connect import Cluster
 from ktui.adapters.sandbox.cluster import Sandbox

@@ -13,7 +13,8 @@ from typing import Final, cast
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.connections.link import Lane, VersionRange
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.primitive_types import uvarint, uvarint_bytes
 from ktui.adapters.client.requests.offsets.wire import API_KEY, form_of

@@ -11,7 +11,8 @@ from kio.index import load_request_schema
 from kio.serial import entity_reader
 
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Lane, VersionRange
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.requests.offsets.wire import EARLIEST
 from ktui.adapters.common.addresses import Address
 from tests.adapters.client.connections.scripted_link import response

@@ -15,7 +15,7 @@ from typing import Any, Final
 from confluent_kafka import Consumer, Producer, TopicPartition
 from confluent_kafka.admin import AdminClient, ConfigResource, ResourceType  # type: ignore[attr-defined]
 
-from ktui.adapters.changes.broker_admin import BrokerAdmin
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.watch import Patience
 from ktui.adapters.live.one_round import open_cluster

@@ -24,7 +24,7 @@ from kio.index import load_request_schema, load_response_schema
 from kio.serial import entity_reader, entity_writer
 
 from ktui.adapters.authentication.security import PLAINTEXT
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.addresses import parse_addresses
 from ktui.adapters.sandbox.cluster import Sandbox

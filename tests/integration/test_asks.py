@@ -11,7 +11,8 @@ from uuid import uuid4
 import pytest
 from confluent_kafka import Producer
 
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.api_versions import METADATA_VERSION, api_versions, mode_of

@@ -22,7 +22,7 @@ from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, Producer, To
 from confluent_kafka.admin import AclBindingFilter, AclOperation, AclPermissionType, AdminClient, ResourceType
 from confluent_kafka.admin import ResourcePatternType as Pattern
 
-from ktui.adapters.changes.broker_admin import BrokerAdmin
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.changes.registry import OPERATIONS

@@ -13,7 +13,7 @@ from typing import Any, Final
 import pytest
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.cluster.events import ClusterEvent, Gap, TopicsReplaced
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot
 from ktui.adapters.cluster.partitions import partitions

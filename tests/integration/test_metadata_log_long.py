@@ -104,7 +104,7 @@ def test_a_log_that_moved_past_us_is_exact_afterwards_with_a_gap(busy: Sandbox) 
 
 def log_start(sandbox: Sandbox) -> int:
     """Where the leader's log begins now."""
-    from ktui.adapters.client.connections.link import Lane
+    from ktui.adapters.client.connections.lane import Lane
     from ktui.adapters.client.connections.pool import BrokerPool
     from ktui.adapters.client.requests.metadata_log import fetch_log
     from ktui.adapters.common.addresses import Address

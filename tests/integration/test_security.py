@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 
 from ktui.adapters.authentication.client_properties import security_of
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.common.addresses import Address

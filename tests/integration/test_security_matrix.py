@@ -15,7 +15,7 @@ from typing import Final
 import pytest
 from confluent_kafka import Producer
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.live.connect import Cluster
 from ktui.adapters.live.picture import ClusterPicture
 from ktui.adapters.sandbox.listeners import ADMIN

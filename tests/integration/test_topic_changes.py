@@ -13,7 +13,7 @@ from pathlib import Path
 import pytest
 from confluent_kafka import KafkaError, KafkaException
 
-from ktui.adapters.changes.broker_admin import BrokerAdmin
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.operator import Operator, Paths
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic

@@ -26,8 +26,8 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.dead_letters.journal import Batch, Ending, Journal, Written, ending_of
 from ktui.adapters.dead_letters.letter import SENT_BACK, Cause, Letter, LetterId, letter_of
-from ktui.adapters.dead_letters.logs import TopicLog
 from ktui.adapters.dead_letters.originals import Originals
+from ktui.adapters.dead_letters.topic_log import TopicLog
 from ktui.adapters.records.writing.record_sizes import JAVA_LIMIT
 
 _MOST_IN_BATCH: Final = 500

@@ -12,12 +12,12 @@ from ktui import old_names_of
 from ktui.adapters.changes.admin import AdminClient
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.extras import UNKNOWN, best_effort
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.topic_configs import describe_topic_configs_all
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.dead_letters.letter import times_sent_back
-from ktui.adapters.dead_letters.logs import TopicLog
+from ktui.adapters.dead_letters.topic_log import TopicLog
 from ktui.adapters.records.partitioning.learner import EarlierCount, Fit, Learner
 from ktui.adapters.records.partitioning.partitioners import partition_of
 from ktui.adapters.records.record import Record
@@ -107,7 +107,7 @@ async def target_of(admin: AdminClient, topic: TopicDescription) -> TargetTopic:
     """With what can be found out in a short time."""
     ask = partial(describe_topic_configs_all, name=topic.name)
     settings, newest, rights = await asyncio.gather(
-        best_effort(admin.at_any(ask, Lane.BULK)),
+        best_effort(admin.client.on_any_broker(ApiKey.DESCRIBE_CONFIGS, ask)),
         best_effort(_newest(admin, topic)),
         best_effort(admin.rights(SubjectKind.TOPIC, topic.name)),
     )

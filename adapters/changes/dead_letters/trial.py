@@ -13,7 +13,7 @@ from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.topic_checks import topic_there
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.dead_letters.letter import Letter, letter_of
-from ktui.adapters.dead_letters.logs import TopicLog
+from ktui.adapters.dead_letters.topic_log import TopicLog
 
 _POLL_S: Final = 0.25
 

@@ -43,7 +43,7 @@ from ktui.adapters.common.errors import (
 )
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.dead_letters.journal import Ending, Journal, ending_of, journal_path, read_journal
-from ktui.adapters.dead_letters.logs import TopicLog
+from ktui.adapters.dead_letters.topic_log import TopicLog
 from ktui.adapters.records.partitioning.partitioners import PARTITIONERS
 from ktui.adapters.typed.fields import Field, Now, whole_number
 

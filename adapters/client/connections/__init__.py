@@ -4,8 +4,8 @@
 can be slow have lanes of their own, each with its own connection. `identity.py` verifies the cluster ID of each new
 connection before the pool uses it.
 
-Some requests block a ZooKeeper-mode broker's request handler until ZooKeeper is back. `lane.py` passes all of
-them through the guard in `blocking/`.
+Some requests block a ZooKeeper-mode broker's request handler until ZooKeeper is back. `lane_connection.py` passes
+all of them through the guard in `blocking/`.
 
 aiokafka's connection class is the transport, and only `lean_aiokafka.py` imports it. `frame_reader.py` assembles each
 response in one buffer, because allocation was most of the cost of large responses. API versions are negotiated per

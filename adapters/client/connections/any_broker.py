@@ -10,7 +10,7 @@ from functools import partial
 from typing import Final
 
 from ktui.adapters.client.connections.endpoint import Endpoint
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.race import first_success
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (

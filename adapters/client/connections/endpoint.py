@@ -8,8 +8,8 @@ from collections.abc import Mapping
 from ktui.adapters.client.connections.backoff import Backoff
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard
 from ktui.adapters.client.connections.connection import Connection
-from ktui.adapters.client.connections.lane import LaneConnection, LaneTraffic, OpenConnection
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.lane_connection import LaneConnection, LaneTraffic, OpenConnection
 from ktui.adapters.common.addresses import Address
 
 

@@ -1,293 +1,37 @@
-"""One lane to one address: a connection that is opened when needed, and one request at a time on it."""
+"""The lanes: separate connections to one node, so that a slow request does not delay a quick one."""
 
 from __future__ import annotations
 
-import asyncio
-import logging
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
-from contextlib import asynccontextmanager
-from dataclasses import dataclass
-from functools import partial
-from typing import Final
-
-from ktui.adapters.client.connections.backoff import Backoff
-from ktui.adapters.client.connections.blocking.guard import BlockingGuard, Permit
-from ktui.adapters.client.connections.connection import Connection
-from ktui.adapters.client.connections.link import Lane, VersionRange
-from ktui.adapters.client.connections.request_frames import RawRequest
-from ktui.adapters.client.protocol.error_codes import ThrottledError
-from ktui.adapters.common.addresses import Address
-from ktui.adapters.common.errors import (
-    ConnectFailed,
-    ConnectionBroke,
-    NoResponseError,
-    NotSupported,
-    ProtocolError,
-    RequestWithheld,
-)
-from ktui.frozen import frozen
-
-OpenConnection = Callable[[Address, float], Awaitable[Connection]]
-
-log = logging.getLogger(__name__)
-
-_FAIR_CHANCE_S: Final = 0.2
-"""An attempt that had less time says nothing about the node."""
-
-_LATEST_S: Final = 600.0
-"""After this time we give up a response that nobody waits for any more."""
-
-_REQUEST_FRAME_BYTES: Final = 18
-"""Length, key, version, correlation id, and the client id `ktui` with its own length."""
-_RESPONSE_FRAME_BYTES: Final = 8
-"""Length and correlation id."""
+from enum import StrEnum
 
 
-@dataclass(slots=True)
-class LaneTraffic:
-    """What went over the connections of a lane, to all nodes together."""
+class Lane(StrEnum):
+    """A node serves one request of a connection at a time, so slow requests get connections of their own."""
 
-    connections: int = 0
-    requests: int = 0
-    bytes_sent: int = 0
-    """Requests with their headers, as they are framed; so with `bytes_received`. Logins are not counted."""
-    bytes_received: int = 0
-
-
-@frozen
-class Call:
-    """One request and the terms on which it is made."""
-
-    api_key: int
-    version: int
-    body: bytes
-    is_flexible: bool
-    deadline: float
-    """Loop time."""
-    is_urgent: bool = False
-    has_alternatives: bool = False
-    """Whether the caller can turn to another broker if the request is withheld from this one."""
-
-
-class LaneConnection:
-    """Opens, uses, renews and closes the connection of one lane."""
-
-    def __init__(
-        self,
-        address: Address,
-        lane: Lane,
-        open_: OpenConnection,
-        back_off: Backoff,
-        *,
-        traffic: LaneTraffic,
-        idle_s: float,
-        guard: BlockingGuard | None = None,
-    ) -> None:
-        self._address = address
-        self._lane = lane
-        self._open = open_
-        self._back_off = back_off
-        self._traffic = traffic
-        self._idle_s = idle_s
-        self._guard = guard or BlockingGuard()
-        self._lock = asyncio.Lock()
-        self._connection: Connection | None = None
-        self._bulk_request: asyncio.Future[bytes] | None = None
-        """The newest bulk request."""
-        self._muted_until = 0.0
-        """Loop time until which the broker reads nothing from this connection."""
-        self._last_used = 0.0
-        self._idle_timer: asyncio.TimerHandle | None = None
+    READ = "read"
+    """Metadata, DescribeCluster, ListOffsets: requests that a broker answers from memory."""
+    WHOLE = "whole"
+    """Metadata of all topics: megabytes on a large cluster."""
+    FORWARD = "forward"
+    """Whatever a broker forwards to the controller: it may hang for a minute."""
+    BULK = "bulk"
+    """Log directories and configurations."""
+    OFFSETS = "offsets"
+    """End offsets of many partitions, every second."""
+    TAIL = "tail"
+    """Fetches that wait for records. Responses are a `bytearray`, which has all that is used of `bytes` here."""
+    FETCH = "fetch"
+    """Fetches that return at once. A broker mutes the connection of a client that is over its fetch quota."""
+    GROUPS = "groups"
+    """What group coordinators answer."""
+    LOG = "log"
+    """The metadata log of a controller: a response may take seconds to come, and is a `bytearray` too."""
+    ADMIN = "admin"
+    """Changes."""
+    PRODUCE = "produce"
+    """Records. A broker that enforces a produce quota ignores this connection for a while."""
 
     @property
-    def is_connected(self) -> bool:
-        connection = self._connection
-        return connection is not None and connection.is_open and not _is_to_be_renewed(connection)
-
-    async def connect(self, deadline: float, *, is_urgent: bool = False) -> Mapping[int, VersionRange]:
-        """Return a live connection's API versions. Raises ConnectFailed, or NoResponseError if the lane is busy."""
-        if self.is_connected and not self._has_abandoned_request and self._connection is not None:
-            return self._connection.versions
-        if not self._lock.locked() and not self.is_connected:
-            self._check_back_off(is_urgent=is_urgent)
-        async with self._held(deadline):
-            return (await self._ready(deadline, is_urgent=is_urgent)).versions
-
-    @property
-    def _has_abandoned_request(self) -> bool:
-        """Whether the node still works on a request. Ask this when no caller waits for a response."""
-        return self._bulk_request is not None and not self._bulk_request.done()
-
-    async def request(self, call: Call) -> bytes:
-        """Send and wait; once more when a connection that had been open before turns out to be closed."""
-        async with self._held(call.deadline):
-            was_open = self.is_connected
-            try:
-                return await self._exchange(call)
-            except ConnectionBroke:
-                is_late = asyncio.get_running_loop().time() >= call.deadline
-                if is_late or not was_open or self._lane.carries_changes:
-                    raise
-            return await self._exchange(call)
-
-    def close(self) -> list[Connection]:
-        """Close at once; returns what was open."""
-        connection = self._detach()
-        if connection is None:
-            return []
-        connection.abort()
-        return [connection]
-
-    def _detach(self) -> Connection | None:
-        """Stop using the connection, and return it without closing it."""
-        connection, self._connection = self._connection, None
-        if self._idle_timer is not None:
-            self._idle_timer.cancel()
-            self._idle_timer = None
-        return connection
-
-    @asynccontextmanager
-    async def _held(self, deadline: float) -> AsyncIterator[None]:
-        try:
-            async with asyncio.timeout_at(deadline):
-                await self._lock.acquire()
-        except TimeoutError:
-            raise NoResponseError(f"{self._address}: still busy with an earlier request") from None
-        try:
-            yield
-        finally:
-            self._lock.release()
-
-    async def _exchange(self, call: Call) -> bytes:
-        connection = await self._ready(call.deadline, is_urgent=call.is_urgent)
-        _check_version(connection, call)
-        started = asyncio.get_running_loop().time()
-        if started < self._muted_until:
-            raise ThrottledError(self._muted_until - started)  # It would time out, and hide the reason.
-        request = RawRequest(
-            call.api_key,
-            call.version,
-            call.body,
-            is_flexible=call.is_flexible,
-            takes_memory=self._lane in (Lane.TAIL, Lane.LOG),
-        )
-        permit = await self._admit(connection, request, call)
-        has_response = False
-        try:
-            async with asyncio.timeout_at(call.deadline):
-                response = await self._receive(connection, request, permit)
-            has_response = True
-        except TimeoutError:
-            waited = asyncio.get_running_loop().time() - started
-            raise ConnectionBroke(f"{self._address}: no answer within {waited:.3g} s") from None
-        finally:
-            self._last_used = asyncio.get_running_loop().time()
-            if not has_response and not self._has_abandoned_request:
-                self.close()
-        if self._lane is Lane.FETCH:  # A Fetch response begins with its throttle time.
-            self._muted_until = self._last_used + int.from_bytes(response[:4], signed=True) / 1000
-        self._traffic.requests += 1
-        self._traffic.bytes_sent += len(call.body) + _REQUEST_FRAME_BYTES
-        self._traffic.bytes_received += len(response) + _RESPONSE_FRAME_BYTES
-        return response
-
-    async def _admit(self, connection: Connection, request: RawRequest, call: Call) -> Permit | None:
-        """Return the guard's permit for a request that can block a request handler, and None for any other."""
-        try:
-            return await self._guard.admit(
-                connection, request, call.deadline, has_alternatives=call.has_alternatives
-            )
-        except RequestWithheld:
-            raise
-        except BaseException as error:
-            self.close()
-            if self._lane.carries_changes and isinstance(error, ConnectionBroke | ProtocolError):
-                raise NoResponseError(str(error)) from None  # the change itself was not sent
-            raise
-
-    async def _receive(self, connection: Connection, request: RawRequest, permit: Permit | None) -> bytes:
-        """Send the request and return the response. Two kinds of request continue when the caller gives up.
-
-        A request with a permit takes its connection along, so that the guard sees a late response. A bulk request
-        keeps the lane busy, so that a broker with a slow disk does not collect more of them.
-        """
-        if permit is not None:
-            sent = self._guard.send(permit, connection, request)
-            try:
-                return await asyncio.shield(sent)
-            except asyncio.CancelledError:
-                self._detach()
-                sent.add_done_callback(partial(_drop, connection))
-                raise
-        if self._lane is not Lane.BULK:
-            return await connection.exchange(request)
-        self._bulk_request = asyncio.ensure_future(connection.exchange(request))
-        try:
-            return await asyncio.shield(self._bulk_request)
-        except asyncio.CancelledError:
-            self._bulk_request.add_done_callback(partial(_drop, connection))
-            raise
-
-    async def _ready(self, deadline: float, *, is_urgent: bool) -> Connection:
-        if self._connection is not None and self.is_connected:
-            if self._has_abandoned_request:
-                raise NoResponseError(f"{self._address}: still busy with an earlier request")
-            return self._connection
-        self.close()
-        self._check_back_off(is_urgent=is_urgent)
-        loop = asyncio.get_running_loop()
-        left = deadline - loop.time()
-        if left <= 0:
-            raise NoResponseError(f"{self._address}: no time left to connect")
-        try:
-            connection = await self._open(self._address, left)
-        except ConnectFailed as error:
-            if left >= _FAIR_CHANCE_S:
-                self._back_off.failed(error)
-            log.info("%s", error)
-            raise
-        log.debug("connected to %s", self._address)
-        self._back_off.reset()
-        if self._lane.carries_changes:
-            connection.require_changes()
-        self._traffic.connections += 1
-        self._connection, self._muted_until = connection, 0.0
-        self._last_used = loop.time()
-        self._idle_timer = loop.call_later(self._idle_s, self._close_when_idle)
-        return connection
-
-    def _check_back_off(self, *, is_urgent: bool) -> None:
-        if not is_urgent and (error := self._back_off.holds()) is not None:
-            raise error.with_traceback(None) from None
-
-    def _close_when_idle(self) -> None:
-        loop = asyncio.get_running_loop()
-        idle_s = loop.time() - self._last_used
-        longest_s = _LATEST_S if self._has_abandoned_request else self._idle_s
-        if self._lock.locked() or idle_s < longest_s:
-            left = self._idle_s if self._lock.locked() else longest_s - idle_s
-            self._idle_timer = loop.call_later(left, self._close_when_idle)
-        else:
-            self.close()
-
-
-def _drop(connection: Connection, request: asyncio.Future[bytes]) -> None:
-    """End a connection whose late response or failure nobody needs."""
-    connection.abort()
-    if not request.cancelled():
-        request.exception()
-
-
-def _is_to_be_renewed(connection: Connection) -> bool:
-    return connection.renew_at is not None and asyncio.get_running_loop().time() > connection.renew_at
-
-
-def _check_version(connection: Connection, call: Call) -> None:
-    offered = connection.versions.get(call.api_key)
-    if offered is None:
-        raise NotSupported(f"{connection.address}: does not know request {call.api_key}")
-    if not offered.lowest <= call.version <= offered.highest:
-        raise NotSupported(
-            f"{connection.address}: takes request {call.api_key} in versions {offered.lowest} to {offered.highest},"
-            f" not {call.version}"
-        )
+    def carries_changes(self) -> bool:
+        """Whether requests on this lane change the cluster, so that the lane must never resend one."""
+        return self in (Lane.ADMIN, Lane.PRODUCE)

@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
-from enum import StrEnum
 from typing import NamedTuple, Protocol
 
 
@@ -12,38 +11,6 @@ class VersionRange(NamedTuple):
 
     lowest: int
     highest: int
-
-
-class Lane(StrEnum):
-    """A node serves one request of a connection at a time, so slow requests get connections of their own."""
-
-    READ = "read"
-    """Metadata, DescribeCluster, ListOffsets: requests that a broker answers from memory."""
-    WHOLE = "whole"
-    """Metadata of all topics: megabytes on a large cluster."""
-    FORWARD = "forward"
-    """Whatever a broker forwards to the controller: it may hang for a minute."""
-    BULK = "bulk"
-    """Log directories and configurations."""
-    OFFSETS = "offsets"
-    """End offsets of many partitions, every second."""
-    TAIL = "tail"
-    """Fetches that wait for records. Answers are a `bytearray`, which has all that is used of `bytes` here."""
-    FETCH = "fetch"
-    """Fetches that return at once. A broker mutes the connection of a client that is over its fetch quota."""
-    GROUPS = "groups"
-    """What group coordinators answer."""
-    LOG = "log"
-    """The metadata log of a controller: an answer may take seconds to come, and is a `bytearray` too."""
-    ADMIN = "admin"
-    """Changes."""
-    PRODUCE = "produce"
-    """Records. A broker that enforces a produce quota ignores this connection for a while."""
-
-    @property
-    def carries_changes(self) -> bool:
-        """Whether requests on this lane change the cluster, so that the lane must never resend one."""
-        return self in (Lane.ADMIN, Lane.PRODUCE)
 
 
 class Link(Protocol):

@@ -16,8 +16,9 @@ from ktui.adapters.client.connections.blocking.guard import BlockingGuard, Withh
 from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
 from ktui.adapters.client.connections.endpoint import Endpoint
 from ktui.adapters.client.connections.identity import ClusterIdentity
-from ktui.adapters.client.connections.lane import Call, LaneTraffic
-from ktui.adapters.client.connections.link import Lane, VersionRange
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.lane_connection import Call, LaneTraffic
+from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (
     AdapterError,

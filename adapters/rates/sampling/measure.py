@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from ktui import old_names_of
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.response_times import timed
 from ktui.adapters.client.protocol.error_codes import refusal
 from ktui.adapters.client.requests.log_dirs import describe_log_dirs

@@ -6,7 +6,7 @@ import asyncio
 import logging
 from typing import Final
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.types import TopicDescription

@@ -8,7 +8,7 @@ from collections.abc import Iterable, Mapping
 
 from ktui import old_names_of
 from ktui.adapters.client.client import NO_SUCH_TOPIC
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol import error_codes
 from ktui.adapters.client.requests.list_offsets import list_offsets

@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Mapping
 from typing import assert_never
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.client.types import OffsetSpec
 from ktui.adapters.common.errors import (

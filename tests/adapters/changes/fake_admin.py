@@ -11,7 +11,8 @@ from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.leaders import unknown_topic
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -107,24 +108,6 @@ class FakeAdmin:
 
     async def rights(self, kind: SubjectKind, name: str) -> frozenset[AclOperation] | None:
         return self.granted.get((kind, name))
-
-    async def at_any(self, ask: Callable[[Link], Awaitable[T]], lane: Lane = Lane.READ) -> T:
-        return await ask(self.link)
-
-    async def at_controller(self, send: Callable[[Link], Awaitable[T]], timeout_s: float) -> T:
-        return await send(self.link)
-
-    async def answer_at_controller(
-        self, send: Callable[[Link], Awaitable[ChangeResult]], timeout_s: float
-    ) -> ChangeResult:
-        return await send(self.link)
-
-    async def at_broker(
-        self, broker: int, send: Callable[[Link], Awaitable[T]], lane: Lane = Lane.ADMIN
-    ) -> T:
-        if broker in self.dead:
-            raise ConnectFailed(f"broker {broker}", ConnectStep.CONNECT, "connection refused")
-        return await send(self.link)
 
     async def topic(self, name: str) -> TopicDescription | None:
         if self.look_error is not None:

@@ -9,7 +9,8 @@ from typing import Any
 from uuid import UUID
 
 from ktui.adapters.client.connections.codec import ApiKey, _known_versions
-from ktui.adapters.client.connections.link import Lane, VersionRange
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import AdapterError, ConnectionBroke, NoResponseError

@@ -11,7 +11,8 @@ import pytest
 
 from ktui.adapters.client.client import KafkaClient, all_values, known_values
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.protocol.error_codes import ErrorCode, refusal
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -158,7 +159,7 @@ async def test_a_patient_read_waits_for_an_election(cluster: FakeCluster, client
     cluster.handlers[ApiKey.METADATA] = elect_later
     send, retry = Script("ok"), RetryPolicy(PATIENCE_S, waits_for_leader=True)
     assert await client.on_leader(ApiKey.FETCH, ("orders", 0), send, retry=retry) == "ok"
-    assert send.sent == [(3, Lane.BULK)]
+    assert send.sent == [(3, Lane.FETCH)]
 
 
 async def test_a_recreated_topic_is_not_read(cluster: FakeCluster, client: KafkaClient) -> None:

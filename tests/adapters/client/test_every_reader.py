@@ -14,8 +14,8 @@ from typing import Any, Final, NamedTuple
 
 import pytest
 
-from ktui.adapters.changes.broker_admin import BrokerAdmin
 from ktui.adapters.changes.groups.partition_reads import record_to_skip
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.errors import AdapterError

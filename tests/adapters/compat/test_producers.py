@@ -15,7 +15,8 @@ from aiokafka.record.default_records import DefaultRecordBatch
 from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.watch import Patience
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Lane, Link, VersionRange
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link, VersionRange
 from ktui.adapters.client.connections.request_frames import RawRequest
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.common.errors import RequestError

@@ -7,8 +7,9 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.changes.broker_admin import BrokerAdmin
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.requests.fetch import FetchedTopic
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.groups.model import PartitionOffset

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+import asyncio
 from importlib import import_module
 from typing import Any
 
 import pytest
 
-from ktui.adapters.changes.broker_admin import BrokerAdmin
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.client.types import OffsetSpec
@@ -61,3 +62,7 @@ async def test_last_writes() -> None:
 def test_topic_now() -> None:
     topic = released("records.reading.lookup").TopicNow(b"id", ())
     assert (topic.id, topic.partitions) == (b"id", ())
+
+
+async def test_asked_first() -> None:
+    assert await released("changes.extras").asked_first(question=asyncio.sleep(0, "read")) == "read"

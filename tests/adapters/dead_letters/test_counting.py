@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from ktui.adapters.changes.broker_admin import BrokerAdmin
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.dead_letters import causes as module
 from ktui.adapters.dead_letters.causes import CauseCounter, Causes, writer_of

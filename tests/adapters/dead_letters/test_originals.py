@@ -6,8 +6,8 @@ import pytest
 
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.dead_letters.letter import letter_of
-from ktui.adapters.dead_letters.logs import TopicLog
 from ktui.adapters.dead_letters.originals import GONE, Originals
+from ktui.adapters.dead_letters.topic_log import TopicLog
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_letters import DLQ, with_letters
 

@@ -7,7 +7,8 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any
 
-from ktui.adapters.client.connections.link import Lane, Link, VersionRange
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link, VersionRange
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import ConnectFailed, ConnectStep
 from tests.adapters.client.connections.scripted_link import Sent, response

@@ -7,7 +7,8 @@ from dataclasses import dataclass
 from typing import cast
 
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.connections.link import Lane, VersionRange
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.cluster.events import ClusterEvent, SourceState
 from ktui.adapters.cluster.model import Broker, BrokerState, Mode

@@ -2,8 +2,8 @@ from __future__ import annotations
 
 import asyncio
 
-from ktui.adapters.client.connections.lane import LaneTraffic
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.lane_connection import LaneTraffic
 from ktui.adapters.common.errors import ConnectFailed, ConnectStep, NoResponseError
 from ktui.adapters.polling.poller import Poller, PollState, next_beat
 from tests.adapters.polling.poll_states import state

@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.protocol.topic_settings import TOPIC_NAMES, topic_settings
 from ktui.adapters.client.requests.topic_settings import TopicSettingsResponse

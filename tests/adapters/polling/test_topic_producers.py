@@ -8,7 +8,8 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.client.connections.link import Lane, Link, VersionRange
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link, VersionRange
 from ktui.adapters.cluster.partitions import Partition, table_of
 from ktui.adapters.cluster.topics import Topic
 from ktui.adapters.common.addresses import Address

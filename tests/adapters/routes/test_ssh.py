@@ -13,7 +13,7 @@ import pytest
 
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.client.connections.connection import Connection, ConnectionOpener
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (

@@ -12,7 +12,8 @@ from uuid import UUID
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.connections.link import Lane, VersionRange
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import OffsetSpec

@@ -14,7 +14,7 @@ import pytest
 from ktui.adapters.acls.questions import fetch_acls, fetch_quotas, fetch_users
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.config import ConnectionConfig
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.requests.topic_partitions import describe_topic_partitions
 from ktui.adapters.cluster.model import BrokerState, ClusterSnapshot, Mode
 from ktui.adapters.common.addresses import Address

@@ -11,8 +11,8 @@ from ktui.adapters.common.errors import AdapterError
 from ktui.adapters.common.masking import Masks
 from ktui.adapters.dead_letters.differences import differing_parts
 from ktui.adapters.dead_letters.letter import Letter, LetterId, known_time, letter_of, own_headers
-from ktui.adapters.dead_letters.logs import Brokers, TopicLog
 from ktui.adapters.dead_letters.originals import Originals
+from ktui.adapters.dead_letters.topic_log import Brokers, TopicLog
 from ktui.adapters.records.decoding.decoder import Decoder
 from ktui.adapters.records.decoding.json_text import is_json, laid_out
 from ktui.adapters.records.record import Headers, Record

@@ -12,7 +12,8 @@ import pytest
 from ktui.adapters.authentication.certificate_times import Lifetime
 from ktui.adapters.client.connections import backoff
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Lane, Link, VersionRange
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link, VersionRange
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol.error_codes import ThrottledError
 from ktui.adapters.common.addresses import Address

@@ -8,7 +8,7 @@ from collections.abc import AsyncIterator, Sequence
 
 import pytest
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import AnyLink, BrokerPool
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import (

@@ -15,7 +15,7 @@ from ktui.adapters.authentication import cluster_logins
 from ktui.adapters.authentication.client_properties import read_security, security_of
 from ktui.adapters.authentication.security import Security
 from ktui.adapters.client.connections.connection import ConnectionOpener
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.common.errors import AdapterError, ConnectFailed, LoginRefused
 from tests.adapters.client.connections.stub import Asked, Stub, running

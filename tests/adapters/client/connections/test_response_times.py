@@ -4,7 +4,7 @@ import time
 
 import pytest
 
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.response_times import Timing, note, timed
 from tests.adapters.client.connections.test_pool import answering, ask, pool_of
 

@@ -17,7 +17,7 @@ CONSOLE = """
 import asyncio, sys, time
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.client.connections.blocking import guard, slots
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.live.feed import Feed
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings

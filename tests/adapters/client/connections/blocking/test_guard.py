@@ -17,7 +17,8 @@ from ktui.adapters.client.connections.blocking import guard
 from ktui.adapters.client.connections.blocking.guard import Registrations, allow_retry, unanswered_brokers
 from ktui.adapters.client.connections.blocking.slots import Slot, Unanswered
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.producer import Producer
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
@@ -29,7 +30,7 @@ CLUSTER_ID = "stub-cluster"
 OTHER_PROCESS = """
 import asyncio, sys
 from ktui.adapters.common.addresses import Address
-from ktui.adapters.client.connections.link import Lane
+from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.requests.topic_settings import fetch_topic_settings
 

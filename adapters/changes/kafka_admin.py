@@ -5,19 +5,18 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
 from functools import partial
-from typing import Final, TypeVar
+from typing import Final
 
-from ktui import old_names_of
 from ktui.adapters.changes.admin import Defaults, Identity, TopicWriter
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.extras import best_effort, or_none
 from ktui.adapters.changes.groups.coordinators import find_group
 from ktui.adapters.changes.operation import SERVER_SHARE
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
-from ktui.adapters.client.client import KafkaClient, LinkPool, before_change, known_values
+from ktui.adapters.client.client import KafkaClient, LinkPool, known_values
 from ktui.adapters.client.connections.blocking.guard import BlockingGuard
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Lane, Link
+from ktui.adapters.client.connections.link import Link
 from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.producer import Producer
 from ktui.adapters.client.protocol.acl_operation import AclOperation
@@ -61,9 +60,6 @@ _DEFAULT_KEYS: Final = (
 )
 
 
-T = TypeVar("T")
-
-
 class BrokerAdmin:
     """Implements `AdminClient`. Remembers nothing of the cluster."""
 
@@ -83,7 +79,6 @@ class BrokerAdmin:
         `guard`: the pool's guard, which `confirm` informs.
         """
         self.client = KafkaClient(pool, timeout_s=timeout_s)
-        self._pool = pool
         self._timeout_s = timeout_s
         self._pending_deletions = pending_deletions
         self._known_size = known_size
@@ -238,23 +233,6 @@ class BrokerAdmin:
             coordinator=listed.coordinator,
         )
 
-    async def at_any(self, ask: Callable[[Link], Awaitable[T]], lane: Lane = Lane.READ) -> T:
-        return await ask(self._pool.bootstrap_link(lane, timeout_s=self._timeout_s))
-
-    async def at_broker(
-        self, broker: int, send: Callable[[Link], Awaitable[T]], lane: Lane = Lane.ADMIN
-    ) -> T:
-        await before_change(self.client.metadata())
-        return await send(self._pool.link(broker, lane, timeout_s=self._timeout_s))
-
-    async def at_controller(self, send: Callable[[Link], Awaitable[T]], timeout_s: float) -> T:
-        return await self.client.on_controller(send, timeout_s)
-
-    async def answer_at_controller(
-        self, send: Callable[[Link], Awaitable[ChangeResult]], timeout_s: float
-    ) -> ChangeResult:
-        return await self.client.on_controller(send, timeout_s)
-
 
 def _receiver(mode: Mode, header: MetadataHeader, addresses: Mapping[int, str]) -> str:
     if mode in (Mode.KRAFT, Mode.MIGRATING):
@@ -288,6 +266,3 @@ def _defaults(values: Mapping[str, ConfigValue]) -> Defaults:
         is_auto_create_on=is_on("auto.create.topics.enable"),
         is_deletion_on=is_on("delete.topic.enable"),
     )
-
-
-__getattr__ = old_names_of(__name__)

@@ -6,16 +6,17 @@ from typing import Any
 
 import pytest
 
-from ktui.adapters.changes import broker_admin
+from ktui.adapters.changes import kafka_admin
 from ktui.adapters.changes.admin import Defaults
-from ktui.adapters.changes.broker_admin import BrokerAdmin
 from ktui.adapters.changes.change import SubjectKind
 from ktui.adapters.changes.groups import coordinators as groups
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
 from ktui.adapters.changes.spec import CreateTopic, DeleteTopic
 from ktui.adapters.client import client
 from ktui.adapters.client.client import KafkaClient
 from ktui.adapters.client.connections.codec import ApiKey
-from ktui.adapters.client.connections.link import Lane, VersionRange
+from ktui.adapters.client.connections.lane import Lane
+from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.requests.api_versions import ApiVersions
 from ktui.adapters.client.requests.change_result import ChangeResult
@@ -103,9 +104,9 @@ def context(monkeypatch: pytest.MonkeyPatch) -> FakeAnswers:
     async def header(self: KafkaClient) -> MetadataHeader:
         return made.header()
 
-    monkeypatch.setattr(broker_admin, "create_topics", create)
-    monkeypatch.setattr(broker_admin, "delete_topics", delete)
-    monkeypatch.setattr(broker_admin, "api_versions", versions)
+    monkeypatch.setattr(kafka_admin, "create_topics", create)
+    monkeypatch.setattr(kafka_admin, "delete_topics", delete)
+    monkeypatch.setattr(kafka_admin, "api_versions", versions)
     monkeypatch.setattr(client, "api_versions", versions)
     monkeypatch.setattr(KafkaClient, "metadata", header)
     return made
@@ -188,7 +189,7 @@ async def test_the_controller_is_the_first_witness(
         return None
 
     monkeypatch.setattr(KafkaClient, "describe_topic", topic_at)
-    monkeypatch.setattr(broker_admin, "_WITNESSES", 2)
+    monkeypatch.setattr(kafka_admin, "_WITNESSES", 2)
     context.controllers = [3]
     await BrokerAdmin(context.pool).views("a")
     assert asked == [3, 1]
@@ -206,7 +207,7 @@ async def test_rights_on_a_group_are_asked_of_its_coordinator(
         return frozenset({AclOperation.READ})
 
     monkeypatch.setattr(groups, "list_groups", groups_of)
-    monkeypatch.setattr(broker_admin, "group_operations", operations)
+    monkeypatch.setattr(kafka_admin, "group_operations", operations)
     admin = BrokerAdmin(context.pool)
     told = await admin.rights(SubjectKind.GROUP, "billing")
     assert told == (None if kind is None else {AclOperation.READ})
@@ -223,7 +224,7 @@ async def test_no_right_on_the_cluster_means_that_none_was_told(
     async def described(link: Any, *, include_operations: bool) -> ClusterDescription:
         return ClusterDescription("cluster-a", (), tells_fenced=True, operations=told)
 
-    monkeypatch.setattr(broker_admin, "describe_cluster", described)
+    monkeypatch.setattr(kafka_admin, "describe_cluster", described)
     assert await BrokerAdmin(context.pool).rights(SubjectKind.CLUSTER, "") == (told or None)
 
 
@@ -257,7 +258,7 @@ async def test_defaults_from_the_first_broker_that_answers(
         }
         return {name: value(name, text) for name, text in texts.items()}
 
-    monkeypatch.setattr(broker_admin, "describe_broker_configs", configs)
+    monkeypatch.setattr(kafka_admin, "describe_broker_configs", configs)
     assert await BrokerAdmin(context.pool).defaults() == Defaults(6, 3, None, False, None)
 
 
@@ -265,7 +266,7 @@ async def test_defaults_that_may_not_be_read(context: FakeAnswers, monkeypatch: 
     async def configs(link: Any, broker_id: int, *, keys: Collection[str]) -> Mapping[str, ConfigValue]:
         raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED")
 
-    monkeypatch.setattr(broker_admin, "describe_broker_configs", configs)
+    monkeypatch.setattr(kafka_admin, "describe_broker_configs", configs)
     assert await BrokerAdmin(context.pool).defaults() == Defaults()
 
 
@@ -275,7 +276,7 @@ async def test_only_what_is_set_on_the_topic_itself_is_an_override(
     async def configs(link: Any, name: str) -> Mapping[str, ConfigValue]:
         return {"a": value("a", "1", ConfigSource.TOPIC), "b": value("b", "2", ConfigSource.STATIC)}
 
-    monkeypatch.setattr(broker_admin, "describe_topic_configs_all", configs)
+    monkeypatch.setattr(kafka_admin, "describe_topic_configs_all", configs)
     assert await BrokerAdmin(context.pool).overrides("orders") == {"a": "1"}
 
 
@@ -292,7 +293,7 @@ async def test_size_is_the_sum_over_the_leaders_or_not_known(
     async def log_dirs(link: Any) -> LogDirs:
         return LogDirs((), held[link[0]])
 
-    monkeypatch.setattr(broker_admin, "describe_log_dirs", log_dirs)
+    monkeypatch.setattr(kafka_admin, "describe_log_dirs", log_dirs)
     admin = BrokerAdmin(context.pool)
     assert await admin.bytes_on_disk(seen(1, 2)) == 15
     assert await admin.bytes_on_disk(seen(2, 2)) is None

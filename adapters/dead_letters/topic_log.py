@@ -4,26 +4,21 @@ from __future__ import annotations
 
 import asyncio
 import heapq
-import time
 from collections import deque
-from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping, Sequence
-from typing import Final, NamedTuple, Protocol, TypeVar
+from collections.abc import AsyncIterator, Iterator, Mapping, Sequence
+from typing import Final, NamedTuple, Protocol, Self
 
-from ktui import old_names_of
 from ktui.adapters.client.client import KafkaClient
-from ktui.adapters.client.connections.link import Lane, Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of, refusal
+from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of
 from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, ReadableRange
-from ktui.adapters.client.requests.fetch_wire import FetchedPartition
 from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.client.types import TopicDescription
-from ktui.adapters.common.errors import AdapterError, AuthorizationError, LoginRefused, RequestError
+from ktui.adapters.common.errors import AdapterError, AuthorizationError, RequestError
 from ktui.adapters.common.steps import StepPace
 from ktui.adapters.records.reading.partition_cursor import named
 from ktui.adapters.records.reading.record_stream import DECODED_BYTES, RecordStream
 from ktui.adapters.records.record import Record
 
-T = TypeVar("T")
 SMALL_BLOCK: Final = 1 << 16
 """Bytes of a fetch. A broker gives the first batch whole, however large it is."""
 _LARGE_BLOCK: Final = 1 << 20
@@ -35,8 +30,6 @@ _BLOCK_DECODED: Final = 1 << 20
 _RETRY: Final = RetryPolicy(10.0, waits_for_leader=True)
 _MAX_THROTTLE_S: Final = 15.0
 """Longer than a broker's default quota window of 11 s, so that a long read slows down instead of failing."""
-_FIRST_PAUSE_S: Final = 0.01
-_LONGEST_PAUSE_S: Final = 0.5
 _STILL_OPEN: Final = "a transaction is still open"
 _MOST_SAMPLED: Final = 16
 """Partitions whose newest records are looked at."""
@@ -50,8 +43,6 @@ class Brokers(Protocol):
 
     async def topic(self, name: str) -> TopicDescription | None: ...
 
-    async def at_broker(self, broker: int, send: Callable[[Link], Awaitable[T]], lane: Lane = ...) -> T: ...
-
 
 class Block(NamedTuple):
     """The records of one answer."""
@@ -61,19 +52,6 @@ class Block(NamedTuple):
     """Where the next one begins; the offset that was asked for where there was nothing."""
     damage: str | None = None
     """Why records that are there could not be read."""
-
-
-async def retried(ask: Callable[[], Awaitable[T]], within_s: float) -> T:
-    """Ask again while leaders or coordinators move; the last error when the time is up."""
-    until, pause = time.monotonic() + within_s, _FIRST_PAUSE_S
-    while True:
-        try:
-            return await ask()
-        except AdapterError as error:
-            if not error.is_retriable or isinstance(error, LoginRefused) or time.monotonic() > until:
-                raise
-        await asyncio.sleep(pause)
-        pause = min(2 * pause, _LONGEST_PAUSE_S)
 
 
 class TopicLog:
@@ -91,31 +69,10 @@ class TopicLog:
         self.reader = PartitionReader(
             brokers.client, topic, read_committed=True, max_throttle_s=_MAX_THROTTLE_S, retry=_RETRY
         )
-        self._brokers = brokers
-        self._leaders = {partition.index: partition.leader for partition in topic.partitions}
-        self._has_failed = False
 
-    @staticmethod
-    async def of(brokers: Brokers, name: str) -> TopicLog:
-        return TopicLog(brokers, await _topic_there(brokers, name))
-
-    async def at_leader(self, partition: int, ask: Callable[[Link], Awaitable[T]], lane: Lane) -> T:
-        """One try; after one that failed the leaders are asked for anew."""
-        if self._has_failed:
-            topic = await _topic_there(self._brokers, self.name)
-            if topic.id != self.id:
-                raise _no_topic(f"Topic {self.name} was deleted and recreated while ktui was using it.")
-            self._leaders = {each.index: each.leader for each in topic.partitions}
-            self._has_failed = False
-        try:
-            if partition not in self._leaders:
-                raise _no_topic(f"{self.name} has no partition {partition}.")
-            if self._leaders[partition] < 0:
-                raise refusal(ErrorCode.LEADER_NOT_AVAILABLE, f"{self.name}-{partition} has no leader")
-            return await self._brokers.at_broker(self._leaders[partition], ask, lane)
-        except AdapterError:
-            self._has_failed = True
-            raise
+    @classmethod
+    async def of(cls, brokers: Brokers, name: str) -> Self:
+        return cls(brokers, await _topic_there(brokers, name))
 
     async def spans(self) -> dict[int, range]:
         """The offsets that can be read now, by partition; the others are in `faults`. Raises where none can."""
@@ -127,14 +84,6 @@ class TopicLog:
         readable = {partition: one for partition, one in results.items() if isinstance(one, ReadableRange)}
         self.held_back = {partition: one.held_back for partition, one in readable.items() if one.held_back}
         return {partition: one.offsets for partition, one in readable.items()}
-
-    async def fetched(self, partition: int, offset: int, size: int) -> tuple[bytes, FetchedPartition] | None:
-        """Return a raw response, or None if the offset is out of range. Kept for callers of the released API."""
-        try:
-            record_set = await self.reader.fetch(partition, offset, size)
-        except OffsetOutOfRangeError:
-            return None
-        return record_set.data, record_set.header
 
     async def block(self, partition: int, offsets: range, size: int = SMALL_BLOCK) -> Block:
         """The first records of these offsets."""
@@ -237,6 +186,3 @@ def _no_topic(sentence: str) -> RequestError:
     )
     error.is_retriable = False
     return error
-
-
-__getattr__ = old_names_of(__name__)
