@@ -42,7 +42,7 @@ class Watched(ScriptedCluster):
 def test_a_task_that_fails_and_runs_again_is_one_story() -> None:
     scripted = Watched(sink("to-s3", "RUNNING", "RUNNING", "RUNNING"))
     assert scripted.see(sink("to-s3", "RUNNING", "RUNNING", "FAILED")) == [
-        "task 2 of to-s3 failed: no bucket (LoginException), open"
+        "task 2 of to-s3 failed: no bucket (LoginException), ongoing"
     ]
     scripted.see(sink("to-s3", "RUNNING", "RUNNING", "RESTARTING"))
     assert len(scripted.told) == 1
@@ -57,7 +57,7 @@ def test_tasks_that_fail_one_after_the_other_are_named_together() -> None:
     scripted = Watched(sink("to-s3", "RUNNING", "RUNNING"))
     scripted.see(sink("to-s3", "RUNNING", "FAILED"))
     assert scripted.see(sink("to-s3", "FAILED", "FAILED")) == [
-        "tasks 0, 1 of to-s3 failed: no bucket (LoginException), open"
+        "tasks 0, 1 of to-s3 failed: no bucket (LoginException), ongoing"
     ]
 
 
@@ -72,7 +72,7 @@ def test_another_cluster_that_answers_later_has_not_just_failed() -> None:
     scripted = Watched(here)
     assert scripted.see(here, there) == []
     assert scripted.see(here, replace(there, tasks=(*there.tasks, Task(1, "FAILED", "w", OTHER)))) == [
-        "task 1 of b failed: no such table (DataException), open"
+        "task 1 of b failed: no such table (DataException), ongoing"
     ]
 
 
@@ -93,8 +93,8 @@ def test_a_failure_later_is_a_story_of_its_own_and_another_cause_is_told() -> No
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", "RUNNING"))
     scripted.see(sink("a", "FAILED", "RUNNING"), sink("b", state="FAILED", trace=OTHER))
     assert [folded(story) for story in scripted.stories] == [
-        "task 0 of a failed: no bucket (LoginException), open",
-        "connector b failed: no such table (DataException), open",
+        "task 0 of a failed: no bucket (LoginException), ongoing",
+        "connector b failed: no such table (DataException), ongoing",
     ]
     scripted.see(sink("a", "FAILED", "RUNNING", trace=OTHER), sink("b", "PAUSED", state="PAUSED"))
     assert [entry.detail for entry in scripted.told] == [

@@ -44,7 +44,7 @@ async def test_nothing_has_happened_yet() -> None:
 async def test_a_story_opens_and_closes_and_an_entry_leads_to_its_topic() -> None:
     scripted = cluster_at_noon()
     dies(scripted)
-    async with console(small()) as running:
+    async with console(small(), size=(100, 24)) as running:
         await show(running, scripted)
         await running.press("7")
         line = running.line_with("broker 2 left")
@@ -144,10 +144,9 @@ async def test_the_overview_shows_the_last_changes() -> None:
             "leader",
             "moved,",
             "3",
-            "out",
-            "of",
-            "sync,",
-            "open",
+            "ISR",
+            "shrinks,",
+            "ongoing",
             "for",
             "4m",
         ]
