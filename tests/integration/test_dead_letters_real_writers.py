@@ -74,6 +74,7 @@ def test_a_connect_sink_its_causes_and_a_record_that_comes_back_twice(connect: W
     (cause,) = causes(real, "orders-dlq")
     assert (cause["topic"], cause["count"], cause["written_by"]) == ("orders", 7, "Kafka Connect")
     assert cause["exception"] == "org.apache.kafka.connect.errors.DataException"
+    assert cause["root_exception"].endswith(".JsonParseException")
 
     # The sink fails as before: the first one comes back, and the others stay.
     ran = real.ktui("dlq", "send-back", "orders-dlq", "--wait", "60", "--execute")
@@ -91,7 +92,11 @@ def test_a_connect_sink_its_causes_and_a_record_that_comes_back_twice(connect: W
     connect.ask("/connectors/orders-sink", method="DELETE")
     wait_until(lambda: not connect.states("orders-sink"), SERVER_PATIENCE_S, "it is gone")
     sink(connect, "orders", "storage.StringConverter")
-    assert "Sent 6 dead letters" in real.done("dlq", "send-back", "orders-dlq", "--execute")
+    # The record that was sent back twice stays behind, so the run is incomplete.
+    ran = real.ktui("dlq", "send-back", "orders-dlq", "--execute")
+    assert ran.returncode == 4, ran.stderr
+    assert "Sent 6 dead letters" in ran.stderr
+    assert "1 other dead letter could not be sent" in ran.stderr
     back = [one for one in wait_for_records(real, "orders", 18) if ("ktui-sent-back", b"1") in one.headers]
     assert sorted(back) == sorted(one._replace(headers=(TRACE, ("ktui-sent-back", b"1"))) for one in bad)
     assert len(read_all(servers, "orders-dlq")) == 9
