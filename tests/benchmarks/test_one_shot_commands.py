@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from typing import Final
 
 import pytest
-from confluent_kafka import Consumer, TopicPartition
+from confluent_kafka import ConsumerGroupTopicPartitions, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from ktui.adapters.sandbox.spec import Mode
@@ -29,15 +29,13 @@ LIMIT: Final = 4.0
 def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """Start one broker with the topics and a consumer group."""
     with lone_node(Mode.KRAFT, tmp_path_factory.mktemp("one-shot")) as node:
-        config = {"bootstrap.servers": node.inner, "log_level": 0}
-        admin = AdminClient(config)
+        admin = AdminClient({"bootstrap.servers": node.inner, "log_level": 0})
         topics = [NewTopic(name, PARTITIONS, 1) for name in TOPICS]
         for created in admin.create_topics(topics, request_timeout=120).values():
             created.result()
         Librdkafka(node.inner).wait_for_leaders(TOPICS[-1], PARTITIONS)
-        consumer = Consumer({**config, "group.id": "billing"})
-        consumer.commit(offsets=[TopicPartition(TOPICS[0], 0, 0)], asynchronous=False)
-        consumer.close()
+        offsets = ConsumerGroupTopicPartitions("billing", [TopicPartition(TOPICS[0], 0, 0)])
+        admin.alter_consumer_group_offsets([offsets], request_timeout=180)["billing"].result()
         yield node.inner
 
 
