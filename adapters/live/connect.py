@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
 from functools import cached_property, partial
-from typing import TYPE_CHECKING, Generic, cast
+from typing import TYPE_CHECKING, Generic, TypeVar, cast
 
 from ktui.adapters.changes.lock import Lock
 from ktui.adapters.client.connections.config import ConnectionConfig
@@ -26,8 +26,6 @@ from ktui.adapters.polling.poller import QUICK_S
 from ktui.adapters.routes import login_turns
 
 if TYPE_CHECKING:
-    from typing_extensions import TypeVar
-
     from ktui.adapters.changes.change import Change
     from ktui.adapters.changes.operator import Operator
     from ktui.adapters.connectors.model import Connector
@@ -40,8 +38,6 @@ if TYPE_CHECKING:
 
     Maker = TypeVar("Maker", bound=SnapshotMaker, default=PictureMaker)
 else:  # defaults of type variables need Python 3.13
-    from typing import TypeVar
-
     Maker = TypeVar("Maker")
 
 

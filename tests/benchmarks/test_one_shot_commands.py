@@ -6,13 +6,13 @@ from collections.abc import Iterator
 from typing import Final
 
 import pytest
-from confluent_kafka import ConsumerGroupTopicPartitions, TopicPartition
+from confluent_kafka import Consumer, TopicPartition
 from confluent_kafka.admin import AdminClient, NewTopic
 
-from ktui.adapters.sandbox.spec import Mode
+from ktui.adapters.sandbox.cluster import Sandbox
+from ktui.adapters.sandbox.spec import Mode, SandboxSpec
 from tests.benchmarks.targets import judge
 from tests.benchmarks.test_start import medians, seconds_of
-from tests.integration.lone_node import lone_node
 from tests.support.clients.independent import Librdkafka
 from tests.support.figures import Report
 from tests.support.programs.terminal import ktui
@@ -28,15 +28,22 @@ LIMIT: Final = 4.0
 @pytest.fixture(scope="module")
 def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """Start one broker with the topics and a consumer group."""
-    with lone_node(Mode.KRAFT, tmp_path_factory.mktemp("one-shot")) as node:
-        admin = AdminClient({"bootstrap.servers": node.inner, "log_level": 0})
+    spec = SandboxSpec(Mode.KRAFT, tmp_path_factory.mktemp("one-shot"), brokers=1, controllers=1)
+    sandbox = Sandbox(spec, is_guarded=True)
+    try:
+        sandbox.up()
+        config = {"bootstrap.servers": sandbox.bootstrap_servers, "log_level": 0}
+        admin = AdminClient(config)
         topics = [NewTopic(name, PARTITIONS, 1) for name in TOPICS]
         for created in admin.create_topics(topics, request_timeout=120).values():
             created.result()
-        Librdkafka(node.inner).wait_for_leaders(TOPICS[-1], PARTITIONS)
-        offsets = ConsumerGroupTopicPartitions("billing", [TopicPartition(TOPICS[0], 0, 0)])
-        admin.alter_consumer_group_offsets([offsets], request_timeout=180)["billing"].result()
-        yield node.inner
+        Librdkafka(sandbox.bootstrap_servers).wait_for_leaders(TOPICS[-1], PARTITIONS)
+        consumer = Consumer({**config, "group.id": "billing"})
+        consumer.commit(offsets=[TopicPartition(TOPICS[0], 0, 0)], asynchronous=False)
+        consumer.close()
+        yield sandbox.bootstrap_servers
+    finally:
+        sandbox.down()
 
 
 @pytest.mark.parametrize(
