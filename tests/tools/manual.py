@@ -108,6 +108,20 @@ def name_and_help(parameter: click.Parameter) -> tuple[str | None, str | None]:
     return parameter.name, getattr(parameter, "help", None)
 
 
+def section(
+    context: click.Context, command: click.Command, common: frozenset[tuple[str | None, str | None]]
+) -> list[str]:
+    """Return a command's usage, help, own options and examples."""
+    usage = " ".join(command.collect_usage_pieces(context))
+    own = [p for p in command.params if isinstance(p, click.Option) and name_and_help(p) not in common]
+    return [
+        f".SS {escaped(context.command_path)} {escaped(usage)}",
+        *paragraphs(command.help or ""),
+        *options(context, click.Command(command.name, params=[*own], add_help_option=False)),
+        *(".PP", "Examples:", *examples(context)),
+    ]
+
+
 def page() -> str:
     """The whole page, in roff."""
     root = command_line()
@@ -133,16 +147,7 @@ def page() -> str:
     ]
     common = shared(context, root)
     for inner, command in commands(context, root):
-        usage = " ".join(command.collect_usage_pieces(inner))
-        lines += [f".SS {escaped(inner.command_path)} {escaped(usage)}", *paragraphs(command.help or "")]
-        own = click.Command(
-            command.name,
-            params=[
-                p for p in command.params if isinstance(p, click.Option) and name_and_help(p) not in common
-            ],
-            add_help_option=False,
-        )
-        lines += [*options(inner, own), ".PP", "Examples:", *examples(inner)]
+        lines += section(inner, command, common)
     lines += [
         ".SH EXAMPLES",
         *examples(context),

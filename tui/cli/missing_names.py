@@ -13,8 +13,7 @@ import click
 from ktui.adapters.client.connections.config import ConnectionConfig
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.common.errors import RequestError
-from ktui.tui.cli.exits import complain
-from ktui.tui.cli.options import TARGET
+from ktui.tui.cli.context_keys import TARGET
 from ktui.tui.cli.suggestions import did_you_mean, similar_names
 from ktui.tui.text.sanitise import safe
 
@@ -30,13 +29,11 @@ _PLACEHOLDERS: Final[dict[int, str]] = {
 }
 
 
-def report_missing(noun: str, missing: Collection[str], existing: Collection[str]) -> None:
-    """Report each missing topic or group, with suggestions from the names that the command has already read."""
+def missing_messages(noun: str, missing: Collection[str], existing: Collection[str]) -> Iterator[str]:
+    """Yield an error for each missing topic or group, with suggestions from the names that were already read."""
     for number, name in enumerate(missing):
         question = did_you_mean(similar_names(name, existing)) if number < MAX_TYPED else ""
-        complain(
-            f"{noun} {safe(name)} does not exist, or you are not authorized to describe it. {question}".rstrip()
-        )
+        yield f"{noun} {safe(name)} does not exist, or you are not authorized to describe it. {question}".rstrip()
 
 
 async def suggestion_for(error: RequestError) -> str:

@@ -13,6 +13,7 @@ from click.core import ParameterSource
 from ktui.adapters.common.errors import ConfigError
 from ktui.tui.cli.amounts import Seconds
 from ktui.tui.cli.connect_option import connect_option
+from ktui.tui.cli.context_keys import TARGET
 from ktui.tui.cli.log_options import LOG_OPTIONS
 from ktui.tui.tty.charset import ASCII_VARIABLE
 
@@ -22,8 +23,6 @@ if TYPE_CHECKING:
     from ktui.adapters.client.connections.config import ConnectionConfig
 
 R = TypeVar("R")
-TARGET: Final = "ktui.target"
-"""The key in `Context.meta` for the cluster that the command runs against."""
 
 
 def _complete_profile(context: click.Context, option: click.Parameter, begun: str) -> list[CompletionItem]:

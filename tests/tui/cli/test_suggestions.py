@@ -13,7 +13,7 @@ import pytest
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
 from ktui.adapters.common.errors import RequestError
 from ktui.tui.cli import missing_names, suggestions
-from ktui.tui.cli.options import TARGET
+from ktui.tui.cli.context_keys import TARGET
 from ktui.tui.cli.root import _one_line, command_line
 from tests.tui.cli.test_help_pages import parse
 

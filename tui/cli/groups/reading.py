@@ -50,9 +50,10 @@ async def describe_groups(
     for name in offline:
         complain(safe(offline_group(name)))
     if absent := [name for name in missing if name not in offline]:
-        from ktui.tui.cli.missing_names import report_missing
+        from ktui.tui.cli.missing_names import missing_messages
 
-        report_missing("Group", absent, known)
+        for message in missing_messages("Group", absent, known):
+            complain(message)
     if why is not None:
         complain(why)
     if offline:

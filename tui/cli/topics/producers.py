@@ -25,9 +25,10 @@ async def list_producers(target: ConnectionConfig, name: str, *, as_json: bool) 
         snapshot = with_topics(await cluster.snapshot())
         topic = snapshot.topics.get(name)
         if topic is None:
-            from ktui.tui.cli.missing_names import report_missing
+            from ktui.tui.cli.missing_names import missing_messages
 
-            report_missing("Topic", [name], [each.name for each in snapshot.topics])
+            for message in missing_messages("Topic", [name], [each.name for each in snapshot.topics]):
+                complain(message)
             return Exit.REFUSED
         brokers = [broker.id for broker in snapshot.brokers if broker.state is not BrokerState.MISSING]
         told = await fetch_topic_producers(cluster.pool, topic, brokers, timeout_s=target.timeout_s)

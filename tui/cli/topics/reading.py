@@ -15,7 +15,7 @@ from ktui.adapters.polling.topic_details import TopicDetails, fetch_topic_detail
 from ktui.frozen import frozen
 from ktui.tui.cli.cluster.status_json import Problem, status_document, worst_first
 from ktui.tui.cli.colour import takes_colour
-from ktui.tui.cli.exits import Exit
+from ktui.tui.cli.exits import Exit, complain
 from ktui.tui.cli.printing import print_json, print_lines, tell_faults
 from ktui.tui.cli.topics.json import describe_document, list_document
 from ktui.tui.cli.topics.text import describe_lines, list_lines, problem_lines
@@ -116,9 +116,10 @@ async def describe_topics(target: ConnectionConfig, names: Sequence[str], *, as_
         _print_described(snapshot, described, dead_letters)
     missing = [name for name in asked if name not in {topic.name for topic in topics}]
     if missing:
-        from ktui.tui.cli.missing_names import report_missing
+        from ktui.tui.cli.missing_names import missing_messages
 
-        report_missing("Topic", missing, [topic.name for topic in snapshot.topics])
+        for message in missing_messages("Topic", missing, [topic.name for topic in snapshot.topics]):
+            complain(message)
     return Exit.REFUSED if missing else Exit.DONE
 
 
