@@ -387,7 +387,7 @@ async def test_a_deleted_topic_is_offered_again_with_what_it_had(
         await ui.press("escape", "colon")
         await ui.type("recreate payments")
         await opened(ui, "enter")
-        await ui.until(lambda: "Create payments again, empty" in ui.text)
+        await ui.until(lambda: "Recreate payments as an empty topic" in ui.text)
         assert "max.message.bytes=9" in ui.text
         assert "> 12" in ui.text
 
