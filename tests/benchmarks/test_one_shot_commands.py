@@ -43,7 +43,7 @@ def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
         consumer.close()
         yield sandbox.bootstrap_servers
     finally:
-        sandbox.down()
+        sandbox.down(deletes_data=True, at_once=True)
 
 
 @pytest.mark.parametrize(
