@@ -59,7 +59,7 @@ def following(cluster: Sandbox, topic: str) -> Iterator[Terminal]:
     Librdkafka(cluster.bootstrap_servers).create(topic, 3, 1)
     arguments = ("-b", cluster.bootstrap_servers, "--screen", "tail", "--topic", topic)
     with Terminal(ktui(*arguments), columns=COLUMNS) as terminal:
-        terminal.wait_for("New records appear here.", 30)
+        terminal.wait_for("New records will appear here.", 30)
         yield terminal
 
 

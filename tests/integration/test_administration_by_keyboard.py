@@ -157,7 +157,7 @@ def test_several_topics_and_one_made_again_by_keyboard(real: Real) -> None:
         terminal.wait_for(has("batch.1", "batch.2", "delete 2 topics"), PATIENCE_S)
         terminal.type("delete 3 topics")
         terminal.press("enter")
-        terminal.wait_for("that is not all of it", PATIENCE_S)
+        terminal.wait_for("Type the full phrase to confirm", PATIENCE_S)
         terminal.press("ctrl+u")
         answer(terminal, "Each definition is saved", "delete 2 topics", "Deleted 2 topics")
         wait_until(lambda: not real.client.topic("batch.1"), WITHIN_S, "it is gone")

@@ -297,7 +297,7 @@ def unregister_by_keyboard(real: Real) -> None:
         terminal.wait_for("> ", 30)
         terminal.type("2")
         terminal.press("enter")
-        terminal.wait_for("that is not", 30)
+        terminal.wait_for("Nothing was changed. Type", 30)
         terminal.press("ctrl+u")
         terminal.type("3")
         terminal.press("enter")

@@ -66,7 +66,7 @@ def test_one_is_understood_its_record_read_and_restarted_with_few_keys(
         terminal.wait_for(f"connector {FAILING_SINK} has failed tasks")
         terminal.press("enter")
         terminal.wait_for("task 0 failed: Unrecognized token 'shipment'")
-        terminal.wait_for(row("[tasks]", "enter: the record it failed on"))
+        terminal.wait_for(row("[tasks]", "enter: show failing record"))
         terminal.press("enter")
         terminal.wait_for(row("from offset 0", "record"))
         terminal.wait_for("shipment 1000 to Oslo")

@@ -162,7 +162,7 @@ def test_what_may_be_done_is_what_the_cluster_allows(guarded: Sandbox) -> None:
     assert answers == {which: which != "Delete" for which in answers}
     why = shell(guarded, "acl", "check", "User:ANONYMOUS", "--topic", GUARDED).stdout
     assert f"Denied by: Deny User:* Delete on Topic {GUARDED}." in why
-    assert "super.users may do everything" in why
+    assert "Super users bypass ACLs" in why
 
 
 def test_rules_are_made_and_deleted_through_the_gate(guarded: Sandbox) -> None:
@@ -218,7 +218,7 @@ def test_rules_by_keyboard(guarded: Sandbox) -> None:
         terminal.wait_for(" OK", 60)
         for _ in range(4):
             terminal.press("tab")
-        terminal.wait_for("everybody else", 20)
+        terminal.wait_for("all other principals", 20)
         terminal.press("enter")
         terminal.wait_for("✕ Delete", 20)
         terminal.press("escape")
@@ -227,7 +227,7 @@ def test_rules_by_keyboard(guarded: Sandbox) -> None:
         terminal.press(":")
         terminal.type("acls")
         terminal.press("enter")
-        terminal.wait_for("Access rules", 20)
+        terminal.wait_for("ACLs", 20)
         terminal.wait_for(lambda lines: any(GUARDED in line and "Deny" in line for line in lines), 20)
 
         before = rules(guarded)

@@ -112,17 +112,17 @@ def sizes_are_told(guest: Guest) -> str | None:
 
 PROBES: Final[Mapping[str, Callable[[Guest], str | None]]] = {
     "topics, leaders, in-sync replicas, throughput": seen_in(TOPIC, "topic", "list"),
-    "settings of topics": seen_in("retention.ms", "config", "get", "--topic", TOPIC, "--all"),
+    "topic configs": seen_in("retention.ms", "config", "get", "--topic", TOPIC, "--all"),
     "the controller and the quorum (KRaft)": not_a_fault("controller"),
-    "sizes on disk, failed log directories": sizes_are_told,
-    "moves of partitions": not_a_fault("reassignments"),
-    "settings of brokers": seen_in("log.retention", "config", "get", "--broker", "1", "--all"),
-    "groups": seen_in(GROUP, "group", "list"),
+    "disk usage, failed log directories": sizes_are_told,
+    "partition reassignments": not_a_fault("reassignments"),
+    "broker configs": seen_in("log.retention", "config", "get", "--broker", "1", "--all"),
+    "consumer groups": seen_in(GROUP, "group", "list"),
     "a group's members and lag": seen_in(TOPIC, "group", "describe", GROUP),
-    "why a group is behind": seen_in("It is not behind", "group", "why", GROUP),
-    "a group's past, from `__consumer_offsets`": seen_in("known from", "group", "history", GROUP),
-    "who writes to a topic": seen_in("", "topic", "producers", TOPIC),
-    "access rules": seen_in(PRINCIPAL, "acl", "list"),
+    "the causes of consumer lag": seen_in("The group is not lagging", "group", "why", GROUP),
+    "group history, from `__consumer_offsets`": seen_in("history starts", "group", "history", GROUP),
+    "a topic's producers": seen_in("", "topic", "producers", TOPIC),
+    "ACLs": seen_in(PRINCIPAL, "acl", "list"),
     "SCRAM users": seen_in("guest", "user", "list"),
     "quotas": seen_in("", "quota", "list"),
     "records": seen_in("a record", "tail", TOPIC),
@@ -130,10 +130,10 @@ PROBES: Final[Mapping[str, Callable[[Guest], str | None]]] = {
 }
 WITHOUT_WORDS: Final = {
     "topics, leaders, in-sync replicas, throughput",
-    "groups",
+    "consumer groups",
     "a group's members and lag",
-    "why a group is behind",
-    "who writes to a topic",
+    "the causes of consumer lag",
+    "a topic's producers",
 }
 """What is only missing: brokers do not tell that it is there."""
 
@@ -174,7 +174,7 @@ def test_a_group_on_a_hidden_topic_is_not_said_to_keep_up(guest: Guest) -> None:
     assert told["reason"].endswith("needs Describe on Topic")
     code, out, _ = guest.run("group", "why", GROUP, "--for", "0")
     assert code == 1
-    assert "Whether it is behind is not known" in out
+    assert "The lag is unknown: you are not authorized" in out
     code, _, said = guest.run("group", "delete-offsets", GROUP, "--topic", TOPIC, "--confirm", GROUP)
     assert code == 1
     assert f"needs Describe on topic {TOPIC}" in said
@@ -254,13 +254,13 @@ SCREENS_WITHOUT: Final = {
     "3": (NO_TOPIC_SEEN,),
     "4": (NO_TOPIC_SEEN,),
     "5": (NO_TOPIC_SEEN,),
-    "6": ("Groups that you are not authorized to describe",),
-    ":acls": ("Access rules could not be read: needs Describe on Cluster",),
+    "6": ("not authorized to describe any",),
+    ":acls": ("ACLs could not be read: needs Describe on Cluster",),
     ":users": ("SCRAM users could not be read: needs Describe on Cluster",),
     ":quotas": ("Quotas could not be read: needs DescribeConfigs on Cluster",),
     ":moves": ("Cannot list reassignments: needs Describe on Cluster",),
     f":topic {TOPIC}": ("or you are not authorized to describe it",),
-    f":group {GROUP}": ("or this principal may not see it",),
+    f":group {GROUP}": ("or you are not authorized to describe it",),
     f":tail {TOPIC}": ("needs Describe on topic orders",),
 }
 
@@ -338,7 +338,7 @@ def test_the_doctor_says_what_is_lost(guest: Guest) -> None:
     assert "cluster permissions: unknown (requires Describe on Cluster)" in out
     (lost,) = (line for line in out.splitlines() if "missing Describe on Cluster, required for: " in line)
     assert "the controller and the quorum" in lost
-    assert "missing DescribeConfigs on Cluster, required for: settings of brokers, quotas" in out
+    assert "missing DescribeConfigs on Cluster, required for: broker configs, quotas" in out
 
 
 def test_the_rules_of_the_manual_are_enough(guest: Guest) -> None:

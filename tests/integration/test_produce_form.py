@@ -34,7 +34,7 @@ def test_a_record_is_written_by_the_form(cluster: Sandbox, tmp_path: Path) -> No
     env = {"XDG_STATE_HOME": str(tmp_path)}
     command = ktui("-b", cluster.bootstrap_servers, "--screen", "tail", "--topic", own_topic.topic)
     with Terminal(command, columns=80, rows=24, env=env) as terminal:
-        terminal.wait_for("New records appear here.", WITHIN_S)
+        terminal.wait_for("New records will appear here.", WITHIN_S)
         terminal.wait_for("● OK", WITHIN_S)
         terminal.press("P")
         fill(terminal, "c42", "", '{"amount": 7}', "trace=abc", "9")
@@ -43,7 +43,7 @@ def test_a_record_is_written_by_the_form(cluster: Sandbox, tmp_path: Path) -> No
         terminal.wait_for(f"Written to {own_topic.topic}: partition 3, offset 0.", WITHIN_S)
         terminal.wait_for(lambda lines: any(re.search(r" 3 +0 +c42 ", line) for line in lines), WITHIN_S)
         terminal.press("P")
-        terminal.wait_for("Send again", WITHIN_S)
+        terminal.wait_for("Resend a record", WITHIN_S)
         terminal.press("ctrl+n")
         fill(terminal, "c42", NEXT_CHOICE)
         terminal.wait_for("2 records: ", WITHIN_S)

@@ -96,10 +96,10 @@ def test_a_production_cluster_is_locked_until_its_name_is_typed(filled: FilledTo
     with filled.console(environment="production") as terminal:
         is_ready(terminal)
         terminal.press("ctrl+d")
-        terminal.wait_for("Changes are locked; L unlocks them.", PATIENCE_S)
+        terminal.wait_for("Changes are locked. Press L to unlock them.", PATIENCE_S)
         assert not terminal.shows("╭")
         terminal.press("L")
-        terminal.wait_for("Type the cluster's name", PATIENCE_S)
+        terminal.wait_for("Type the cluster name", PATIENCE_S)
         terminal.type(CLUSTER[:-1])
         terminal.press("enter")
         terminal.wait_for("that is not the full name", PATIENCE_S)
@@ -115,20 +115,20 @@ def test_a_production_cluster_is_locked_until_its_name_is_typed(filled: FilledTo
         terminal.press("L")
         terminal.wait_gone("UNLOCKED", PATIENCE_S)
         terminal.press("ctrl+d")
-        terminal.wait_for("Changes are locked; L unlocks them.", PATIENCE_S)
+        terminal.wait_for("Changes are locked. Press L to unlock them.", PATIENCE_S)
 
 
 def test_it_locks_itself_again(filled: FilledTopic) -> None:
     with filled.console(command=[sys.executable, "-c", SOON_LOCKED], environment="production") as terminal:
         is_ready(terminal)
         terminal.press("L")
-        terminal.wait_for("Type the cluster's name", PATIENCE_S)
+        terminal.wait_for("Type the cluster name", PATIENCE_S)
         terminal.type(CLUSTER)
         terminal.press("enter")
         terminal.wait_for("UNLOCKED", PATIENCE_S)
         terminal.wait_gone("UNLOCKED", PATIENCE_S)
         terminal.press("ctrl+d")
-        terminal.wait_for("Changes are locked; L unlocks them.", PATIENCE_S)
+        terminal.wait_for("Changes are locked. Press L to unlock them.", PATIENCE_S)
         assert not terminal.shows("╭")
     assert filled.is_untouched()
 
@@ -151,8 +151,8 @@ def test_a_protected_topic(filled: FilledTopic) -> None:
 def test_another_cluster_than_expected(filled: FilledTopic) -> None:
     with filled.console(expect_cluster_id="other") as terminal:
         terminal.wait_for("not other as", 60)
-        go(terminal, f"delete {filled.topic}", "There is no connection to the cluster yet.")
-        terminal.wait_for(has("NOT CONNECTED", "Nothing has been read yet."), PATIENCE_S)
+        go(terminal, f"delete {filled.topic}", "Not connected to the cluster yet.")
+        terminal.wait_for(has("NOT CONNECTED", "Nothing has been loaded yet."), PATIENCE_S)
     assert filled.is_untouched()
     assert filled.has_sent_nothing
 

@@ -146,7 +146,7 @@ def test_from_the_search_to_the_record_that_is_sent_again(
         terminal.press("enter")
         terminal.wait_for(f"Found in 2 of 3 topics; not in {gap}.", SERVER_PATIENCE_S)
         terminal.press("P")
-        terminal.wait_for("Its partition has no newer record of this key.", SERVER_PATIENCE_S)
+        terminal.wait_for("The partition has no newer record with this key.", SERVER_PATIENCE_S)
         terminal.press("down", "0")
         terminal.wait_for("~ amount: 194 → 1940", SERVER_PATIENCE_S)
         terminal.press("ctrl+s")

@@ -42,7 +42,7 @@ def test_a_changed_value_is_written_by_its_schema(
         with Terminal(command, columns=100, rows=40, env=env) as terminal:
             terminal.wait_for("für alle", SERVER_PATIENCE_S)
             terminal.press("P")
-            terminal.wait_for("Its partition has no newer record", SERVER_PATIENCE_S)
+            terminal.wait_for("The partition has no newer record", SERVER_PATIENCE_S)
             terminal.press("1")
             terminal.wait_for("~ id: 7 → 71", SERVER_PATIENCE_S)
             terminal.press("ctrl+s")

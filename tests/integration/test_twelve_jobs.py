@@ -167,7 +167,7 @@ def look_around(hands: Hands, real: Real) -> None:
 
     hands.begin("why a group is behind, and its offsets")
     hands.press("6", until="mailer")
-    hands.press("W", until="Why is mailer behind?")
+    hands.press("W", until="Why is mailer lagging?")
     hands.press("R", until="Set the offsets of mailer")
     hands.press("left", until="◂ the first record")
     hands.press("ctrl+s", until="Type yes")

@@ -20,9 +20,9 @@ async def test_a_corrected_file_heals_an_open_console(tmp_path: Path) -> None:
         brokers = ",".join(str(node.address) for node in cluster.nodes)
         command = [sys.executable, "-m", "ktui", "-b", brokers, "-c", str(file)]
         with Terminal(command) as terminal:
-            await asyncio.to_thread(terminal.wait_for, "r tries now", 30)
+            await asyncio.to_thread(terminal.wait_for, "Press r to retry now", 30)
             assert len(cluster.refused) == 1
             await asyncio.to_thread(file.write_text, PLAIN.replace("s3cret", "new"))
             terminal.press("r")
-            await asyncio.to_thread(terminal.wait_gone, "r tries now", 30)
+            await asyncio.to_thread(terminal.wait_gone, "Press r to retry now", 30)
             assert len(cluster.refused) == 1

@@ -23,15 +23,15 @@ class HelpGroup(StrEnum):
     """Where a command stands in the help."""
 
     SCREENS = "Screens"
-    MOVING = "Moving"
-    SHOWING = "What is shown"
-    REPLAY = "The replay"
-    CHANGING = "Changing the cluster"
-    PROGRAM = "The program"
+    MOVING = "Navigation"
+    SHOWING = "Display"
+    REPLAY = "Replay"
+    CHANGING = "Cluster changes"
+    PROGRAM = "General"
 
 
 def _nothing(text: str) -> Selection:
-    raise NotUnderstood(f"{text!r} names nothing that could be changed.")
+    raise NotUnderstood(f"This command does not accept the argument {text!r}.")
 
 
 @frozen
@@ -58,7 +58,16 @@ class Argument:
 
 NOTHING: Final = Argument()
 FILTER: Final = Argument("[filter]")
-MOMENT: Final = Argument("MOMENT", "a moment: 14:02:11, -5m, +30s, 50%, start, end, a date")
+MOMENT: Final = Argument("TIME", "a time: 14:02:11, -5m, +30s, 50%, start, end or a date")
+
+
+@frozen
+class Where:
+    """The screen that offers a command, for users who ask for it on another screen."""
+
+    screen: str
+    first_step: str = ""
+    """What to do there before the command works, such as "Select a topic"."""
 
 
 @frozen
@@ -73,7 +82,14 @@ class Command:
     _: KW_ONLY
     shown: str = ""
     words: tuple[str, ...] = ()
-    """What it is called on the command line; the first is completed."""
+    """What it is called on the command line. The first is shown and completed, and `[keys]` accepts it too."""
+    keywords: str = ""
+    """Synonyms that find it in the palette and on the command line, separated by a comma and a space."""
+    where: Where | None = None
+    skips_plan: bool = False
+    """Whether it changes the cluster at once, without a plan. No synonym ever selects such a command."""
+    needs_selection: bool = False
+    """Whether the word of a change, like its key, works only where the view offers it."""
     argument: Argument = NOTHING
     operation: str = ""
     """What it does to the cluster, by its name in `adapters.changes.registry`."""

@@ -5,76 +5,109 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Final
 
-from ktui.tui.actions.command_kinds import MOMENT, Argument, Command, HelpGroup
+from ktui.tui.actions.command_kinds import MOMENT, Argument, Command, HelpGroup, Where
 from ktui.tui.actions.kinds import KINDS
 from ktui.tui.actions.screens import SCREEN_COMMANDS
 
-__all__ = ("BY_NAME", "BY_WORD", "COMMANDS", "TABLE_KEYS", "Argument", "Command", "HelpGroup", "key_text")
+__all__ = (
+    "BY_NAME",
+    "BY_WORD",
+    "COMMANDS",
+    "TABLE_KEYS",
+    "Argument",
+    "Command",
+    "HelpGroup",
+    "how_to_run",
+    "key_text",
+)
+
+_ANY_LIST: Final = Where("topics")
+_ANY_ROW: Final = Where("topics", "Select a row")
 
 COMMANDS: Final = (
     *SCREEN_COMMANDS,
-    Command("earlier", "", "earlier", "what was recorded before; 02:14, -3h", HelpGroup.SCREENS,
-            words=("earlier",), argument=Argument("[moment]"), in_replay=False),
-    Command("open", "", "open", "the row under the cursor, closer", HelpGroup.MOVING, shown="enter", is_local=True),
-    Command("history", "h", "history", "what happened to the topic, broker, group", HelpGroup.MOVING,
-            is_local=True),
-    Command("next-tab", "tab", "next tab", "of a topic or group; bytes for messages", HelpGroup.MOVING,
-            is_local=True, comes_first=True),
-    Command("back", "escape", "back", "clears the filter first, then goes back", HelpGroup.MOVING, shown="esc"),
-    Command("filter", "slash", "filter", "by name; !part all others, ~expression", HelpGroup.SHOWING,
-            shown="/", is_local=True),
-    Command("sort", "s", "sort", "by the next column", HelpGroup.SHOWING, is_local=True),
-    Command("reverse", "S", "reverse", "the order of the rows", HelpGroup.SHOWING, is_local=True),
-    Command("problems-only", "z", "problems only", "rows that are not well, or all again", HelpGroup.SHOWING,
-            is_local=True),
-    Command("put-off", "x", "not now", "the problem here: until it heals, or for 2h", HelpGroup.SHOWING,
-            words=("snooze", "not-now"), argument=Argument("[time]"), is_local=True, in_replay=False),
-    Command("scale", "equals_sign", "own scales", "each sparkline its own scale, or one for all", HelpGroup.SHOWING,
+    Command("earlier", "", "earlier", "replay the recorded past: 02:14, -3h", HelpGroup.SCREENS,
+            words=("earlier",), argument=Argument("[time]"), in_replay=False,
+            keywords="replay, recording, playback, past, time travel, postmortem"),
+    Command("open", "", "open", "open the selected row", HelpGroup.MOVING, shown="enter", words=("open",),
+            is_local=True, where=_ANY_ROW, keywords="details, inspect, drill down"),
+    Command("history", "h", "history", "show topic, broker or group history", HelpGroup.MOVING,
+            words=("history",), is_local=True, where=_ANY_ROW),
+    Command("next-tab", "tab", "next tab", "switch tabs, or between messages and bytes", HelpGroup.MOVING,
+            words=("next-tab",), is_local=True, comes_first=True, where=Where("topics", "Open a topic")),
+    Command("back", "escape", "back", "clear the filter, or go back", HelpGroup.MOVING, shown="esc", words=("back",)),
+    Command("filter", "slash", "filter", "filter by name: text, !exclude or ~regex", HelpGroup.SHOWING, shown="/",
+            words=("filter",), argument=Argument("[text]"), is_local=True, where=_ANY_LIST,
+            keywords="search, find, regex, regular expression"),
+    Command("sort", "s", "sort", "sort by the next column", HelpGroup.SHOWING, words=("sort",), is_local=True,
+            where=_ANY_LIST, keywords="order by, rank, sort by size, sort by name"),
+    Command("reverse", "S", "reverse", "reverse the sort order", HelpGroup.SHOWING, words=("reverse",), is_local=True,
+            where=_ANY_LIST, keywords="ascending, descending"),
+    Command("problems-only", "z", "problems only", "show only rows with problems, or all rows", HelpGroup.SHOWING,
+            words=("only-problems",), is_local=True, where=_ANY_LIST, keywords="hide healthy"),
+    Command("put-off", "x", "snooze", "snooze a problem until it resolves, or for a time such as 2h",
+            HelpGroup.SHOWING, words=("snooze", "not-now"), argument=Argument("[duration]"), is_local=True,
+            in_replay=False, where=Where("problems", "Select a problem"),
+            keywords="mute, silence, silence alert, acknowledge, ack, dismiss, ignore, suppress"),
+    Command("scale", "equals_sign", "sparkline scale", "toggle a shared scale for all sparklines", HelpGroup.SHOWING,
             shown="=", words=("scale",)),
-    Command("export", "ctrl+e", "export", "what is shown, into files of this folder", HelpGroup.SHOWING, shown="^e"),
-    Command("pause", "p", "pause", "holds the picture still, or plays it on", HelpGroup.SHOWING, words=("pause",)),
-    Command("utc", "U", "local/UTC", "how times are written", HelpGroup.SHOWING, words=("utc",)),
-    Command("refresh", "r", "refresh", "asks the cluster now", HelpGroup.SHOWING,
-            words=("refresh",), in_replay=False),
-    Command("retry-zookeeper", "", "retry ZooKeeper", "once it is up: resend withheld requests", HelpGroup.SHOWING,
+    Command("export", "ctrl+e", "export", "save this screen to the current directory", HelpGroup.SHOWING, shown="^e",
+            words=("export",), keywords="save, download, dump, screenshot, write file, svg, json, csv"),
+    Command("pause", "p", "pause", "pause or resume screen updates", HelpGroup.SHOWING, words=("pause",),
+            keywords="freeze, play, unpause"),
+    Command("utc", "U", "local/UTC", "switch between local time and UTC", HelpGroup.SHOWING, words=("utc",),
+            keywords="time zone, timezone, tz, local time"),
+    Command("refresh", "r", "refresh", "refresh from the cluster now", HelpGroup.SHOWING,
+            words=("refresh",), in_replay=False, keywords="reload, reconnect"),
+    Command("retry-zookeeper", "", "retry ZooKeeper", "resend withheld requests after an outage", HelpGroup.SHOWING,
             words=("retry-zookeeper",), in_replay=False),
-    Command("slower", "less_than_sign", "slower", "asks half as often; replays half as fast", HelpGroup.SHOWING,
-            shown="<", words=("slower",)),
-    Command("faster", "greater_than_sign", "faster", "asks twice as often; replays twice as fast", HelpGroup.SHOWING,
-            shown=">", words=("faster",)),
-    Command("copy", "y", "copy", "what is under the cursor, by OSC 52", HelpGroup.SHOWING, is_local=True),
-    Command("next-problem", "exclamation_mark", "next problem", "to where something goes wrong, and pauses",
+    Command("slower", "less_than_sign", "slower", "halve the refresh rate or replay speed", HelpGroup.SHOWING,
+            shown="<", words=("slower",), keywords="refresh interval, poll interval"),
+    Command("faster", "greater_than_sign", "faster", "double the refresh rate or replay speed", HelpGroup.SHOWING,
+            shown=">", words=("faster",), keywords="refresh interval, poll interval"),
+    Command("copy", "y", "copy", "copy the selection to the clipboard (OSC 52)", HelpGroup.SHOWING, words=("copy",),
+            is_local=True, where=_ANY_ROW, keywords="yank, clipboard"),
+    Command("next-problem", "exclamation_mark", "next problem", "jump to the next problem and pause",
             HelpGroup.REPLAY, shown="!", words=("next-problem",), in_replay=True),
-    Command("step", "full_stop", "next change", "to the next change of the picture", HelpGroup.REPLAY,
+    Command("step", "full_stop", "next change", "step to the next change", HelpGroup.REPLAY,
             shown=".", words=("step",), in_replay=True),
-    Command("step-back", "comma", "change before", "to the change before this moment", HelpGroup.REPLAY,
+    Command("step-back", "comma", "previous change", "step to the previous change", HelpGroup.REPLAY,
             shown=",", words=("step-back",), in_replay=True),
-    Command("ten-back", "left", "10 s back", "ten seconds back in time", HelpGroup.REPLAY, shown="←", in_replay=True),
-    Command("ten-on", "right", "10 s on", "ten seconds on in time", HelpGroup.REPLAY, shown="→", in_replay=True),
-    Command("seek", "", "seek", "14:02:11, -5m, +30s, 50%, start, end, a date", HelpGroup.REPLAY,
-            words=("seek",), argument=MOMENT, in_replay=True),
-    Command("mark", "space", "mark", "the row; changes are about what is marked", HelpGroup.SHOWING, is_local=True),
-    Command("unmark", "u", "unmark", "all rows", HelpGroup.SHOWING, is_local=True),
+    Command("ten-back", "left", "back 10 s", "go back ten seconds", HelpGroup.REPLAY, shown="←",
+            words=("skip-back",), in_replay=True),
+    Command("ten-on", "right", "forward 10 s", "go forward ten seconds", HelpGroup.REPLAY, shown="→",
+            words=("skip-forward",), in_replay=True),
+    Command("seek", "", "seek", "go to 14:02:11, -5m, +30s, 50%, start, end or a date", HelpGroup.REPLAY,
+            words=("seek",), argument=MOMENT, in_replay=True, keywords="jump to time"),
+    Command("mark", "space", "mark", "mark the row; changes apply to marked rows", HelpGroup.SHOWING, words=("mark",),
+            is_local=True, where=_ANY_ROW, keywords="select, multi-select, bulk"),
+    Command("unmark", "u", "unmark", "unmark all rows", HelpGroup.SHOWING, words=("unmark",), is_local=True,
+            keywords="deselect, clear selection"),
     *(command for kind in KINDS for command in kind.commands),
-    Command("lock", "L", "lock", "locks changes, or unlocks them for a while", HelpGroup.PROGRAM,
-            words=("lock",), in_replay=False),
-    Command("clusters", "", "clusters", "all clusters, the worst first; or a new one", HelpGroup.PROGRAM,
-            words=("clusters", "cluster"), in_replay=False),
-    Command("theme", "", "theme", "the colours; without a name: the next ones", HelpGroup.PROGRAM,
-            words=("theme",), argument=Argument("[theme]")),
-    Command("command", "colon", "go", "a command by its word; tab completes", HelpGroup.PROGRAM, shown=":"),
-    Command("help", "question_mark,f1", "help", "these pages", HelpGroup.PROGRAM, shown="?", words=("help",)),
-    Command("suspend", "ctrl+z", "suspend", "to the shell; fg comes back", HelpGroup.PROGRAM, shown="^z"),
-    Command("quit", "q", "quit", "back, or quits where there is no way back", HelpGroup.PROGRAM, words=("quit", "q")),
+    Command("lock", "L", "lock", "lock changes, or unlock them for 15 minutes", HelpGroup.PROGRAM,
+            words=("lock",), in_replay=False, keywords="unlock, production lock, read-only, safe mode"),
+    Command("clusters", "", "clusters", "list all clusters, or switch to another", HelpGroup.PROGRAM,
+            words=("clusters", "cluster"), in_replay=False,
+            keywords="ctx, context, switch cluster, switch context, profiles, environments, add cluster"),
+    Command("theme", "", "theme", "switch to the named theme, or to the next", HelpGroup.PROGRAM,
+            words=("theme",), argument=Argument("[theme]"), keywords="skin, colors, colours, dark mode, light mode"),
+    Command("command", "colon", "cmd", "type a command; tab completes it", HelpGroup.PROGRAM, shown=":",
+            words=("cmd",)),
+    Command("help", "question_mark,f1", "help", "show keys and commands", HelpGroup.PROGRAM, shown="?", words=("help",),
+            keywords="keys, shortcuts, hotkeys, key bindings, legend, manual, docs"),
+    Command("suspend", "ctrl+z", "suspend", "suspend to the shell; fg resumes", HelpGroup.PROGRAM, shown="^z",
+            words=("suspend",)),
+    Command("quit", "q", "quit", "go back, or quit from a top-level screen", HelpGroup.PROGRAM, words=("quit", "q"),
+            keywords="exit"),
 )  # fmt: skip
 
 BY_NAME: Final = {command.name: command for command in COMMANDS}
 BY_WORD: Final = {word: command for command in COMMANDS for word in command.words}
 
 TABLE_KEYS: Final = (
-    ("j k ↑ ↓", "one row"),
-    ("PgUp PgDn", "one page"),
-    ("g G Home End", "first and last row"),
+    ("j k ↑ ↓", "move up or down one row"),
+    ("PgUp PgDn", "move up or down one page"),
+    ("g G Home End", "go to the first or last row"),
 )
 
 
@@ -82,3 +115,9 @@ def key_text(command: Command, keymap: Mapping[str, str]) -> str:
     """The key that works: the user's own where there is one."""
     own = keymap.get(command.name)
     return own.split(",")[0] if own else command.key_text
+
+
+def how_to_run(command: Command, keymap: Mapping[str, str]) -> str:
+    """Return the key that runs the command, or its `:` word if it has no key."""
+    general = BY_NAME.get(command.stands_for, command)
+    return key_text(command, keymap) or key_text(general, keymap) or command.spoken

@@ -21,7 +21,7 @@ from ktui.tui.actions.rights import (
     NeededRight,
     Seen,
 )
-from ktui.tui.actions.screens import SCREENS
+from ktui.tui.actions.screens import BY_NAME, SCREENS
 
 __all__ = (
     "CONFIGS_OF_CLUSTER", "CONFIGS_OF_TOPIC", "DESCRIBE_CLUSTER", "DESCRIBE_GROUP", "DESCRIBE_TOPIC", "ENOUGH_TO_SEE",
@@ -65,27 +65,27 @@ def document() -> str:
 
 
 def _lines() -> Iterator[str]:
-    yield "# What ktui needs to be allowed"
+    yield "# Required ACLs"
     yield ""
-    yield "Rights are those of Kafka's access rules (ACLs). A right that is missing takes away what needs it and"
-    yield "nothing else: its place says which one it is (`needs Describe on Cluster`), the rest is shown. `ktui doctor`"
-    yield "tells what the principal may do with the cluster."
+    yield "A missing permission disables only the feature that needs it. The console names the missing permission"
+    yield "and shows everything else. Run `ktui doctor` to see which cluster permissions your principal has."
     yield ""
-    yield "## To look"
+    yield "## Read access"
     yield ""
-    yield "| What | Right | Screens | Commands | Without it |"
+    yield "| Data | Permission | Screens | Commands | Without the permission |"
     yield "|---|---|---|---|---|"
     for use in SEEING:
-        places = (_listed(screens_of(use), ":"), _listed(use.shell, "ktui "))
+        words = tuple(BY_NAME[name].command.words[0] for name in screens_of(use))
+        places = (_listed(words, ":"), _listed(use.shell, "ktui "))
         yield f"| {use.what} | {use.rights or 'none'} | {places[0]} | {places[1]} | {use.without} |"
     yield ""
-    yield "Where whole kinds are named, the right is needed on each topic or group that shall be seen; a rule on `*`"
-    yield "stands for all. Read, Write, Delete and Alter contain Describe; AlterConfigs contains DescribeConfigs."
+    yield "Topic and Group permissions are required on each topic or group that you want to see. An ACL on `*`"
+    yield "covers all of them. Read, Write, Delete and Alter imply Describe. AlterConfigs implies DescribeConfigs."
     yield ""
-    yield "A principal with the rules below sees everything, reads no record and changes nothing."
+    yield "The ACLs below let a principal monitor the whole cluster, but not read records or make changes."
     yield ""
-    yield "**If your cluster lets everybody in where there is no rule** (`allow.everyone.if.no.acl.found=true`),"
-    yield "these rules shut out every client that has none of its own. Give those clients their rules first."
+    yield "**If your cluster sets `allow.everyone.if.no.acl.found=true`,** these ACLs lock out every client that"
+    yield "has no ACLs of its own. Create ACLs for those clients first."
     yield ""
     resources = (
         (ResourceKind.TOPIC, "--topic '*'"),
@@ -93,23 +93,25 @@ def _lines() -> Iterator[str]:
         (ResourceKind.CLUSTER, "--cluster"),
     )
     for kind, name in resources:
-        words = " ".join(
+        operations = " ".join(
             f"--operation {grant.operation.value}" for grant in ENOUGH_TO_SEE if grant.kind is kind
         )
-        yield f"    ktui acl create -b broker1:9092 --allow-principal User:watch {words} {name}"
+        yield f"    ktui acl create -b broker1:9092 --allow-principal User:watch {operations} {name}"
     yield ""
-    yield "## To change"
+    yield "## Changes"
     yield ""
-    yield "| What | Right | Commands |"
+    yield "| Change | Permission | Commands |"
     yield "|---|---|---|"
     for change in changing():
         rights = " and ".join(grant.text for grant in change.rights) or "none"
         yield f"| {change.what} | {rights} | {_listed(change.commands, 'ktui ')} |"
     yield ""
-    yield "Rights that brokers say are missing are refused before anything is sent. A topic that is not there yet has"
-    yield "none that could be told: there the cluster refuses. With ZooKeeper, Delete on Cluster deletes no topic."
-    yield "Workers of Kafka Connect know no rights: whoever reaches one may change its connectors."
-    yield "A schema registry has rights of its own, which are those of the login in its address."
+    yield "If the brokers report that a permission is missing, ktui rejects the change before sending it. Permissions"
+    yield "cannot be checked for a topic that does not exist yet, so in that case the cluster rejects the request."
+    yield "In ZooKeeper mode, Delete on Cluster does not allow deleting topics."
+    yield ""
+    yield "Kafka Connect has no ACLs: anyone who can access a Connect worker can change its connectors."
+    yield "Schema Registry has its own permissions, which apply to the credentials in its URL."
 
 
 def _listed(names: tuple[str, ...], prefix: str) -> str:

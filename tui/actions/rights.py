@@ -50,7 +50,7 @@ DESCRIBE_CLUSTER: Final = NeededRight(AclOperation.DESCRIBE, _CLUSTER)
 CONFIGS_OF_TOPIC: Final = NeededRight(AclOperation.DESCRIBE_CONFIGS, _TOPIC)
 CONFIGS_OF_CLUSTER: Final = NeededRight(AclOperation.DESCRIBE_CONFIGS, _CLUSTER)
 READ_TOPIC: Final = NeededRight(AclOperation.READ, _TOPIC)
-THE_SCREEN_SAYS_IT: Final = "the screen says which right is missing"
+THE_SCREEN_SAYS_IT: Final = "the screen names the missing permission"
 FOLLOW_LOG: Final = NeededRight(AclOperation.CLUSTER_ACTION, _CLUSTER)
 
 

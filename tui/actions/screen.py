@@ -21,7 +21,7 @@ def _always(picture: ClusterPicture) -> bool:
 
 class Screen(NamedTuple):
     name: str
-    """Also the first word that opens it on the command line."""
+    """Also a word that opens it on the command line."""
     view: str
     """Module and class below `ktui.tui.views`: the first frame loads one, the others follow behind it."""
     key: str
@@ -55,6 +55,14 @@ class Screen(NamedTuple):
     """The topics that keep their history as long as one can go back to it."""
     begins_anew: bool = False
     """Whether its view gets the command `begin` when it is asked for again, to drop what was typed there."""
+    word: str = ""
+    """The command word that is shown, if it differs from the name."""
+    keywords: str = ""
+
+    @property
+    def label(self) -> str:
+        """The name that users see."""
+        return self.tab[0] or self.title or self.name
 
     def place_of(self, text: str) -> Place:
         """What its word shows with this text behind it."""
@@ -73,7 +81,8 @@ class Screen(NamedTuple):
             self.title or self.name,
             self.help,
             HelpGroup.SCREENS,
-            words=(self.name, *self.words),
+            words=tuple(filter(None, (self.word, self.name, *self.words))),
+            keywords=self.keywords,
             argument=self.argument,
             leads=self.leads,
             starts_over=self.key.isdigit(),

@@ -9,7 +9,7 @@ from datetime import tzinfo
 from typing import Any, ClassVar, Final
 
 from textual import events, on
-from textual.app import App, ComposeResult, SystemCommand
+from textual.app import ComposeResult, SystemCommand
 from textual.binding import BindingType
 from textual.command import Provider
 from textual.geometry import Size
@@ -20,6 +20,7 @@ from textual.worker import Worker, WorkerState
 from ktui.adapters.cluster.model import is_same_but_quorum
 from ktui.tui.actions.command_kinds import NotUnderstood
 from ktui.tui.actions.page_stack import PageStack, Place
+from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.application import first_picture
 from ktui.tui.application.bindings import bindings, palette
 from ktui.tui.application.browser_tab import BrowserTab
@@ -62,8 +63,14 @@ from ktui.widgets.text.cells import line
 LEAST: Final = Size(*first_picture.LEAST)
 LOAD_AT_LATEST_S: Final = 3.0
 TOO_SMALL: Final = (
-    f"This window is too small: ktui needs {LEAST.width} x {LEAST.height} cells, better 80 x 24."
+    f"This window is too small. ktui needs at least {LEAST.width} x {LEAST.height} (80 x 24 is recommended)."
 )
+
+
+def _commands_in_palette() -> type[Provider]:
+    from ktui.tui.application.palette import CommandsInPalette
+
+    return CommandsInPalette
 
 
 def _topics_in_palette() -> type[Provider]:
@@ -78,7 +85,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
     CSS_PATH = "ktui.tcss"
     TITLE = "ktui"
     BINDINGS: ClassVar[list[BindingType]] = bindings()
-    COMMANDS = App.COMMANDS | {_topics_in_palette}
+    COMMANDS = {_commands_in_palette, _topics_in_palette}  # noqa: RUF012
     HORIZONTAL_BREAKPOINTS = [(0, "-too-narrow"), (LEAST.width, "-wide-enough")]  # noqa: RUF012 - declared so
     VERTICAL_BREAKPOINTS = [(0, "-too-low"), (LEAST.height, "-high-enough")]  # noqa: RUF012
 
@@ -279,7 +286,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
         self.forget_refusals()
         if name == "filter" and not self._has_filter:
             # The line opens all the same: else the letters that follow would be commands.
-            self.refuse("There is nothing to filter here.")
+            self.refuse("This screen has no filter.")
             self.open_filter()
         else:
             await self.dispatch.run(name)
@@ -311,7 +318,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
 
     def wear(self, theme: str) -> None:
         self.put_on(theme)
-        self.remark(f'{theme}. To keep it: theme = "{theme}" in config.toml.')
+        self.remark(f'Theme: {theme}. To keep it, set theme = "{theme}" in config.toml.')
 
     def show_help(self) -> None:
         from ktui.tui.views.help.view import HelpScreen, help_lines
@@ -324,7 +331,7 @@ class KtuiApp(OpensDialogs, ThemedApp[None]):
             is_replay=state.player is not None,
             page=self.pages.view.ABOUT,
         )
-        self.push_screen(HelpScreen(lines, self.page_stack.here.screen))
+        self.push_screen(HelpScreen(lines, SCREENS[self.page_stack.here.screen].label))
 
     def save_picture(self) -> None:
         self.remark(save_picture(self, self.page_stack.here.screen, self.state.now()))

@@ -2,12 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 
 from textual.app import SystemCommand
 from textual.binding import Binding, BindingType
 
-from ktui.tui.actions.commands import COMMANDS, Command
+from ktui.tui.actions.commands import COMMANDS, Command, how_to_run
 from ktui.tui.application.dispatch import Dispatch
 from ktui.tui.look.themes import OWN_THEMES
 
@@ -29,14 +29,22 @@ def palette(dispatch: Dispatch) -> Iterator[SystemCommand]:
     """The commands that work here and now; one that needs an argument is typed up to it."""
     offered = dispatch.offered()
     for command in COMMANDS:
-        if command.name not in offered:
-            continue
-        if command.argument.is_asked_for and not command.keys:
-            wanted = command.argument.value.strip("[]")
-            start: Callable[[], object] = dispatch.typer(f"{command.words[0]} ")
-            yield SystemCommand(f"{command.title} {wanted}  (:{command.words[0]})", command.help, start)
-        elif command.keys or command.words:
-            how = command.key_text if command.keys else f":{command.words[0]}"
-            yield SystemCommand(f"{command.title}  ({how})", command.help, dispatch.starter(command.name))
+        if command.name in offered:
+            yield palette_entry(dispatch, command)
     for name in OWN_THEMES:
-        yield SystemCommand(f"theme {name}", "the colours of the console", dispatch.wearer(name))
+        yield SystemCommand(f"theme {name}", "switch to this theme", dispatch.wearer(name))
+
+
+def palette_entry(dispatch: Dispatch, command: Command, *, is_offered: bool = True) -> SystemCommand:
+    """Build the entry of a command. If the command is not offered here, the entry says why or leads to its screen."""
+    key = how_to_run(command, dispatch.keymap)
+    ways = ", ".join(dict.fromkeys((key, command.spoken)))
+    title = f"{command.title}  ({ways})"
+    if not is_offered:
+        return SystemCommand(
+            title, f"{command.help} ({dispatch.availability(command)})", dispatch.guide(command)
+        )
+    if command.argument.is_asked_for and not command.keys:
+        title = f"{command.title} {command.argument.value}  ({ways})"
+        return SystemCommand(title, command.help, dispatch.typer(f"{command.words[0]} "))
+    return SystemCommand(title, command.help, dispatch.starter(command.name))

@@ -14,6 +14,7 @@ from ktui.tui.actions.commands import BY_WORD, Command
 from ktui.tui.actions.kinds import KINDS
 
 COMPLETIONS: Final = 40
+_SUGGESTIONS: Final = 2
 
 
 @frozen
@@ -32,34 +33,48 @@ def parse(text: str, snapshot: ClusterSnapshot | None = None) -> ParsedCommand:
     word, _, rest = text.strip().partition(" ")
     argument = rest.strip()
     command = BY_WORD.get(word.lower())
-    if command is None:
-        near = [known for known in BY_WORD if word and known.startswith(word.lower())]
-        meant = {BY_WORD[known].name for known in near}
-        if len(meant) != 1 and snapshot is not None:
-            found = (kind.for_name(snapshot, word, argument) for kind in KINDS if kind.for_name)
-            if first := next(filter(None, found), None):
-                return parse(f"{first} {text}")
-        if len(meant) > 1:
-            raise NotUnderstood(f"{word} may be {' or '.join(near)}; tab completes.")
-        if not near:
-            raise NotUnderstood(f"There is no command {word!r}; tab completes, ? lists them.")
-        command = BY_WORD[near[0]]
+    if command is None and snapshot is not None:
+        found = (kind.for_name(snapshot, word, argument) for kind in KINDS if kind.for_name)
+        if first := next(filter(None, found), None):
+            return parse(f"{first} {text}")
+    if command is None or (argument and command.argument is NOTHING):
+        command, argument = _resolve(word, argument)
     if fault := _fault(command, argument):
         raise NotUnderstood(f":{command.words[0]} {fault}.")
     return ParsedCommand(command, argument)
+
+
+def _resolve(word: str, argument: str) -> tuple[Command, str]:
+    """Find the command for a synonym or an abbreviation. Raises NotUnderstood with suggestions."""
+    from ktui.tui.actions.search import by_synonym, search
+
+    if argument and (command := by_synonym(f"{word} {argument}")):
+        return command, ""
+    if command := BY_WORD.get(word.lower()):
+        return command, argument
+    near = [known for known in BY_WORD if word and known.startswith(word.lower())]
+    if len({BY_WORD[known].name for known in near}) == 1:
+        return BY_WORD[near[0]], argument
+    if command := by_synonym(word):
+        return command, argument
+    if near:
+        raise NotUnderstood(f"{word!r} is ambiguous: it matches {', '.join(near)}. Press tab to complete it.")
+    similar = " or ".join(each.command.spoken for each in search(f"{word} {argument}")[:_SUGGESTIONS])
+    advice = f"Did you mean {similar}?" if similar else "Press ctrl+p to search all commands."
+    raise NotUnderstood(f"Unknown command {word!r}. {advice}")
 
 
 def _fault(command: Command, argument: str) -> str:
     """What is wrong with the argument; without one the command may apply to the selection."""
     expected = command.argument
     if not argument:
-        return f"needs {expected.needed}" if expected.needed and not command.is_local else ""
+        return f"requires {expected.needed}" if expected.needed and not command.is_local else ""
     if expected is NOTHING:
-        return "takes nothing after it"
+        return "does not accept an argument"
     try:
         expected.read(argument)
     except ValueError:
-        return f"needs {expected.needed}"
+        return f"requires {expected.needed}"
     return ""
 
 
@@ -69,13 +84,22 @@ def completions(
     """Whole texts that complete what is typed."""
     word, space, rest = text.lstrip().partition(" ")
     if not space:
-        offered = _offered(may_change, is_replay)
-        return [words[0] for words in offered if any(w.startswith(word) for w in words)]
+        return _complete_word(word, list(_offered(may_change, is_replay)))
     command = BY_WORD.get(word)
     names = None if command is None else _themes if command.name == "theme" else command.argument.names
     if names is None:
         return []
     return [f"{word} {end}" for end in islice(names(snapshot, rest.lstrip()), COMPLETIONS)]
+
+
+def _complete_word(start: str, offered: list[tuple[str, ...]]) -> list[str]:
+    """Return the commands that have a word with this start. If there are none, search synonyms and descriptions."""
+    from ktui.tui.actions.search import Match, search
+
+    if found := [words[0] for words in offered if any(word.startswith(start) for word in words)]:
+        return found
+    similar = (each.command.words for each in search(start) if each.match >= Match.DESCRIPTION)
+    return [words[0] for words in similar if words in offered]
 
 
 def _offered(may_change: bool, is_replay: bool) -> Iterable[tuple[str, ...]]:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Mapping
 from typing import Protocol
 
 from textual.theme import BUILTIN_THEMES
@@ -18,8 +18,10 @@ from ktui.tui.application.command_line import ParsedCommand
 from ktui.tui.application.replay_handlers import open_past, replay_handlers, seek
 from ktui.tui.application.why_not import (
     HasView,
+    instructions,
     is_heard,
     leads_to,
+    not_here,
     offered,
     why_never,
     why_not,
@@ -58,6 +60,8 @@ class Host(Protocol):
     def leave(self, code: int) -> None: ...
     def leave_for_another(self) -> None: ...
     def action_suspend_process(self) -> None: ...
+    def simulate_key(self, key: str) -> None: ...
+
     def turn_lock(self) -> None: ...
     def open_change(self, command: Command, chosen: Selection) -> None: ...
 
@@ -68,6 +72,7 @@ class Dispatch:
         self._last: dict[str, Place] = {}
         """What each screen with a choice has shown last."""
         self._handlers: dict[str, Callable[[], Awaitable[None] | None]] = {
+            "open": lambda: host.simulate_key("enter"),
             "back": self._back,
             "quit": self._quit,
             "filter": host.open_filter,
@@ -95,6 +100,10 @@ class Dispatch:
     def offered(self) -> frozenset[str]:
         """The commands that work here and now."""
         return offered(self._host)
+
+    @property
+    def keymap(self) -> Mapping[str, str]:
+        return self._host.state.settings.keymap
 
     def hears(self, name: str) -> bool:
         """Whether its key does something."""
@@ -149,9 +158,30 @@ class Dispatch:
                 # The cursor of a tail moves on by itself.
                 self._host.open_change(meant(command, about.thing, about.listed), about)
             else:
-                self._host.refuse("What it was about is not there any more: look again.")
+                self._host.refuse("The selection has changed. Check it and try again.")
 
         return start
+
+    def availability(self, command: Command) -> str:
+        """Say in a few words why a command is not offered here, or where it is."""
+        if (reason := why_never(self._host, command)) is not None:
+            return f"{reason[0].lower()}{reason[1:]}".partition(". ")[0].removesuffix(".")
+        return "not available here" if command.where is None else f"in {SCREENS[command.where.screen].label}"
+
+    def guide(self, command: Command) -> Callable[[], Awaitable[None]]:
+        """Make the palette's callback for a command that is not offered here. It never runs the command."""
+
+        async def lead() -> None:
+            host, where = self._host, command.where
+            if reason := why_never(host, command) or (where and why_never(host, BY_NAME[where.screen])):
+                host.refuse(reason)
+            elif where is None:
+                host.refuse(not_here(host, command))
+            else:
+                await self.go(Place(where.screen))
+                host.remark(instructions(command, self.keymap))
+
+        return lead
 
     def typer(self, text: str) -> Callable[[], None]:
         return lambda: self._type(text)
@@ -164,7 +194,13 @@ class Dispatch:
         command, argument = order.command, order.argument
         if command.name == "seek" and self._host.state.player is None:
             command = BY_NAME["earlier"]
-        reason = why_never(self._host, command)
+        # A word without a target of its own acts on the selection, exactly as its key does.
+        is_like_key = command.needs_selection or not (
+            command.changes_cluster or command.name in SCREENS or command.argument.is_asked_for
+        )
+        if is_like_key:
+            self._host.pages.view.select_for(command.name)
+        reason = (why_not if is_like_key else why_never)(self._host, command)
         if reason is not None:
             raise NotUnderstood(reason)
         match command.name:
@@ -180,6 +216,8 @@ class Dispatch:
                 await self._earlier(argument)
             case _ if command.changes_cluster:
                 self._change(command, argument)
+            case "filter" if argument:
+                self._host.pages.view.set_filter(argument)
             case "put-off":
                 self._put_off(argument)
             case _ if command.is_local and command.argument.is_asked_for:
@@ -247,9 +285,9 @@ class Dispatch:
         state.has_common_scale = not state.has_common_scale
         self._host.show_all()
         self._host.remark(
-            "All sparklines are drawn against the highest."
+            "All sparklines now share one scale."
             if state.has_common_scale
-            else "Each sparkline is drawn against its own highest."
+            else "Each sparkline now has its own scale."
         )
 
     def _refresh(self) -> None:
@@ -257,7 +295,7 @@ class Dispatch:
             self._host.state.feed.submit(lambda cluster: cluster.switch_to_replacement())
         self._host.state.feed.wish()
         self._host.state.refresh()
-        self._host.remark("Asking the cluster now.")
+        self._host.remark("Refreshing.")
 
     def _retry_zookeeper(self) -> None:
         from ktui.adapters.client.connections.blocking.guard import allow_retry
@@ -268,14 +306,14 @@ class Dispatch:
     def _pace(self, factor: float) -> None:
         if self._host.state.player is not None:
             speed = self._host.state.player.play_at(1 / factor)
-            self._host.remark("Plays as it was." if speed == 1 else f"Plays at {speed:g} times the speed.")
+            self._host.remark(f"Replay speed: {speed:g}x.")
             return
         told = self._host.pages.view.change_pace(factor)
         if told is not None:
             self._host.remark(told)
             return
         pace = self._host.state.set_pace(factor)
-        self._host.remark("Asks as often as usual." if pace == 1 else f"Asks {_times(pace)} as usual.")
+        self._host.remark(f"Refresh rate: {_times(pace)}.")
 
     def _copy(self) -> None:
         text = self._host.pages.view.copied_text()
@@ -305,14 +343,14 @@ class Dispatch:
         """Ask for a change of what is named, or else of what is here."""
         about = command.argument.about(argument) if argument else self._here(command)
         if about == Selection() and command.argument.needed:
-            raise NotUnderstood(f"{command.spoken} needs {command.argument.needed}.")
+            raise NotUnderstood(f"{command.spoken} requires {command.argument.needed}.")
         self._host.open_change(meant(command, about.thing, about.listed), about)
 
     def _here(self, command: Command) -> Selection:
         view = self._host.pages.view
         if command.needs_topic and (topic := view.topic_here()) is not None:
             chosen = view.chosen()
-            is_own = meant(command, chosen.thing, chosen.listed) is command
+            is_own = meant(command, chosen.thing, chosen.listed) is command and not command.stands_for
             return Selection(topics=(topic,)) if is_own else chosen
         return view.chosen_for(command.name) if command.is_local else Selection()
 
@@ -337,11 +375,11 @@ def theme_named(text: str) -> str:
         found = [name for name in names if wanted in name]
         if wanted in names or len(found) == 1:
             return wanted if wanted in names else found[0]
-    raise NotUnderstood(f"There is no theme {text!r}: {', '.join((*OWN_THEMES, *BUILTIN_THEMES))}.")
+    raise NotUnderstood(f"Unknown theme {text!r}. Choose from: {', '.join((*OWN_THEMES, *BUILTIN_THEMES))}.")
 
 
 def _times(pace: float) -> str:
-    return f"{pace:g} times as rarely" if pace > 1 else f"{1 / pace:g} times as often"
+    return "normal" if pace == 1 else f"{pace:g}x slower" if pace > 1 else f"{1 / pace:g}x faster"
 
 
 __getattr__ = old_names_of(__name__)

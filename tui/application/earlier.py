@@ -33,7 +33,7 @@ def _replay_of(live: KtuiApp, past: Past) -> KtuiApp:
 
     state, screen = live.state, _first_screen(live)
     state.feed.look_at_groups(NOTHING)
-    keys = f"{state.key('pause')} plays, :seek goes to any moment, {state.key('quit')} goes back to now."
+    keys = f"Press {state.key('pause')} to play or {state.key('quit')} to go back to live. :seek jumps to a time."
     feed = ReplayFeed(
         past.player, is_running=False, greeting=f"{past.remark or 'This is a recording.'} {keys}"
     )

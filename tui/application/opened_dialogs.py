@@ -54,6 +54,6 @@ class OpensDialogs(KeysInOrder[Any], SpeakingApp):
         if is_escape and self._opening is not None and self.holds_keys() and self.forget_text():
             self._opening.cancel()
             self._opening = None
-            self.remark("Given up.")
+            self.remark("Cancelled.")
             return
         await super().on_event(event)

@@ -1,4 +1,4 @@
-"""Topics in the palette: found by a part of their name, opened by enter."""
+"""The palette's search: commands by name, synonym or description, and topics by a part of their name."""
 
 from __future__ import annotations
 
@@ -7,13 +7,17 @@ from functools import partial
 from itertools import islice
 from typing import Final, Protocol, cast
 
-from textual.command import Hit, Provider
+from textual.command import DiscoveryHit, Hit, Provider
 from textual.content import Content
 
 from ktui import old_names_of
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.tui.actions.search import Match, search
+from ktui.tui.application.bindings import palette_entry
+from ktui.tui.application.dispatch import Dispatch
 from ktui.tui.console.state import ConsoleState
 from ktui.tui.kinds.topics import names_from, topic_page
+from ktui.tui.look.themes import OWN_THEMES
 from ktui.tui.text.sanitise import safe
 from ktui.tui.views.messages import Go
 
@@ -25,6 +29,38 @@ SEARCHED: Final = 20_000
 class HasState(Protocol):
     @property
     def state(self) -> ConsoleState: ...
+
+
+class HasDispatch(HasState, Protocol):
+    @property
+    def dispatch(self) -> Dispatch: ...
+
+
+class CommandsInPalette(Provider):
+    """Lists the commands that work on this screen, and searches all commands."""
+
+    async def discover(self) -> AsyncIterator[DiscoveryHit]:
+        for entry in self.app.get_system_commands(self.screen):
+            yield DiscoveryHit(Content(entry.title), entry.callback, text=entry.title, help=entry.help)
+
+    async def search(self, query: str) -> AsyncIterator[Hit]:
+        host = cast("HasDispatch", self.app)
+        offered, is_replay = host.dispatch.offered(), host.state.player is not None
+        found = [each for each in search(query, offered) if is_replay or not each.command.in_replay]
+        has_close_match = bool(found) and found[0].match >= Match.DESCRIPTION
+        for rank, (command, match) in enumerate(found):
+            is_loose = match < Match.DESCRIPTION
+            if is_loose and has_close_match:
+                break
+            entry = palette_entry(host.dispatch, command, is_offered=command.name in offered)
+            # Topics score between 0 and 0.5: below close matches and above loose ones.
+            score = (0 if is_loose else 1) - rank / (4 * len(found))
+            yield Hit(score, Content(entry.title), entry.callback, text=entry.title, help=entry.help)
+        for name in OWN_THEMES:
+            if query.casefold() in (title := f"theme {name}"):
+                yield Hit(
+                    0.6, Content(title), host.dispatch.wearer(name), text=title, help="switch to this theme"
+                )
 
 
 class TopicsInPalette(Provider):

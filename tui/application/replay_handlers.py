@@ -24,7 +24,7 @@ def replay_handlers(state: Callable[[], ConsoleState]) -> dict[str, Callable[[],
     def player() -> PlayerPort:
         held = state().player
         if held is None:
-            raise NotUnderstood("This cluster is live.")
+            raise NotUnderstood("This command works only in a replay.")
         return held
 
     return {
@@ -40,14 +40,14 @@ def seek(state: ConsoleState, text: str) -> str:
     """Go to the moment that is meant, and say which; NotUnderstood when none is."""
     player = state.player
     if player is None:
-        raise NotUnderstood("This cluster is live.")
+        raise NotUnderstood("This command works only in a replay.")
     playing = player.playing
     try:
         moment = moment_of(text, playing, state.times)
     except ValueError as error:
         raise NotUnderstood(f"{error}.") from None
     player.seek(moment)
-    return beyond(moment, playing, state.times) or f"This is {state.times.full(moment)}."
+    return beyond(moment, playing, state.times) or f"Jumped to {state.times.full(moment)}."
 
 
 async def open_past(state: ConsoleState, text: str) -> None:
@@ -57,8 +57,8 @@ async def open_past(state: ConsoleState, text: str) -> None:
         folder = folder_of(name)
         if folder is None:
             raise NotUnderstood(
-                f"No recording of {safe(name)} is known here; ktui watch --record FOLDER makes one. "
-                "On a controller, ktui replay --metadata-log DIR shows the past of brokers and topics."
+                f"No recording of {safe(name)} was found. Create one with ktui watch --record DIR. "
+                "On a controller, ktui replay --metadata-log DIR shows broker and topic history."
             )
         moment = text or state.timeline.since or now
         cluster_id = state.newest.cluster_id

@@ -16,7 +16,7 @@ KEPT_S: Final = 3600.0
 READ_S: Final = 1.5
 """A sentence stands for this long at least, whatever is pressed."""
 REFUSED: Final = "✕ Not done"
-UNFINISHED: Final = "▲ Needs a look"
+UNFINISHED: Final = "▲ Needs attention"
 """Of a change that was made, and did not have the result that was wanted."""
 
 

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from typing import Final, Protocol
 
-from ktui.tui.actions.commands import COMMANDS, Command
+from ktui.tui.actions.commands import COMMANDS, Command, how_to_run
 from ktui.tui.actions.page_stack import PageStack, Place
 from ktui.tui.actions.screens import BY_NAME as SCREENS
 from ktui.tui.console.state import ConsoleState
@@ -65,19 +66,19 @@ def _why_elsewhere(shown: Shown, command: Command) -> str | None:
     """Why this console cannot run the command at all."""
     settings, is_replay = shown.state.settings, shown.state.player is not None
     if is_replay and command.needs_cluster:
-        return "This is a replay: there is no cluster to ask or to change."
+        return "Not available in a replay. This command needs a live cluster."
     if is_replay and command.name in SCREENS and not SCREENS[command.name].is_recorded(shown.state.picture):
-        return "That is not in this recording."
+        return "This recording has no data for that screen."
     if command.name == "earlier" and terminal.is_served():
-        return "A page in a browser shows the cluster as it is now."
+        return "Recordings are not available in the web view."
     if not is_replay and command.in_replay:
-        return f"{command.spoken} is for replays; this cluster is live."
+        return f"{command.spoken} works only in a replay."
     if command.name == "lock" and settings.is_read_only:
         return READ_ONLY
     if command.name == "clusters" and not settings.can_switch:
-        return "This console is for this one cluster."
+        return "This console cannot switch clusters."
     if command.name == "export" and terminal.is_served():
-        return "A page in a browser writes no files."
+        return "Export is not available in the web view."
     return None
 
 
@@ -87,7 +88,7 @@ def _why_forbidden(shown: Shown, command: Command) -> str | None:
         return None
     if settings.is_read_only:
         return READ_ONLY
-    return f"Changes are locked; {shown.state.key('lock')} unlocks them."
+    return f"Changes are locked. Press {shown.state.key('lock')} to unlock them."
 
 
 def _why_not_here(shown: Shown, command: Command, offers: frozenset[str]) -> str | None:
@@ -97,7 +98,27 @@ def _why_not_here(shown: Shown, command: Command, offers: frozenset[str]) -> str
         or (command.needs_topic and shown.pages.view.topic_here() is None)
         or (command.leads is not None and not _leads_away(shown, command))
     )
-    return f"There is nothing here for {command.spoken}." if is_missing else None
+    return not_here(shown, command) if is_missing else None
+
+
+def not_here(shown: Shown, command: Command) -> str:
+    """Say that the command does not apply here, and where it does."""
+    sentence, where = f"{command.spoken} is not available here.", command.where
+    if where is None:
+        return sentence
+    if where.screen == shown.page_stack.here.screen:
+        return f"{sentence} {where.first_step} first." if where.first_step else sentence
+    step = f" and {where.first_step[0].lower()}{where.first_step[1:]}" if where.first_step else ""
+    return f"{sentence} Go to {SCREENS[where.screen].command.spoken}{step}."
+
+
+def instructions(command: Command, keymap: Mapping[str, str]) -> str:
+    """Say how to run the command on the screen that offers it."""
+    how = how_to_run(command, keymap)
+    action = f"{'type' if how == command.spoken else 'press'} {how} to {command.help}."
+    if command.where is not None and command.where.first_step:
+        return f"{command.where.first_step}, then {action}"
+    return f"{action[0].upper()}{action[1:]}"
 
 
 def _leads_away(shown: Shown, command: Command) -> bool:

@@ -53,7 +53,7 @@ def past_at(folder: Path, cluster_id: str | None, moment: str | float, now: floa
     recorded = player.snapshot.cluster_id  # one folder may hold several clusters, one after the other
     if None not in (recorded, cluster_id) and recorded != cluster_id:
         raise ConfigError(
-            f"At that moment cluster {recorded} was recorded, and this is {cluster_id}. "
-            f"To see it anyway: ktui replay {shlex.quote(str(folder))}"
+            f"At that time, the recording is of cluster {recorded}, not of this cluster ({cluster_id}). "
+            f"To view it anyway, run: ktui replay {shlex.quote(str(folder))}"
         )
     return Past(player, beyond(at, playing, times))

@@ -103,7 +103,7 @@ class PutOff:
         except FileNotFoundError:
             return {}
         except (OSError, ValueError) as error:
-            log.warning("%s cannot be read: %s", self._path, error)
+            log.warning("cannot read %s: %s", self._path, error)
             return {}
         clusters = found.items() if isinstance(found, dict) else ()
         return {
@@ -127,7 +127,7 @@ class PutOff:
             )
             new.replace(self._path)
         except OSError as error:
-            log.warning("%s cannot be written: %s", self._path, error)
+            log.warning("cannot write %s: %s", self._path, error)
 
 
 def _is_whole(entry: object) -> bool:

@@ -76,7 +76,7 @@ class ConsoleSettings:
         if self.linked is not None:
             return self.linked
         if self.first_screen not in SCREENS:
-            raise ValueError(f"there is no screen {self.first_screen!r}")
+            raise ValueError(f"unknown screen {self.first_screen!r}")
         if self.first_topic is None or SCREENS[self.first_screen].choice:
             return Place(self.first_screen, self.first_topic)
         return topic_page(self.first_topic)

@@ -11,7 +11,7 @@ from ktui.tui.dialogs.host import DialogHost, show_change
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.forms.form import FormScreen, Values
 
-_ASK_AGAIN: Final = "esc goes back to the form, where ctrl+s asks again."
+_ASK_AGAIN: Final = "Press esc to return to the form, then ctrl+s to try again."
 
 
 async def ask_and_show(

@@ -28,11 +28,15 @@ if TYPE_CHECKING:
     from ktui.adapters.live.connect import Cluster
 
 _PROMPTS: Final = {
-    ConfirmKind.YES: "Type yes to do it",
-    ConfirmKind.NAME: "Type the name to do it",
-    ConfirmKind.PHRASE: "Type this to do it",
+    ConfirmKind.YES: "Type yes to confirm",
+    ConfirmKind.NAME: "Type the name to confirm",
+    ConfirmKind.PHRASE: "Type this phrase to confirm",
 }
-_WANTED: Final = {ConfirmKind.YES: "yes", ConfirmKind.NAME: "the full name", ConfirmKind.PHRASE: "all of it"}
+_WANTED: Final = {
+    ConfirmKind.YES: "yes",
+    ConfirmKind.NAME: "the full name",
+    ConfirmKind.PHRASE: "the full phrase",
+}
 
 
 LINE_S: Final = 3.0
@@ -41,8 +45,8 @@ UNREAD_S: Final = 60.0
 """What went wrong stands for longer: nobody may have looked."""
 AGAIN_S: Final = 2.0
 """Between two looks whether the members of a group are gone."""
-_WAITING: Final = line(Run("Leave this open: the plan comes when the group has no members.", Tone.ACCENT))
-_START_AGAIN: Final = (line("Start its members again."),)
+_WAITING: Final = line(Run("Keep this dialog open. The plan appears once the group is empty.", Tone.ACCENT))
+_START_AGAIN: Final = (line("You can restart the group's members now."),)
 
 
 class ChangeDialog(ConfirmName):
@@ -77,7 +81,7 @@ class ChangeDialog(ConfirmName):
         self._subject = subject.text
         names = (line(safe(", ".join(subject.names[:MOST]))),) if len(subject.names) > 1 else ()
         settings = state.settings
-        blanks = ", with the blanks at its ends:" if asked.has_blanks_at_ends else ":"
+        blanks = ", including leading and trailing spaces:" if asked.has_blanks_at_ends else ":"
         super().__init__(
             title,
             (where_line(self._subject, settings.name, settings.environment), *names, READING),
@@ -166,7 +170,7 @@ class ChangeDialog(ConfirmName):
     def action_copy_command(self) -> None:
         if self._command:
             self.app.copy_to_clipboard(self._command)
-            self.notify("The command is copied.", markup=False)
+            self.notify("Command copied.", markup=False)
 
     def confirmed(self) -> None:
         # The application runs it: the change is watched to its end also when this dialog is closed.

@@ -61,7 +61,7 @@ class ChangeForm(FormScreen):
             title,
             specs,
             check=self.faults,
-            action="Show what it does",
+            action="Review plan",
             intro=(line(Run(operation.intro, Tone.MUTED)),) if operation.intro else (),
         )
 
@@ -137,13 +137,13 @@ def read_typed(
         way_name, way = way.name, replace(way, name=_key(field, way))
         beside = typed.get(way.name, "").strip()
         if not beside:
-            raise FieldFault(way, "is needed")
+            raise FieldFault(way, "is required")
         return way_name, value_of(way, _many(way, beside) if way.is_many else beside, now)
     if field.is_flag:
         return text == YES
     if field.is_secret:
         if text and typed.get(field.name + _AGAIN, "") != text:
-            raise FieldFault(replace(field, name=field.name + _AGAIN), "type the same once more")
+            raise FieldFault(replace(field, name=field.name + _AGAIN), "the two entries do not match")
         return value_of(field, text, now)
     text, stood = text.strip(), offered.get(field.name, "")
     if (
@@ -157,7 +157,7 @@ def _many(field: Field, text: str) -> list[str]:
     """Signs alone would be taken for nothing typed, which is all of them."""
     names = [*field.split(text)]
     if text.strip() and not names:
-        raise FieldFault(field, "names nothing")
+        raise FieldFault(field, "enter at least one name")
     return names
 
 

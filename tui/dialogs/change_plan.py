@@ -9,7 +9,7 @@ from ktui.adapters.changes.plan import Outcome, OutcomeState, Plan
 from ktui.tui.text.sanitise import safe
 from ktui.widgets.text.cells import Line, Run, Tone, line
 
-READING = line(Run("Reading what would be changed…", Tone.MUTED))
+READING = line(Run("Preparing the plan…", Tone.MUTED))
 _FEW: Final = 6
 """This many facts leave room for the warnings in a terminal of 24 lines."""
 _GOOD = frozenset({OutcomeState.DONE, OutcomeState.STARTED})
@@ -59,5 +59,5 @@ def outcome_lines(outcome: Outcome) -> tuple[Line, ...]:
     tone = Tone.GOOD if went_well(outcome) else Tone.WARN
     lines: list[Line] = [(Run(safe(outcome.sentence), tone),)]
     lines += [line(safe(note)) for note in outcome.notes]
-    lines += [line(Run(f"Its definition: {safe(str(path))}", Tone.MUTED)) for path in outcome.saved_to]
+    lines += [line(Run(f"Definition saved to {safe(str(path))}", Tone.MUTED)) for path in outcome.saved_to]
     return tuple(lines)

@@ -25,11 +25,11 @@ from ktui.tui.text.sanitise import safe
 async def open_change(app: DialogHost, command: Command, chosen: Selection) -> None:
     """Runs in a worker. What opens it may raise AdapterError: that is told as a refusal."""
     if not app.state.newest.brokers_loaded:
-        app.refuse("There is no connection to the cluster yet.")
+        app.refuse("Not connected to the cluster yet.")
         return
     if command.is_for_one and len(chosen.topics) > 1:
-        unmarks = f"{app.state.key('unmark')} unmarks all"
-        app.refuse(f"{len(chosen.topics)} topics are marked, but this changes one at a time; {unmarks}.")
+        unmarks = f"Press {app.state.key('unmark')} to unmark all"
+        app.refuse(f"{len(chosen.topics)} topics are marked, but this command accepts only one. {unmarks}.")
         return
     if command.opens:
         module, _, name = command.opens.rpartition(".")
@@ -60,7 +60,7 @@ async def ask(
     }
     for field in operation.fields:
         if field.name not in told and here.get(field.name, True) in (None, (), ""):
-            app.refuse(f"There is no {field.label.lower()} here.")
+            app.refuse(f"No {field.label.lower()} is selected.")
             return
     topic, newest = here.get("topic"), app.state.newest
     if topic is not None and newest.knows_topics and newest.topics.get(topic) is None:

@@ -28,7 +28,7 @@ def about(key: str, known: Known, *, tells_value: bool = True) -> str:
     if value is None:
         near = [name for name in known if key and name.startswith(key)]
         if not near:
-            return f"No setting begins with {safe(key)}." if key and known else ""
+            return f"No config name starts with {safe(key)}." if key and known else ""
         more = ", …" if len(near) > _MOST_NAMES else ""
         return f"{', '.join(map(safe, near[:_MOST_NAMES]))}{more}"
     words = whole_sentences(safe(" ".join(_TAG.sub("", value.documentation or "").split())))

@@ -19,17 +19,15 @@ class UnlockDialog(ConfirmName):
         kind = f" ({safe(environment)})" if environment else ""
         body = (
             line("Changes to  ", Run(f"{safe(cluster)}{kind}", Tone.BAD), "  are locked."),
-            line(
-                f"They will be unlocked for {duration_ms(UNLOCKED_S * 1000)}, then locked again; {key} locks at once."
-            ),
-            line(Run("Every change still asks for its own confirmation.", Tone.MUTED)),
+            line(f"Unlocking lasts {duration_ms(UNLOCKED_S * 1000)}. Press {key} to lock again sooner."),
+            line(Run("Each change still requires its own confirmation.", Tone.MUTED)),
         )
         super().__init__(
             "Unlock changes",
             body,
             expected=safe(cluster),
             action="Unlock",
-            prompt="Type the cluster's name to unlock it:",
+            prompt="Type the cluster name to unlock it:",
         )
         self._lock = lock
 
@@ -46,6 +44,6 @@ async def turn_lock(app: DialogHost) -> None:
         settings.lock.lock()
         app.remark("Changes are locked.")
     elif await app.push_screen_wait(dialog):
-        app.remark(f"Changes are unlocked for a while; {key} locks them again.")
+        app.remark(f"Changes are temporarily unlocked. Press {key} to lock them again.")
     app.show_header()
     app.show_keys()

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import Command, HelpGroup
+from ktui.tui.actions.command_kinds import Command, HelpGroup, Where
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selected import Thing
@@ -34,7 +34,7 @@ def _seen() -> tuple[Seen, ...]:
 
     return (
         Seen(
-            "access rules",
+            "ACLs",
             (DESCRIBE_CLUSTER,),
             "rules",
             ("acl list", "acl check"),
@@ -46,18 +46,22 @@ def _seen() -> tuple[Seen, ...]:
 KIND: Final = Kind(
     "rule",
     (
-        Screen("acls", "acls.view.AclsView", "", "who may do what", ("rules",),
-               title="access rules", words=("acl",), argument=TOPICS_FILTER, in_replay=False),
+        Screen("acls", "acls.view.AclsView", "", "list ACLs", ("rules",),
+               title="ACLs", words=("acl",), argument=TOPICS_FILTER, in_replay=False,
+               keywords="permissions, access control, access rules, authorization, authorizer, principals, security, "
+               "rights, rbac, privileges, who has access"),
     ),
     (
-        Command("add-rule", "a", "new here", "a rule; on their screens a user or a quota", HelpGroup.CHANGING,
-                operation="create-acls", opens="views.acls.changes.add_rule", is_local=True),
-        Command("make-rule", "", "new rule", "rules, or all an application needs; also a", HelpGroup.CHANGING,
-                words=("grant",), operation="create-acls", opens="views.acls.changes.add_rule", stands_for="add-rule",
-                is_local=True),
-        Command("delete-rule", "", "delete rule", "the access rule here; also ^d on it", HelpGroup.CHANGING,
-                words=("revoke",), operation="delete-acls", opens="views.acls.changes.delete_rule",
-                stands_for="delete", is_local=True),
+        Command("add-rule", "a", "add", "add an ACL, a SCRAM user or a quota", HelpGroup.CHANGING, words=("add",),
+                operation="create-acls", opens="views.acls.changes.add_rule", is_local=True, where=Where("acls")),
+        Command("make-rule", "", "create ACLs", "create ACLs for a principal", HelpGroup.CHANGING,
+                words=("create-acl", "grant"), operation="create-acls", opens="views.acls.changes.add_rule",
+                stands_for="add-rule", is_local=True, where=Where("acls"),
+                keywords="add acl, new acl, grant access, grant permission, allow, deny, authorize"),
+        Command("delete-rule", "", "delete ACL", "delete the selected ACL", HelpGroup.CHANGING,
+                words=("delete-acl", "revoke"), operation="delete-acls", opens="views.acls.changes.delete_rule",
+                stands_for="delete", is_local=True, where=Where("acls", "Select an ACL"),
+                keywords="revoke access, revoke permission"),
     ),
     _seen,
 )  # fmt: skip

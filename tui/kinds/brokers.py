@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.problems.model import Kind as ProblemKind
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup
+from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup, Where
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
@@ -56,22 +56,22 @@ def _nodes(snapshot: ClusterSnapshot, start: str) -> Iterator[str]:
 
 
 BROKER: Final = Argument(
-    "ID", "a broker's id, for example 1", read=_id, about=lambda text: Selection(thing=BrokerHere(_id(text))),
+    "ID", "a broker ID, for example 1", read=_id, about=lambda text: Selection(thing=BrokerHere(_id(text))),
     names=_ids,
 )  # fmt: skip
 
-NODES: Final = Argument("[ID... or RACK]", names=_nodes)
+NODES: Final = Argument("[ID...|RACK]", names=_nodes)
 
 
 def _seen() -> tuple[Seen, ...]:
     from ktui.tui.actions.rights import CONFIGS_OF_CLUSTER, DESCRIBE_CLUSTER, THE_SCREEN_SAYS_IT, Seen
 
     return (
-        Seen("brokers, what they are and which are up", (), "brokers", ("status", "doctor"),
-             without="nothing is needed"),
+        Seen("brokers and their state", (), "brokers", ("status", "doctor"),
+             without="no permission is required"),
         Seen("the controller and the quorum (KRaft)", (DESCRIBE_CLUSTER,), "controller",
-             ("status", "broker safe-to-stop"), without="not known, and why"),
-        Seen("settings of brokers", (CONFIGS_OF_CLUSTER,), "broker-settings", ("config get --broker",),
+             ("status", "broker safe-to-stop"), without="shown as unknown, with the reason"),
+        Seen("broker configs", (CONFIGS_OF_CLUSTER,), "broker-settings", ("config get --broker",),
              without=THE_SCREEN_SAYS_IT),
     )  # fmt: skip
 
@@ -84,30 +84,41 @@ _PROBLEMS: Final = (
 _OF_QUORUM: Final = (
     ProblemKind.NO_CONTROLLER, ProblemKind.ZOOKEEPER_UNREACHABLE, ProblemKind.CONTROLLER_MISSING,
 )  # fmt: skip
+_OPEN_BROKER: Final = Where("brokers", "Open a broker")
+
 KIND: Final = Kind(
     "broker",
     (
-        Screen("brokers", "brokers.view.BrokersView", "2", "who is in, who left, who is controller",
-               ("brokers", "sizes"), tab=("Brokers", "Broker"), problems=_PROBLEMS),
-        Screen("quorum", "quorum.view.QuorumView", "9", "can the controllers elect, who lags", ("controller",),
-               words=("controllers",), tab=("Quorum", "Quorum"), problems=_OF_QUORUM),
-        Screen("broker", "partitions.view.BrokerView", "", "everything on one broker", ("brokers", "topics"),
-               argument=BROKER, under="brokers"),
-        Screen("may-stop", "may_stop.view.MayStopView", "B", "may a broker stop now, who is next",
-               ("brokers", "topics", "topic-settings", "controller"), title="may it stop", short="may it stop",
-               argument=NODES, in_replay=False, under="brokers", leads=_may_stop),
+        Screen("brokers", "brokers.view.BrokersView", "2", "list brokers, their state and disk usage",
+               ("brokers", "sizes"), tab=("Brokers", "Brokers"), problems=_PROBLEMS,
+               keywords="nodes, servers, hosts, disk, disk usage, disk space, disk full, storage, capacity, log dirs, "
+               "log directories, racks, fenced, broker down, broker config, listeners, leader skew, versions"),
+        Screen("quorum", "quorum.view.QuorumView", "9", "show the controller quorum", ("controller",),
+               words=("controllers",), tab=("Quorum", "Quor"), problems=_OF_QUORUM,
+               keywords="active controller, kraft, raft, zookeeper, zk, ensemble, voters, observers, metadata quorum, "
+               "metadata log, epoch, migration"),
+        Screen("broker", "partitions.view.BrokerView", "", "show the partitions on one broker", ("brokers", "topics"),
+               argument=BROKER, under="brokers", keywords="describe broker, broker details"),
+        Screen("may-stop", "may_stop.view.MayStopView", "B", "check whether a broker is safe to stop",
+               ("brokers", "topics", "topic-settings", "controller"), title="safe to stop", short="safe to stop",
+               word="safe-to-stop", argument=NODES, in_replay=False, under="brokers", leads=_may_stop,
+               keywords="rolling restart, rolling upgrade, restart broker, stop broker, shutdown, shut down, reboot, "
+               "maintenance, upgrade, patch, bounce, roll, ok to stop"),
         Screen("broker-settings", "brokers.settings_view.BrokerSettingsView", "", "", ("broker-settings",),
-               short="settings", under="brokers"),
+               short="configs", under="brokers"),
     ),
     (
-        Command("leaders-only", "l", "leaders only", "what this broker leads, or all again", HelpGroup.SHOWING,
-                is_local=True),
-        Command("out-of-sync", "o", "out of sync", "replicas out of sync here, or all again", HelpGroup.SHOWING,
-                is_local=True),
-        Command("tell-me", "m", "tell me", "rings when the next broker may stop", HelpGroup.SHOWING,
-                is_local=True, in_replay=False),
-        Command("unregister", "", "unregister", "a broker that is gone for good (KRaft)", HelpGroup.CHANGING,
-                words=("unregister",), argument=BROKER, operation="unregister-broker", is_local=True),
+        Command("leaders-only", "l", "leaders only", "show only partitions this broker leads", HelpGroup.SHOWING,
+                words=("leaders-only",), is_local=True, where=_OPEN_BROKER),
+        Command("out-of-sync", "o", "out of sync", "show only this broker's out-of-sync replicas", HelpGroup.SHOWING,
+                words=("out-of-sync",), is_local=True, where=_OPEN_BROKER,
+                keywords="lagging replicas, replica lag, follower lag"),
+        Command("tell-me", "m", "notify", "ring when the next broker is safe to stop", HelpGroup.SHOWING,
+                words=("notify",), is_local=True, in_replay=False, where=Where("may-stop"), keywords="bell, beep"),
+        Command("unregister", "", "unregister broker", "unregister a removed broker (KRaft)", HelpGroup.CHANGING,
+                words=("unregister",), argument=BROKER, operation="unregister-broker", is_local=True,
+                where=Where("brokers", "Select a stopped broker"),
+                keywords="decommission node, remove broker, deregister, retire broker"),
     ),
     _seen,
     page=ScreenName.BROKER,

@@ -16,21 +16,27 @@ def _seen() -> tuple[Seen, ...]:
     from ktui.tui.actions.rights import FOLLOW_LOG, Seen
 
     return (
-        Seen("changes as they are committed (`--live-log`)", (FOLLOW_LOG,), "live-log",
-             without="brokers are asked instead; the right is needed at the controllers"),
+        Seen("the live metadata log (`--live-log`)", (FOLLOW_LOG,), "live-log",
+             without="ktui polls the brokers instead (the permission is checked by the controllers)"),
     )  # fmt: skip
 
 
 KIND: Final = Kind(
     "cluster",
     (
-        Screen("overview", "overview.view.OverviewView", "1", "what is going on in this cluster now",
-               ("brokers", "topics", "controller"), tab=("Overview", "Home")),
-        Screen("problems", "problems.view.ProblemsView", "5", "only what is wrong, worst first",
+        Screen("overview", "overview.view.OverviewView", "1", "show cluster health and throughput",
+               ("brokers", "topics", "controller"), tab=("Overview", "Overv"),
+               keywords="home, dashboard, summary, status, health, cluster health, cluster info, cluster id, pulse"),
+        Screen("problems", "problems.view.ProblemsView", "5", "list current problems, most severe first",
                ("topics", "topic-settings", "sizes", "moves"), words=("urp",), argument=TOPICS_FILTER,
-               tab=("Problems", "Wrong")),
-        Screen("events", "events.view.EventsView", "7", "what happened, in which order, and why", ("topics",),
-               argument=TOPICS_FILTER, tab=("Events", "Event")),
+               tab=("Problems", "Prob"),
+               keywords="alerts, issues, errors, warnings, incidents, unhealthy, outage, under-replicated partitions, "
+               "under-replicated, underreplicated, offline, offline partitions, unavailable, under min isr, "
+               "at min isr, txn, transactions, open transactions, hanging transactions, certificate expiry"),
+        Screen("events", "events.view.EventsView", "7", "list broker, leader and ISR changes", ("topics",),
+               argument=TOPICS_FILTER, tab=("Events", "Events"),
+               keywords="timeline, log, activity, what happened, leader changes, isr shrink, isr expand, flapping, "
+               "unclean election, failover"),
     ),
     seen=_seen,
 )  # fmt: skip

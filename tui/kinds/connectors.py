@@ -3,11 +3,12 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.problems.model import Kind as ProblemKind
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import FILTER, Argument, Command, HelpGroup
+from ktui.tui.actions.command_kinds import FILTER, Argument, Command, HelpGroup, Where
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
@@ -19,7 +20,7 @@ if TYPE_CHECKING:
     from ktui.adapters.live.picture import ClusterPicture
     from ktui.tui.actions.rights import Seen
 
-CONNECTOR: Final = Argument("CONNECTOR", "a connector's name")
+CONNECTOR: Final = Argument("CONNECTOR", "a connector name")
 
 
 @frozen
@@ -65,52 +66,50 @@ def _seen() -> tuple[Seen, ...]:
     from ktui.tui.actions.rights import Seen
 
     return (
-        Seen("connectors of Kafka Connect", (), "connectors",
+        Seen("Kafka Connect connectors", (), "connectors",
              ("connector list", "connector describe", "connector offsets", "connector validate"),
-             without="nothing of Kafka's is needed; the worker may want a login of its own; without Read on the "
-             "topic of their states it is not known since when they hold, and without Describe on the workers' group "
-             "those on a dead worker seem to run for some minutes"),
+             without="no Kafka permission is required, but the Connect worker may require credentials. Without Read "
+             "on the status topic, the time of the last state change is unknown. Without Describe on the workers' "
+             "group, connectors on a dead worker appear to be running for a few minutes"),
     )  # fmt: skip
 
 
+_SELECT: Final = Where("connectors", "Select a connector")
+
+
 def _change(
-    name: str,
-    title: str,
-    what: str,
-    *,
-    key: str = "",
-    word: str = "",
-    stands_for: str = "",
-    helps: bool = False,
+    name: str, what: str, *, stands_for: str = "", keywords: str = "", where: Where = _SELECT
 ) -> Command:
     """Of the connector here; its operation and its function are called like the command."""
-    return Command(name, key, title, what, HelpGroup.CHANGING, words=(word or name,), operation=name,
-                   opens=f"views.connectors.changes.{name.partition('-')[0]}", stands_for=stands_for, helps=helps,
-                   is_local=True)  # fmt: skip
+    return Command(name, "", name.replace("-", " "), what, HelpGroup.CHANGING, words=(name,), operation=name,
+                   opens=f"views.connectors.changes.{name.partition('-')[0]}", stands_for=stands_for, is_local=True,
+                   where=where, keywords=keywords)  # fmt: skip
 
 
 KIND: Final = Kind(
     "connector",
     (
-        Screen("connectors", "connectors.view.ConnectorListView", "0", "what Kafka Connect moves, and what failed",
+        Screen("connectors", "connectors.view.ConnectorListView", "0", "list connectors and failed tasks",
                ("connectors",), argument=FILTER, tab=("Connectors", "Conn"),
                problems=(ProblemKind.CONNECTOR_FAILED, ProblemKind.TASK_FAILED),
-               is_useful=_are_asked, is_recorded=_are_asked),
+               is_useful=_are_asked, is_recorded=_are_asked,
+               keywords="kafka connect, connect, tasks, failed tasks, workers, sinks, sources, debezium, mirrormaker"),
         Screen("connector", "connectors.connector_view.ConnectorView", "",
-               "why one failed, its tasks, topics, offsets", ("connectors",), argument=CONNECTOR, under="connectors",
-               is_recorded=_are_asked),
+               "show a connector's tasks, errors and offsets", ("connectors",), argument=CONNECTOR, under="connectors",
+               is_recorded=_are_asked, keywords="describe connector, stack trace, connector offsets"),
     ),
     (
-        Command("connected", "C", "connector", "of the group or topic here, and back", HelpGroup.MOVING,
-                leads=connected),
-        _change("restart-connector", "restart", "what failed of the connector here", key="A", word="restart",
-                helps=True),
-        _change("pause-connector", "pause", "the connector here"),
-        _change("resume-connector", "resume", "the connector here"),
-        _change("stop-connector", "stop", "the connector here; takes its tasks away"),
-        _change("edit-connector", "edit", "the connector here; also e on it", stands_for="edit-config"),
-        _change("create-connector", "new connector", "opens the form"),
-        _change("delete-connector", "delete", "the connector here; also ^d on it", stands_for="delete"),
+        Command("connected", "C", "connector", "go to the related connector or group", HelpGroup.MOVING,
+                words=("related",), leads=connected, where=Where("connectors", "Select a sink connector")),
+        replace(_change("restart-connector", "restart a failed connector or its tasks"),
+                keys="A", words=("restart-connector", "restart"), helps=True, skips_plan=True),
+        replace(_change("pause-connector", "pause the selected connector"), skips_plan=True),
+        replace(_change("resume-connector", "resume the selected connector"), skips_plan=True),
+        _change("stop-connector", "stop the connector and shut down its tasks"),
+        _change("edit-connector", "edit the connector's config", stands_for="edit-config",
+                keywords="connector config, reconfigure connector"),
+        _change("create-connector", "create a connector", where=Where("connectors"), keywords="deploy connector"),
+        _change("delete-connector", "delete the selected connector", stands_for="delete"),
     ),
     _seen,
     page=ScreenName.CONNECTOR,

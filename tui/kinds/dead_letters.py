@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup
+from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup, Where
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
@@ -57,15 +57,17 @@ def _seen() -> tuple[Seen, ...]:
 KIND: Final = Kind(
     "dead letter",
     (
-        Screen(SCREEN, "dead_letters.view.DeadLettersView", "Q", "dead letters by cause; send them back",
+        Screen(SCREEN, "dead_letters.view.DeadLettersView", "Q", "group dead-letter records by cause",
                ("dead-letters",), title="dead letters", short="causes", words=("dead-letters",),
                argument=Argument("[TOPIC]", names=names_from), in_replay=False,
-               choice="dead_letters.choice.DeadLetterTopics", under="topics", leads=_of_topic_here),
+               choice="dead_letters.choice.DeadLetterTopics", under="topics", leads=_of_topic_here,
+               keywords="dlt, dead-letter queue, dead-letter topic, failed records, error topic"),
     ),
     (
-        Command("send-back", "K", "send back", "the dead letters here, to their topic", HelpGroup.CHANGING,
+        Command("send-back", "K", "send back", "send dead letters back to the source topic", HelpGroup.CHANGING,
                 words=("send-back",), operation="send-back", opens="views.dead_letters.changes.send_back",
-                is_local=True),
+                is_local=True, where=Where(SCREEN, "Open a dead-letter topic and select a cause"),
+                keywords="redrive, requeue, replay dlq, retry dlq, reprocess dead letters"),
     ),
     _seen,
 )  # fmt: skip

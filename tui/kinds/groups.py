@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, Final
 
 from ktui.adapters.problems.model import Kind as ProblemKind
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import FILTER, Argument, Command, HelpGroup
+from ktui.tui.actions.command_kinds import FILTER, Argument, Command, HelpGroup, Where
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
@@ -38,7 +38,7 @@ class GroupHere(Thing):
         return f"{self.name}, at {self.record}" if self.record else self.name
 
 
-GROUP: Final = Argument("GROUP", "a group's name", about=lambda name: Selection(thing=GroupHere(name)))
+GROUP: Final = Argument("GROUP", "a group name", about=lambda name: Selection(thing=GroupHere(name)))
 
 
 def _why(view: Shown) -> Place | None:
@@ -66,13 +66,14 @@ def _seen() -> tuple[Seen, ...]:
     )
 
     return (
-        Seen("groups", (DESCRIBE_GROUP,), "groups", ("group list",),
+        Seen("consumer groups", (DESCRIBE_GROUP,), "groups", ("group list",),
              without="the group is missing from the list", instead=DESCRIBE_CLUSTER),
         Seen("a group's members and lag", (DESCRIBE_GROUP, DESCRIBE_TOPIC), "lag", ("group describe",),
-             without=f"{THE_SCREEN_SAYS_IT}; without Read on Topic the time behind is `?` until it was watched"),
-        Seen("why a group is behind", (DESCRIBE_GROUP, READ_TOPIC), "causes", ("group why",),
-             without="it says what is not known; without Read on `__consumer_offsets` it watches longer"),
-        Seen("a group's past, from `__consumer_offsets`", (READ_TOPIC,), "past", ("group history",),
+             without=f"{THE_SCREEN_SAYS_IT}. Without Read on Topic, time lag is `?` until ktui has observed the "
+             "partition for long enough"),
+        Seen("the causes of consumer lag", (DESCRIBE_GROUP, READ_TOPIC), "causes", ("group why",),
+             without="the diagnosis lists what is unknown. Without Read on `__consumer_offsets`, it takes longer"),
+        Seen("group history, from `__consumer_offsets`", (READ_TOPIC,), "past", ("group history",),
              without=THE_SCREEN_SAYS_IT),
     )  # fmt: skip
 
@@ -80,30 +81,41 @@ def _seen() -> tuple[Seen, ...]:
 _PROBLEMS: Final = (
     ProblemKind.GROUP_LOSING_RECORDS, ProblemKind.GROUP_STUCK, ProblemKind.GROUP_BEHIND, ProblemKind.OPEN_TRANSACTION,
 )  # fmt: skip
+_SELECT: Final = Where("groups", "Select a consumer group")
+
 KIND: Final = Kind(
     "group",
     (
-        Screen("groups", "groups.view.GroupListView", "6", "who reads, how far behind", ("groups",),
-               words=("lag",), argument=FILTER, tab=("Groups", "Group"), problems=_PROBLEMS,
-               is_recorded=_are_recorded),
-        Screen("group", "groups.group_view.GroupView", "", "how far one group has read, its members", ("lag",),
-               argument=GROUP, under="groups", is_recorded=_are_recorded),
-        Screen("why", "causes.view.CausesView", "", "why a group is behind, and since when", ("causes",),
-               argument=GROUP, in_replay=False, under="groups"),
-        Screen("group-history", "group_history.view.GroupHistoryView", "", "lag, members and rebalances of the past",
-               ("past",), title="history of a group", short="history", argument=GROUP, in_replay=False, under="groups"),
+        Screen("groups", "groups.view.GroupListView", "6", "list consumer groups and their lag", ("groups",),
+               words=("lag",), argument=FILTER, tab=("Groups", "Groups"), problems=_PROBLEMS,
+               is_recorded=_are_recorded,
+               keywords="consumer lag, consumer groups, consumers, cg, backlog, time lag, lagging, behind, offsets, "
+               "share groups, streams groups, subscribers"),
+        Screen("group", "groups.group_view.GroupView", "", "show a group's offsets, lag and members", ("lag",),
+               argument=GROUP, under="groups", is_recorded=_are_recorded,
+               keywords="describe group, describe consumer group, members, committed offsets, partition assignment, "
+               "coordinator"),
+        Screen("why", "causes.view.CausesView", "", "diagnose the lag of a group by name", ("causes",),
+               title="lag causes", short="lag causes", argument=GROUP, in_replay=False, under="groups"),
+        Screen("group-history", "group_history.view.GroupHistoryView", "", "show a group's past lag and rebalances",
+               ("past",), title="group history", short="history", argument=GROUP, in_replay=False, under="groups",
+               keywords="rebalances, consumer rebalance, rebalance storm, lag history, lag chart"),
     ),
     (
-        Command("why-here", "W", "why behind", "why the group here is behind, since when", HelpGroup.MOVING,
-                leads=_why, helps=True, is_local=True, in_replay=False),
-        Command("reset-offsets", "R", "set offsets", "of a group; shows each offset first", HelpGroup.CHANGING,
-                words=("reset",), argument=GROUP, operation="reset-offsets", opens="views.groups.changes.reset",
-                is_local=True),
-        Command("delete-group", "", "delete group", "with its offsets; also ^d on a group", HelpGroup.CHANGING,
+        Command("why-here", "W", "diagnose lag", "find out why the group is lagging", HelpGroup.MOVING,
+                words=("diagnose",), leads=_why, helps=True, is_local=True, in_replay=False, where=_SELECT,
+                keywords="stuck, stuck consumer, slow consumer, stalled, poison pill, hot partition, root cause"),
+        Command("reset-offsets", "R", "reset offsets", "reset the group's offsets", HelpGroup.CHANGING,
+                words=("reset-offsets", "reset"), argument=GROUP, operation="reset-offsets",
+                opens="views.groups.changes.reset", is_local=True, where=_SELECT,
+                keywords="set offsets, reset consumer group, rewind, skip record, shift offsets, fast forward, "
+                "reprocess, reconsume, to earliest, to latest, to datetime, import offsets"),
+        Command("delete-group", "", "delete group", "delete the group and its offsets", HelpGroup.CHANGING,
                 words=("delete-group",), argument=GROUP, operation="delete-group", stands_for="delete",
-                is_local=True),
-        Command("delete-offsets", "D", "forget offsets", "of a group on the topic here", HelpGroup.CHANGING,
-                operation="delete-group-offsets", is_local=True),
+                is_local=True, where=_SELECT, keywords="delete consumer group"),
+        Command("delete-offsets", "D", "delete offsets", "delete the group's offsets for one topic", HelpGroup.CHANGING,
+                words=("delete-offsets",), operation="delete-group-offsets", is_local=True, needs_selection=True,
+                where=Where("groups", "Open a consumer group and select a topic"), keywords="unsubscribe"),
     ),
     _seen,
     page=ScreenName.GROUP,

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Final
 
 from ktui.adapters.problems.model import Kind as ProblemKind
-from ktui.tui.actions.command_kinds import Command, HelpGroup
+from ktui.tui.actions.command_kinds import Command, HelpGroup, Where
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.screen import Screen
 from ktui.tui.kinds.topics import TOPICS_FILTER
@@ -18,7 +18,7 @@ def _seen() -> tuple[Seen, ...]:
     from ktui.tui.actions.rights import DESCRIBE_CLUSTER, THE_SCREEN_SAYS_IT, Seen
 
     return (
-        Seen("moves of partitions", (DESCRIBE_CLUSTER,), "moves", ("partition reassignments",),
+        Seen("partition reassignments", (DESCRIBE_CLUSTER,), "moves", ("partition reassignments",),
              without=THE_SCREEN_SAYS_IT),
     )  # fmt: skip
 
@@ -27,24 +27,36 @@ _PROBLEMS: Final = (
     ProblemKind.PARTITIONS_OFFLINE, ProblemKind.UNDER_MIN_ISR, ProblemKind.UNDER_REPLICATED, ProblemKind.MOVE_STUCK,
     ProblemKind.THROTTLE_LEFT,
 )  # fmt: skip
+_SELECT: Final = Where("partitions", "Select or mark partitions")
+
 KIND: Final = Kind(
     "partition",
     (
-        Screen("partitions", "partitions.view.PartitionsView", "4", "leaders and in-sync replicas, live", ("topics",),
-               argument=TOPICS_FILTER, tab=("Partitions", "Part"), problems=_PROBLEMS),
-        Screen("moves", "reassignments.view.MovesView", "", "partitions on the move, how far they are", ("moves",),
-               in_replay=False, under="partitions"),
+        Screen("partitions", "partitions.view.PartitionsView", "4", "list partitions with their leader and ISR",
+               ("topics",), argument=TOPICS_FILTER, tab=("Partitions", "Part"), problems=_PROBLEMS,
+               keywords="isr, in-sync replicas, replicas, leaders, followers, replica assignment, elr, shards"),
+        Screen("moves", "reassignments.view.MovesView", "", "show the progress of reassignments", ("moves",),
+               title="reassignments", word="reassignments", in_replay=False, under="partitions",
+               keywords="reassignment status, reassignment progress, throttle, replication throttle"),
     ),
     (
-        Command("elect", "E", "elect", "preferred leaders: marked, here, or all", HelpGroup.CHANGING,
-                words=("elect",), operation="elect-leaders", opens="views.partitions.changes.elect", is_local=True),
-        Command("move", "M", "move", "another replication factor, or off a broker", HelpGroup.CHANGING,
-                words=("move", "reassign"), operation="reassign", opens="views.partitions.changes.move",
-                is_local=True),
-        Command("cancel-move", "X", "cancel", "the moves that are marked or here", HelpGroup.CHANGING,
-                operation="cancel-reassignment", is_local=True),
-        Command("clear-throttle", "T", "throttle off", "that a move has left behind", HelpGroup.CHANGING,
-                words=("clear-throttle",), operation="clear-throttle", is_local=True),
+        Command("elect", "E", "elect leaders", "elect preferred leaders", HelpGroup.CHANGING,
+                words=("elect",), operation="elect-leaders", opens="views.partitions.changes.elect", is_local=True,
+                where=_SELECT,
+                keywords="leader election, preferred leader election, preferred replica election, ple, "
+                "rebalance leaders, balance leadership, leader imbalance"),
+        Command("move", "M", "reassign", "move replicas or change replication factor", HelpGroup.CHANGING,
+                words=("reassign", "move"), operation="reassign", opens="views.partitions.changes.move",
+                is_local=True, where=_SELECT,
+                keywords="reassign partitions, replication factor, rf, increase replication factor, add replicas, "
+                "move partitions, rebalance partitions, drain, drain broker, evacuate broker, decommission, "
+                "decommission broker, migrate partitions"),
+        Command("cancel-move", "X", "cancel", "cancel the selected reassignments", HelpGroup.CHANGING,
+                words=("cancel-reassignment",), operation="cancel-reassignment", is_local=True, needs_selection=True,
+                where=Where("moves", "Select a reassignment"), keywords="abort reassignment, stop reassignment"),
+        Command("clear-throttle", "T", "clear throttle", "remove a leftover replication throttle", HelpGroup.CHANGING,
+                words=("clear-throttle",), operation="clear-throttle", is_local=True, where=Where("moves"),
+                keywords="unthrottle"),
     ),
     _seen,
 )  # fmt: skip

@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import FILTER, Command, HelpGroup
+from ktui.tui.actions.command_kinds import FILTER, Command, HelpGroup, Where
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selected import Thing
@@ -56,19 +56,25 @@ def _seen() -> tuple[Seen, ...]:
     return (Seen("quotas", (CONFIGS_OF_CLUSTER,), "quotas", ("quota list",), without=THE_SCREEN_SAYS_IT),)
 
 
+_SELECT: Final = Where("quotas", "Select a quota")
+
 KIND: Final = Kind(
     "quota",
     (
-        Screen("quotas", "quotas.view.QuotasView", "", "limits of users, clients and addresses", ("quotas",),
-               argument=FILTER, in_replay=False),
+        Screen("quotas", "quotas.view.QuotasView", "", "list user, client and IP quotas", ("quotas",),
+               argument=FILTER, in_replay=False,
+               keywords="client quotas, limits, throttling, throttled clients, producer byte rate, "
+               "consumer byte rate, bandwidth"),
     ),
     (
-        Command("add-quota", "", "new quota", "for a user, client or address; also a", HelpGroup.CHANGING,
-                words=("add-quota",), operation="set-quota", stands_for="add-rule", makes_new=True, is_local=True),
-        Command("edit-quota", "", "change quota", "the limits here; also e on it", HelpGroup.CHANGING,
-                operation="set-quota", stands_for="edit-config", is_local=True),
-        Command("delete-quota", "", "delete quota", "all limits here; also ^d on it", HelpGroup.CHANGING,
-                operation="delete-quota", stands_for="delete", is_local=True),
+        Command("add-quota", "", "add quota", "add a quota for a user, client or IP", HelpGroup.CHANGING,
+                words=("add-quota",), operation="set-quota", stands_for="add-rule", makes_new=True, is_local=True,
+                where=Where("quotas"), keywords="set quota, throttle client, throttle producer, rate limit client"),
+        Command("edit-quota", "", "edit quota", "edit the selected quota", HelpGroup.CHANGING, words=("edit-quota",),
+                operation="set-quota", stands_for="edit-config", is_local=True, needs_selection=True, where=_SELECT),
+        Command("delete-quota", "", "delete quota", "delete all limits of the selected quota", HelpGroup.CHANGING,
+                words=("delete-quota",), operation="delete-quota", stands_for="delete", is_local=True,
+                needs_selection=True, where=_SELECT),
     ),
     _seen,
 )  # fmt: skip

@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup
+from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup, Where
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
@@ -59,31 +59,44 @@ def _seen() -> tuple[Seen, ...]:
     return (Seen("records", (READ_TOPIC,), "records", ("tail",), without=THE_SCREEN_SAYS_IT),)
 
 
+_OPEN: Final = Where("tail", "Open a topic")
+_SELECT: Final = Where("tail", "Open a topic and select a record")
+
 KIND: Final = Kind(
     "record",
     (
-        Screen("tail", "tail.view.TailView", "8", "what is in a topic, for a key, now", ("records",),
-               argument=Argument("[TOPIC [KEY]]", names=names_from), in_replay=False,
-               choice="topics.choice.TopicChoice",
-               tab=("Records", "Read"), short="records", named=_tail_of, begins_anew=True),
+        Screen("tail", "tail.view.TailView", "8", "read and search the records of a topic", ("records",),
+               title="records", words=("records",), argument=Argument("[TOPIC [KEY]]", names=names_from),
+               in_replay=False, choice="topics.choice.TopicChoice",
+               tab=("Records", "Rec"), short="records", named=_tail_of, begins_anew=True,
+               keywords="messages, consume, console consumer, read, browse, peek, search records, find key, grep, "
+               "kcat, payload, headers, tombstones"),
     ),
     (
-        Command("tail-here", "t", "tail", "what is in the topic under the cursor", HelpGroup.MOVING,
-                leads=_tail_here, needs_topic=True, in_replay=False),
-        Command("follow", "f", "follow", "the newest records, or stand still", HelpGroup.SHOWING, is_local=True),
-        Command("all-partitions", "w", "all partitions", "for an exact key; or only the one it is in",
-                HelpGroup.SHOWING, is_local=True),
-        Command("from", "b", "from", "earliest, latest, -100, +offset, -5m, a time", HelpGroup.SHOWING,
-                words=("from",), argument=Argument("WHERE", names=_starts), is_local=True),
-        Command("budget", "", "budget", "of the tail: 20, or none; < > halve, double", HelpGroup.SHOWING,
-                words=("budget",), argument=Argument("MB/s"), is_local=True),
-        Command("find-elsewhere", "F", "where else", "the key or trace here, in other topics",
-                HelpGroup.MOVING, is_local=True, in_replay=False),
-        Command("stop-reading", "ctrl+x", "stop", "a search; what it has found stays", HelpGroup.SHOWING, shown="^x",
-                is_local=True, in_replay=False),
-        Command("send-again", "", "send again", "P on a record: as it was, or changed", HelpGroup.CHANGING,
-                operation="produce", opens="views.send_again.opening.send_again", stands_for="produce",
-                is_local=True),
+        Command("tail-here", "t", "tail", "show the records of the selected topic", HelpGroup.MOVING,
+                words=("show-records",), leads=_tail_here, needs_topic=True, in_replay=False,
+                where=Where("topics", "Select a topic")),
+        Command("follow", "f", "follow", "start or stop following new records", HelpGroup.SHOWING,
+                words=("follow",), is_local=True, where=_OPEN, keywords="autoscroll, live tail"),
+        Command("all-partitions", "w", "all partitions", "search all partitions, or only the key's own",
+                HelpGroup.SHOWING, words=("all-partitions",), is_local=True,
+                where=Where("tail", "Open a topic and filter by key=KEY")),
+        Command("from", "b", "start position", "read from earliest, latest, -100, +OFFSET, -5m or a time",
+                HelpGroup.SHOWING, words=("from",), argument=Argument("WHERE", names=_starts), is_local=True,
+                where=_OPEN, keywords="from beginning, go to offset, jump to offset, seek to timestamp, since"),
+        Command("budget", "", "rate limit", "limit the read rate (20, or none); < halves it, > doubles it",
+                HelpGroup.SHOWING, words=("rate-limit", "budget"), argument=Argument("MB/s"), is_local=True,
+                where=_OPEN),
+        Command("find-elsewhere", "F", "trace", "search other topics for this key or trace ID", HelpGroup.MOVING,
+                words=("trace",), is_local=True, in_replay=False, where=_SELECT,
+                keywords="correlation id, trace id, search across topics, search all topics"),
+        Command("stop-reading", "ctrl+x", "stop search", "stop the search and keep its results", HelpGroup.SHOWING,
+                shown="^x", words=("stop-search",), is_local=True, in_replay=False, where=_OPEN,
+                keywords="cancel search"),
+        Command("send-again", "", "resend", "resend the record, optionally edited", HelpGroup.CHANGING,
+                words=("resend",), operation="produce", opens="views.send_again.opening.send_again",
+                stands_for="produce", is_local=True, needs_topic=True, needs_selection=True, where=_SELECT,
+                keywords="send again, republish, replay record, edit record, copy record to topic"),
     ),
     seen=_seen,
 )  # fmt: skip

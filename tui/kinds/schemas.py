@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import Command, HelpGroup
+from ktui.tui.actions.command_kinds import Command, HelpGroup, Where
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
@@ -42,25 +42,30 @@ def _seen() -> tuple[Seen, ...]:
     return (
         Seen("schemas", (), "schemas",
              ("schema list", "schema show", "schema diff", "schema check", "schema compatibility"),
-             without="nothing of Kafka is needed; the registry has a login of its own"),
+             without="no Kafka permission is required. Schema Registry has its own credentials"),
     )  # fmt: skip
 
+
+_SELECT: Final = Where("schemas", "Select a subject")
 
 KIND: Final = Kind(
     "schema",
     (
-        Screen("schemas", "schemas.view.SchemasView", "", "which schemas, and what a version changed", ("schemas",),
-               words=("schema", "subjects"), argument=TOPICS_FILTER, in_replay=False),
+        Screen("schemas", "schemas.view.SchemasView", "", "list Schema Registry subjects and versions", ("schemas",),
+               words=("schema", "subjects"), argument=TOPICS_FILTER, in_replay=False,
+               keywords="schema registry, registry, sr, avro, protobuf, json schema, schema diff, schema evolution"),
     ),
     (
-        Command("schema-here", "v", "schema", "of the record or the topic here", HelpGroup.MOVING,
-                leads=_schema_here, is_local=True, in_replay=False),
-        Command("set-compatibility", "", "compatibility", "what a new version must keep; also e on it",
+        Command("schema-here", "v", "schema", "show the schema of the record or topic", HelpGroup.MOVING,
+                words=("show-schema",), leads=_schema_here, is_local=True, in_replay=False,
+                where=Where("tail", "Select a record that has a schema")),
+        Command("set-compatibility", "", "set compatibility", "set the subject's compatibility level",
                 HelpGroup.CHANGING, words=("compatibility",), operation="set-compatibility",
-                opens="views.schemas.changes.set_compatibility", stands_for="edit-config", is_local=True),
-        Command("delete-schema", "", "delete", "the subject here or a version; also ^d", HelpGroup.CHANGING,
+                opens="views.schemas.changes.set_compatibility", stands_for="edit-config", is_local=True,
+                where=_SELECT, keywords="compatibility level, schema compatibility, backward, forward, transitive"),
+        Command("delete-schema", "", "delete schema", "delete the subject or one of its versions", HelpGroup.CHANGING,
                 words=("delete-schema",), operation="delete-schema", opens="views.schemas.changes.delete_schema",
-                stands_for="delete", is_local=True),
+                stands_for="delete", is_local=True, where=_SELECT, keywords="delete subject"),
     ),
     _seen,
 )  # fmt: skip

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import TYPE_CHECKING, Final
 
-from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup
+from ktui.tui.actions.command_kinds import Argument, Command, HelpGroup, Where
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.page_stack import Place
 from ktui.tui.actions.screen import Screen
@@ -67,15 +67,15 @@ def _in_chart(place: Place) -> tuple[str, ...]:
     return names_of(place.subject)
 
 
-def _order(name: str, what: str) -> Command:
+def _order(name: str, what: str, *, keywords: str, word: str = "") -> Command:
     """Shows the list of topics in this order."""
     place = Place(ScreenName.TOPICS, aspect=name)
-    return Command(
-        name, "", name, what, HelpGroup.SCREENS, words=(name,), leads=lambda _: place, starts_over=True
-    )
+    words = (word, name) if word else (name,)
+    return Command(name, "", words[0], what, HelpGroup.SCREENS, words=words, keywords=keywords, leads=lambda _: place,
+                   starts_over=True)  # fmt: skip
 
 
-TOPIC: Final = Argument("TOPIC", "a topic's name", about=_of_topic, names=names_from)
+TOPIC: Final = Argument("TOPIC", "a topic name", about=_of_topic, names=names_from)
 NEW_TOPIC: Final = Argument("[name]", about=_of_topic)
 TOPICS: Final = Argument("[TOPIC...]", names=last_names_from)
 TOPICS_FILTER: Final = Argument("[filter]", names=names_from)
@@ -87,60 +87,81 @@ def _seen() -> tuple[Seen, ...]:
     return (
         Seen("topics, leaders, in-sync replicas, throughput", (DESCRIBE_TOPIC,), "topics",
              ("status", "events", "topic list", "topic describe", "record", "watch", "broker safe-to-stop"),
-             without="the topic is missing from every list; with Describe on Cluster their number is told"),
-        Seen("settings of topics", (CONFIGS_OF_TOPIC, DESCRIBE_TOPIC), "topic-settings",
+             without="the topic is not listed. With Describe on Cluster, hidden topics are counted"),
+        Seen("topic configs", (CONFIGS_OF_TOPIC, DESCRIBE_TOPIC), "topic-settings",
              ("config get", "topic describe", "broker safe-to-stop"),
-             without="`?` or `no right`; partitions are not judged by min ISR"),
-        Seen("sizes on disk, failed log directories", (DESCRIBE_CLUSTER,), "sizes", ("topic list",),
-             without="`no right` in the column"),
-        Seen("who writes to a topic", (READ_TOPIC,), "producers", ("topic producers",),
-             without="the tab says so; without Describe on Transactional ID the id is missing"),
+             without="shown as `?` or `denied`, and partitions are not checked against min ISR"),
+        Seen("disk usage, failed log directories", (DESCRIBE_CLUSTER,), "sizes", ("topic list",),
+             without="the column shows `denied`"),
+        Seen("a topic's producers", (READ_TOPIC,), "producers", ("topic producers",),
+             without="the tab names the missing permission. Transactional IDs need Describe on TransactionalId"),
     )  # fmt: skip
 
+
+_SELECT: Final = Where("topics", "Select a topic")
 
 KIND: Final = Kind(
     "topic",
     (
-        Screen("topics", "topics.view.TopicsView", "3", "which topics, how big, how healthy",
-               ("topics", "topic-settings", "sizes"), argument=TOPICS_FILTER, tab=("Topics", "Topic")),
-        Screen("topic", "topic.view.TopicView", "", "everything about one topic", ("topics", "topic-settings"),
-               argument=TOPIC, under="topics"),
-        Screen("chart", "chart.view.ChartView", "c", "throughput over time, marked rows or here", ("topics",),
-               argument=TOPICS, leads=_chart_here, pins=_in_chart),
+        Screen("topics", "topics.view.TopicsView", "3", "list topics with size, throughput and health",
+               ("topics", "topic-settings", "sizes"), argument=TOPICS_FILTER, tab=("Topics", "Topics"),
+               keywords="bytes, size, topic size, largest topics, biggest topics, disk, disk usage, growth, "
+               "retention, unused topics, idle topics, empty topics, last write"),
+        Screen("topic", "topic.view.TopicView", "", "show the details of one topic", ("topics", "topic-settings"),
+               argument=TOPIC, under="topics",
+               keywords="describe topic, producers, active producers, transactional id, end offsets, high watermark, "
+               "log start offset, record count"),
+        Screen("chart", "chart.view.ChartView", "c", "chart throughput for the selected rows", ("topics",),
+               argument=TOPICS, leads=_chart_here, pins=_in_chart,
+               keywords="graph, plot, throughput, traffic, metrics, bytes, bytes in, bytes per second, "
+               "messages per second, message rate"),
     ),
     (
-        _order("busiest", "topics by messages a second"),
-        _order("stopped", "topics that have just stopped"),
-        _order("began", "topics that have just begun to move"),
-        Command("describe", "d", "describe", "configuration of the topic under the cursor", HelpGroup.MOVING,
-                is_local=True),
-        Command("internal", "i", "internal", "hides or shows Kafka's internal topics", HelpGroup.SHOWING,
-                is_local=True),
-        Command("shorter", "left_square_bracket", "shorter", "less time on the chart: 1 day, 1 h, 5 min",
-                HelpGroup.SHOWING, shown="[", is_local=True),
-        Command("longer", "right_square_bracket", "longer", "more time on the chart", HelpGroup.SHOWING,
-                shown="]", is_local=True),
-        Command("create", "n", "new", "topic: opens the form", HelpGroup.CHANGING, words=("create",),
-                argument=NEW_TOPIC, operation="create-topic", opens="views.topics.changes.create"),
-        Command("create-like", "N", "new like this", "the form, filled from the topic here", HelpGroup.CHANGING,
-                operation="create-topic", opens="views.topics.changes.create_like", is_local=True, needs_topic=True),
-        Command("delete", "ctrl+d", "delete", "opens the dialog; asks for the full name", HelpGroup.CHANGING,
+        _order("busiest", "sort topics by messages per second", keywords="top, top topics, hot topics, most active"),
+        _order("stopped", "list topics whose traffic just stopped", keywords="no traffic, silent topics"),
+        _order("began", "list topics whose traffic just started", word="started", keywords="new traffic"),
+        Command("describe", "d", "configs", "show the configs of the topic or broker", HelpGroup.MOVING,
+                words=("describe",), is_local=True, where=_SELECT,
+                keywords="config, configuration, settings, properties, overrides, topic config, broker config, "
+                "retention"),
+        Command("internal", "i", "internal", "show or hide internal topics", HelpGroup.SHOWING,
+                words=("internal",), is_local=True, where=Where("topics"),
+                keywords="system topics, hidden topics, __consumer_offsets"),
+        Command("shorter", "left_square_bracket", "zoom in", "show a shorter time range", HelpGroup.SHOWING,
+                shown="[", words=("zoom-in",), is_local=True, where=Where("chart")),
+        Command("longer", "right_square_bracket", "zoom out", "show a longer time range", HelpGroup.SHOWING,
+                shown="]", words=("zoom-out",), is_local=True, where=Where("chart")),
+        Command("create", "n", "new", "create a topic", HelpGroup.CHANGING, words=("create",),
+                argument=NEW_TOPIC, operation="create-topic", opens="views.topics.changes.create",
+                keywords="create topic, new topic"),
+        Command("create-like", "N", "clone", "create a topic with the same configs", HelpGroup.CHANGING,
+                words=("clone",), operation="create-topic", opens="views.topics.changes.create_like", is_local=True,
+                needs_topic=True, needs_selection=True, where=_SELECT,
+                keywords="clone topic, duplicate topic, copy topic"),
+        Command("delete", "ctrl+d", "delete", "delete the selected topic or other item", HelpGroup.CHANGING,
                 shown="^d", words=("delete",), argument=TOPIC, operation="delete-topic",
-                opens="views.topics.changes.delete", is_local=True),
-        Command("produce", "P", "produce", "a record to the topic here: opens the form", HelpGroup.CHANGING,
+                opens="views.topics.changes.delete", is_local=True, where=_SELECT, keywords="delete topic"),
+        Command("produce", "P", "produce", "produce a record to the topic", HelpGroup.CHANGING,
                 words=("produce",), argument=TOPIC, operation="produce", opens="views.topics.changes.produce",
-                needs_topic=True),
-        Command("add-partitions", "plus", "more partitions", "for the topic here; keys will move", HelpGroup.CHANGING,
-                shown="+", words=("add-partitions",), argument=TOPIC, operation="add-partitions", is_local=True,
-                is_for_one=True),
-        Command("edit-config", "e", "edit", "a setting of the topics or broker here", HelpGroup.CHANGING,
-                words=("config",), argument=TOPIC, operation="alter-config", opens="views.topics.changes.edit_config",
-                is_local=True),
-        Command("delete-records", "", "delete records", "the oldest, up to an offset or a time", HelpGroup.CHANGING,
-                words=("delete-records",), argument=TOPIC, operation="delete-records", is_local=True, is_for_one=True),
-        Command("recreate", "", "recreate", "a topic that was deleted here, empty", HelpGroup.CHANGING,
+                needs_topic=True, where=_SELECT,
+                keywords="publish, send record, write record, test record, console producer, send tombstone"),
+        Command("add-partitions", "plus", "add partitions", "add partitions (changes where keys go)",
+                HelpGroup.CHANGING, shown="+", words=("add-partitions",), argument=TOPIC, operation="add-partitions",
+                is_local=True, is_for_one=True, where=_SELECT,
+                keywords="increase partitions, more partitions, change partition count, repartition, scale topic"),
+        Command("edit-config", "e", "edit", "change a topic or broker config", HelpGroup.CHANGING,
+                words=("edit-config", "config"), argument=TOPIC, operation="alter-config",
+                opens="views.topics.changes.edit_config", is_local=True, where=_SELECT,
+                keywords="alter config, set config, settings, retention, set retention, retention.ms, retention.bytes, "
+                "ttl, cleanup.policy, compaction, compression, min.insync.replicas, min isr, max.message.bytes, "
+                "segment size, dynamic config, unclean.leader.election.enable"),
+        Command("delete-records", "", "delete records", "delete records before an offset or a time",
+                HelpGroup.CHANGING, words=("delete-records",), argument=TOPIC, operation="delete-records",
+                is_local=True, is_for_one=True, where=_SELECT,
+                keywords="purge, purge topic, truncate, truncate topic, empty topic, clear topic, trim, free space"),
+        Command("recreate", "", "recreate topic", "recreate a deleted topic, without its data", HelpGroup.CHANGING,
                 words=("recreate",), argument=NEW_TOPIC, operation="create-topic",
-                opens="views.topics.changes.recreate"),
+                opens="views.topics.changes.recreate", keywords="undelete, restore topic, undo delete"),
     ),
     _seen,
     page=ScreenName.TOPIC,

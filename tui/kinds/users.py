@@ -6,7 +6,7 @@ from collections.abc import Mapping
 from typing import TYPE_CHECKING, Any, Final
 
 from ktui.frozen import frozen
-from ktui.tui.actions.command_kinds import FILTER, Argument, Command, HelpGroup
+from ktui.tui.actions.command_kinds import FILTER, Argument, Command, HelpGroup, Where
 from ktui.tui.actions.kind import Kind
 from ktui.tui.actions.screen import Screen
 from ktui.tui.actions.selected import Selection, Thing
@@ -31,7 +31,7 @@ class UserHere(Thing):
         return self.name
 
 
-USER: Final = Argument("USER", "a user's name", about=lambda name: Selection(thing=UserHere(name)))
+USER: Final = Argument("USER", "a user name", about=lambda name: Selection(thing=UserHere(name)))
 
 
 def _seen() -> tuple[Seen, ...]:
@@ -40,21 +40,25 @@ def _seen() -> tuple[Seen, ...]:
     return (Seen("SCRAM users", (DESCRIBE_CLUSTER,), "users", ("user list",), without=THE_SCREEN_SAYS_IT),)
 
 
+_SELECT: Final = Where("users", "Select a user")
+
 KIND: Final = Kind(
     "user",
     (
-        Screen("users", "users.view.UsersView", "", "names and mechanisms, never secrets", ("users",),
-               title="SCRAM users", argument=FILTER, in_replay=False),
+        Screen("users", "users.view.UsersView", "", "list SCRAM users and their mechanisms", ("users",),
+               title="SCRAM users", argument=FILTER, in_replay=False,
+               keywords="scram, sasl, credentials, authentication, accounts, logins"),
     ),
     (
-        Command("add-user", "", "new user", "who logs in by SCRAM; also a on :users", HelpGroup.CHANGING,
-                words=("add-user",), operation="set-user", stands_for="add-rule", makes_new=True, is_local=True),
-        Command("set-password", "", "new password", "of the SCRAM user here; also e on it", HelpGroup.CHANGING,
+        Command("add-user", "", "add user", "create a SCRAM user", HelpGroup.CHANGING,
+                words=("add-user",), operation="set-user", stands_for="add-rule", makes_new=True, is_local=True,
+                where=Where("users")),
+        Command("set-password", "", "set password", "change the SCRAM user's password", HelpGroup.CHANGING,
                 words=("set-password",), argument=USER, operation="set-user", stands_for="edit-config",
-                is_local=True),
-        Command("delete-user", "", "delete user", "the SCRAM user here; also ^d on it", HelpGroup.CHANGING,
+                is_local=True, where=_SELECT, keywords="reset password, rotate password, rotate credentials"),
+        Command("delete-user", "", "delete user", "delete the selected SCRAM user", HelpGroup.CHANGING,
                 words=("delete-user",), argument=USER, operation="delete-user", stands_for="delete",
-                is_local=True),
+                is_local=True, where=_SELECT),
     ),
     _seen,
 )  # fmt: skip

@@ -23,12 +23,8 @@ from ktui.tui.profiles.secret_values import is_open_to_others
 from ktui.tui.profiles.values import Table
 
 SETTINGS: Final = ("theme", "ascii", "utc", "recordings", "inline_secrets", "keys", "profiles")
-COMMAND_ALIASES: Final = {
-    "snooze": "put-off", "add-acl": "add-rule", "create-acl": "make-rule", "delete-acl": "delete-rule",
-    "reassign": "move", "cancel-reassignment": "cancel-move", "reassignments": "moves", "safe-to-stop": "may-stop",
-    "notify": "tell-me", "resend": "send-again", "ten-forward": "ten-on",
-}  # fmt: skip
-"""Names in standard terms that `[keys]` accepts besides the released names of these commands."""
+COMMAND_ALIASES: Final = {each.words[0]: name for name, each in BY_NAME.items() if each.words[0] != name}
+"""The `:` words that `[keys]` accepts besides the released names of their commands."""
 _USUAL_KEYS: Final = {
     name: frozenset((*command.keys.split(","), command.shown))
     for name, command in BY_NAME.items()
@@ -161,7 +157,8 @@ def _keymap(table: Table) -> Mapping[str, str]:
             **{each: frozenset(own[each].split(",")) for each in own},
         }.items():
             if other != name and taken.intersection(key.split(",")):
+                shown = written.get(other, BY_NAME[other].words[0])
                 raise keys.bad(
-                    written[name], f"{key} is already bound to {other}. Bind {other} to a different key"
+                    written[name], f"{key} is already bound to {shown}. Bind {shown} to a different key"
                 )
     return own

@@ -1,4 +1,4 @@
-"""The way to what is shown: `Groups › reports › why`."""
+"""The way to what is shown: `Groups › reports › lag causes`."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ def breadcrumb_line(places: Sequence[Place]) -> Line:
 
 def _words(place: Place) -> str:
     if place.subject is None:
-        return BY_NAME[place.screen].tab[0] or place.screen
+        return BY_NAME[place.screen].label
     if place.screen in _THINGS:
         kind = f"{place.screen} " if isinstance(place.subject, int) else ""  # a number alone says little
         return kind + cut_start(safe(str(place.subject)), NAME)

@@ -17,12 +17,12 @@ class HelpPage:
 
 
 REPLICAS: Final = (
-    ("REPLICAS", "as assigned: 2✕ is out of sync and not up, 3! lags"),
-    ("ISR", "replicas in sync, of all"),
-    ("MIN", "min.insync.replicas: with fewer, acks=all is refused"),
+    ("REPLICAS", "assigned brokers: 2✕ is down, 3! is up but out of sync"),
+    ("ISR", "in-sync replicas / assigned replicas"),
+    ("MIN", "min.insync.replicas: below it, acks=all writes fail"),
 )
 HEALTH: Final = (
-    ("offline", "no leader: can be neither read nor written"),
-    ("under min ISR", "can be read; writes with acks=all are refused"),
-    ("at min ISR", "works, but the next replica lost stops such writes"),
+    ("offline", "no leader: reads and writes fail"),
+    ("under min ISR", "reads work, but writes with acks=all fail"),
+    ("at min ISR", "acks=all writes will fail if one more replica is lost"),
 )

@@ -26,14 +26,14 @@ _DELETE: Final = "delete"
 """Where neither this works, nobody knows what would be new."""
 _ALWAYS: Final = ("command", "help")
 WHILE_FILTERING: Final[tuple[KeyEntry, ...]] = (
-    ("enter", "keep"), ("esc", "clear"), ("!part", "all others"), ("~expr", "regular expression"),
+    ("enter", "apply"), ("esc", "clear"), ("!text", "exclude"), ("~expr", "regular expression"),
 )  # fmt: skip
 WHILE_FILTERING_RECORDS: Final[tuple[KeyEntry, ...]] = (
-    ("key=K", "exact key"), ("word", "contains"), (".field > 1", "JSON"), ("partition=0", "and more: ?"),
+    ("key=K", "exact key"), ("word", "contains"), (".field > 1", "JSON"), ("partition=0", "(more in help)"),
     ("esc", "clear"),
 )  # fmt: skip
 WHILE_COMMANDING: Final[tuple[KeyEntry, ...]] = (
-    ("enter", "run"), ("tab", "complete"), ("↑ ↓", "earlier, later"), ("esc", "leave"),
+    ("enter", "run"), ("tab", "complete"), ("↑ ↓", "history"), ("^p", "search commands"), ("esc", "cancel"),
 )  # fmt: skip
 _GAP: Final = 2
 

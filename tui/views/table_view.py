@@ -92,12 +92,12 @@ class TableView(View):
     def empty_text(self, model: RowModel) -> str:
         """The text of a table without rows."""
         if not self.state.snapshot.is_loaded:
-            return "Nothing has been read yet."
+            return "Nothing has been loaded yet."
         if not self.name_filter.is_empty:
             return self.name_filter.nothing_text
         if self.state.snapshot.sees_no_topic:
             return NO_TOPIC_SEEN
-        return "There is nothing here."
+        return "Nothing to show."
 
     def update_view(self) -> None:
         self._end_used_marks()
@@ -229,6 +229,8 @@ class TableView(View):
 
     def run_command(self, name: str) -> None:
         match name:
+            case "mark":
+                self.table.action_mark()
             case "unmark":
                 self.set_marks(frozenset())
             case "sort":

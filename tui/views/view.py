@@ -116,7 +116,7 @@ class View(Vertical):
     def unless_paused(self, text: str) -> str:
         """A text such as `Reading…` waits for an answer, and a console that is paused asks for none."""
         if self.state.is_paused and text.endswith("…"):
-            return f"The console is paused: {self.state.key('pause')} resumes it."
+            return f"The console is paused. Press {self.state.key('pause')} to resume."
         return text
 
     # What a view answers
@@ -206,9 +206,8 @@ class View(Vertical):
 
     def run_typed(self, name: str, argument: str) -> str:
         """A command with an argument that only some views know; says what it did. NotUnderstood."""
-        raise NotUnderstood(
-            f"{BY_NAME[name].spoken} is for {'a problem' if name == 'put-off' else 'a tail'}."
-        )
+        screen = "Problems" if name == "put-off" else "Records"
+        raise NotUnderstood(f"{BY_NAME[name].spoken} works only on the {screen} screen.")
 
     def change_pace(self, factor: float) -> str | None:
         """Read less (above 1) or more, and say so; None where that means the whole console."""
@@ -222,7 +221,7 @@ class View(Vertical):
         is_right = cell_width(title) + cell_width(filtered) > 2 * self.room // 3
         segments = [StatusSegment(title), StatusSegment(filtered, grow_right=is_right)]
         if filtered and not is_right:
-            segments.append(StatusSegment((Run("esc shows all", Tone.MUTED),), rank=2))
+            segments.append(StatusSegment((Run("esc to clear", Tone.MUTED),), rank=2))
         segments.append(StatusSegment(breadcrumb_line(self.places), rank=1, grow_right=True))
         segments += [StatusSegment(remark, grow_right=True) for remark in self.remarks()]
         self.title_line.show(segments)
@@ -255,11 +254,11 @@ class View(Vertical):
             return f"Showing stale data. {key} switches clusters, unless --expect-cluster-id is set."
         wait_s = self.state.feed.login_wait_s()
         if not wait_s:
-            return "It goes on trying."
-        now = f"{self.state.key('refresh')} tries now."
+            return "Retrying automatically."
+        now = f"Press {self.state.key('refresh')} to retry now."
         if isinf(wait_s):
-            return f"The login is not tried again by itself: accounts are locked after a few. {now}"
-        return f"The login is tried again in {age(wait_s)}; {now}"
+            return f"Authentication is not retried automatically, to avoid locking the account. {now}"
+        return f"Retrying authentication in {age(wait_s)}. {now}"
 
     def on_worker_state_changed(self, event: Worker.StateChanged) -> None:
         if event.state is WorkerState.ERROR and event.worker.error is not None:

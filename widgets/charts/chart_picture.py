@@ -52,7 +52,7 @@ def chart_picture(
 
 def _lines(data: ChartData, width: int, height: int, glyphs: Glyphs) -> tuple[PictureLine, ...]:
     if width < LEAST_WIDTH or height < LEAST_HEIGHT:
-        return _sentence(data, f"A chart needs {LEAST_WIDTH}x{LEAST_HEIGHT} cells.", width, height)
+        return _sentence(data, f"The chart needs at least {LEAST_WIDTH}x{LEAST_HEIGHT} cells.", width, height)
     span = data.span()
     if span is None:
         return _sentence(data, data.empty_text, width, height)
@@ -69,7 +69,7 @@ def _lines(data: ChartData, width: int, height: int, glyphs: Glyphs) -> tuple[Pi
     try:
         drawn = canvas(data, shown, span, (width, height - len(head)), glyphs)
     except CannotPlot as error:
-        return _sentence(data, f"The library that draws charts cannot be loaded: {error}", width, height)
+        return _sentence(data, f"Cannot load the chart library: {error}", width, height)
     return (*head, *map(tuple, drawn))
 
 

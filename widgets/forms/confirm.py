@@ -21,7 +21,7 @@ from ktui.widgets.output.keys_in_order import AT_ONCE, KeysInOrder
 from ktui.widgets.text.cells import Line, Run, Tone, line
 
 MOST_STATUS_LINES = 6
-_READ_FIRST = "Nothing was done yet: read what it does, then press enter again."
+_READ_FIRST = "Nothing was changed yet. Review the plan, then press enter again."
 
 
 class ConfirmName(Dialog[bool]):
@@ -173,7 +173,7 @@ class ConfirmName(Dialog[bool]):
         if self._was_confirmed:
             return
         if not self.name_is_complete:
-            self.set_status((line(Run(f"Nothing was done: that is not {self._wanted}.", Tone.WARN)),))
+            self.set_status((line(Run(f"Nothing was changed. Type {self._wanted} to confirm.", Tone.WARN)),))
             return
         if self._awaits_body:
             self.set_status((line(Run(_READ_FIRST, Tone.WARN)),))
@@ -181,7 +181,7 @@ class ConfirmName(Dialog[bool]):
         self._was_confirmed = True
         self._typed_name.disabled = True
         self._act.block("confirmed")
-        self._cancel.set_label("Close, it goes on")
+        self._cancel.set_label("Continue in background")
         self._cancel.focus()
         self.confirmed()
 

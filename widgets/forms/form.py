@@ -131,7 +131,8 @@ class FormScreen(Dialog[dict[str, str] | None]):
         if self._sending and not self._warned:
             self._warned = True
             self._say(
-                "It was sent and the answer is not there yet. Escape again leaves without it.", Tone.WARN
+                "The request was sent, but there is no response yet. Press esc again to stop waiting.",
+                Tone.WARN,
             )
         else:
             self.dismiss(None)
@@ -153,8 +154,8 @@ class FormScreen(Dialog[dict[str, str] | None]):
         self._sending = True
         self._left = self.focused
         self._warned = False
-        self._lock("waiting for the answer")
-        self._say("Sent, waiting for the answer.", Tone.MUTED)
+        self._lock("waiting for a response")
+        self._say("Sent. Waiting for a response.", Tone.MUTED)
         self.run_worker(self._deliver(self._submit, self.values()), group=SEND_GROUP, exit_on_error=False)
 
     async def _deliver(self, submit: Submit, values: dict[str, str]) -> None:
@@ -206,7 +207,7 @@ class FormScreen(Dialog[dict[str, str] | None]):
             event.stop()
             self._unlock()
             error = event.worker.error
-            self._say(f"It failed unexpectedly: {type(error).__name__}: {printable(str(error))}", Tone.BAD)
+            self._say(f"Unexpected error: {type(error).__name__}: {printable(str(error))}", Tone.BAD)
 
     def _lock(self, because: str) -> None:
         self._send.block(because)

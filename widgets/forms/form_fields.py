@@ -65,7 +65,7 @@ def own_error(spec: FieldSpec, value: str) -> str:
     """What is wrong with a value by the kind of its field alone; empty when nothing is."""
     text = value.strip()
     if not text:
-        return "is needed" if spec.required else ""
+        return "is required" if spec.required else ""
     if spec.kind is FieldKind.INT and not text.removeprefix("-").isdecimal():
         return "must be a whole number"
     return ""

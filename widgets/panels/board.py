@@ -42,7 +42,7 @@ class PanelBoard(Widget, can_focus=True):
         Binding("right", "move('right')", "Right", show=False, id="panels.right"),
         Binding("home,g", "edge(0)", "First", show=False, id="panels.first"),
         Binding("end,G", "edge(-1)", "Last", show=False, id="panels.last"),
-        Binding("shift+tab", "next_panel(-1)", "Panel before", show=False, id="panels.before"),
+        Binding("shift+tab", "next_panel(-1)", "Previous panel", show=False, id="panels.before"),
         Binding("enter", "open", "Open", show=False, id="panels.open"),
     ]
 

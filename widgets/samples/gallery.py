@@ -32,11 +32,11 @@ FIELDS = (
     FieldSpec("name", "Name", required=True, hint="letters, digits, . _ -"),
     FieldSpec("partitions", "Partitions", value="6", kind=FieldKind.INT, hint="broker default 1"),
     FieldSpec("rf", "Replication factor", value="3", kind=FieldKind.INT, hint="3 brokers are up"),
-    FieldSpec("min_isr", "Min in-sync", kind=FieldKind.INT, hint="broker default 1"),
+    FieldSpec("min_isr", "Min ISR", kind=FieldKind.INT, hint="broker default 1"),
     FieldSpec(
         "policy", "Cleanup", value="delete", kind=FieldKind.CHOICE, choices=("delete", "compact"), hint="← →"
     ),
-    FieldSpec("config", "More settings", kind=FieldKind.LINES, hint="one name=value a line"),
+    FieldSpec("config", "More configs", kind=FieldKind.LINES, hint="one name=value per line"),
 )
 COLUMNS = (
     ColumnSpec("name", "NAME", 24, grow=True, min_width=16),
@@ -115,7 +115,7 @@ class Gallery(App[None]):
         self._show_rows()
 
     def action_notice(self) -> None:
-        self.push_screen(Notice("Notice", "The broker 3 did not answer in 2 s.", OVERVIEW, tone=Tone.WARN))
+        self.push_screen(Notice("Notice", "Broker 3 did not respond within 2s.", OVERVIEW, tone=Tone.WARN))
 
     def action_delete(self) -> None:
         self.push_screen(ConfirmName("Delete a topic", DELETION, expected="invoices", keep_open=True))
@@ -141,13 +141,13 @@ class Gallery(App[None]):
 
     @on(ConfirmName.Confirmed)
     async def _delete(self, event: ConfirmName.Confirmed) -> None:
-        event.dialog.set_status((line("Deletion was accepted, waiting until it is gone."),))
-        self.set_timer(1, lambda: event.dialog.finish((line(Run("It is gone.", Tone.GOOD)),)))
+        event.dialog.set_status((line("The deletion was accepted. Waiting for it to complete."),))
+        self.set_timer(1, lambda: event.dialog.finish((line(Run("The topic was deleted.", Tone.GOOD)),)))
 
 
 def _check(values: Values) -> Values:
     name = values["name"]
-    return {"name": "there is a topic of that name"} if name == "invoices" else {}
+    return {"name": "this topic already exists"} if name == "invoices" else {}
 
 
 async def _submit(values: Values) -> FormOutcome:
@@ -238,6 +238,6 @@ DELETION: tuple[Line, ...] = (
     line(Run("invoices", Tone.MARK), "   id 7qXcA9vVQ-2s   in  ", Run("prod-eu (production)", Tone.BAD)),
     line("6 partitions · RF 3 · 1.2 GB · 402 msg/s now · last write 0.2 s ago"),
     line("Read by    billing (3 members, lag 12)   archiver (empty since 2 d)"),
-    line(Run("▲ It is being written to and read right now.", Tone.WARN)),
-    line("Its definition will be saved, its data will not."),
+    line(Run("▲ The topic has active producers and consumers.", Tone.WARN)),
+    line("Its definition will be saved, but not its data."),
 )

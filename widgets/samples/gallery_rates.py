@@ -45,7 +45,7 @@ def _rate(kind: int, number: int) -> float | None:
     return levels[kind]
 
 
-KINDS: Final = ("busy", "broker was away", "bursts", "stopped", "silent", "new")
+KINDS: Final = ("busy", "broker was down", "bursts", "stopped", "silent", "new")
 
 
 def rate_rows(turn: int) -> RowModel:
@@ -74,4 +74,4 @@ def rates_chart(turn: int) -> ChartData:
     """Three of the kinds over five minutes."""
     times = tuple(FIRST_AT + number for number in range(turn, turn + SAMPLES))
     series = [ChartSeries(KINDS[kind], times, rates(kind, turn)) for kind in range(3)]
-    return ChartData("Made-up topics", tuple(series), unit="msg/s", zone=UTC, note="5 minutes at 1 s")
+    return ChartData("Sample topics", tuple(series), unit="msg/s", zone=UTC, note="5 minutes at 1 s")

@@ -13,6 +13,7 @@ from ktui.tui.actions.permissions import DESCRIBE_CLUSTER, SEEING, changing, doc
 from ktui.tui.actions.screens import SCREENS
 from ktui.tui.cli.root import LazyGroup, command_line
 from ktui.tui.views.help.view import permissions_lines
+from ktui.widgets.text.cells import Tone
 from tests.adapters.changes.examples import EXAMPLES
 
 ROOT = Path(__file__).parents[3]
@@ -71,11 +72,15 @@ def test_every_right_that_the_code_names_is_in_it() -> None:
             assert f"{operation} on {kind.title()}" in known, path
 
 
+def count_entries(*, with_changes: bool) -> int:
+    """Count the entries, leaving out the title and the continuation lines of wrapped entries."""
+    return sum(line[0].tone is Tone.KEY for line in permissions_lines(with_changes=with_changes))
+
+
 def test_the_help_lists_everything_that_needs_a_right() -> None:
     lines = ["".join(run.text for run in line) for line in permissions_lines()]
-    assert len(lines) == 1 + sum(bool(use.needs) for use in SEEING) + sum(
-        bool(use.rights) for use in changing()
-    )
+    seen = sum(bool(use.needs) for use in SEEING)
+    assert count_entries(with_changes=True) == seen + sum(bool(use.rights) for use in changing())
     assert max(map(len, lines)) <= WIDTH
     assert any(DESCRIBE_CLUSTER.text in line for line in lines)
-    assert len(list(permissions_lines(with_changes=False))) == 1 + sum(bool(use.needs) for use in SEEING)
+    assert count_entries(with_changes=False) == seen

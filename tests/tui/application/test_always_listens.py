@@ -86,7 +86,7 @@ async def test_the_palette_does_not_act_on_the_row_that_took_the_place_of_anothe
         await _choose(ui, "delete")
         await ui.give(kraft([topic for topic in snapshot.topics if topic.name != "audit.log"]))
         await ui.press("enter")
-        await ui.until(lambda: "What it was about is not there any more" in ui.text)
+        await ui.until(lambda: "The selection has changed" in ui.text)
 
 
 @pytest.mark.thorough

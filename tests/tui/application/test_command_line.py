@@ -4,7 +4,9 @@ import pytest
 
 from ktui.tui.actions.command_kinds import NotUnderstood
 from ktui.tui.application.command_line import COMPLETIONS, completions, parse
+from ktui.tui.views.table_view import TableView
 from tests.tui.builders import kraft, large, small, topic
+from tests.tui.harness import console
 
 
 @pytest.mark.parametrize(
@@ -21,6 +23,17 @@ from tests.tui.builders import kraft, large, small, topic
         ("create", "create", ""),
         ("delete orders", "delete", "orders"),
         ("quor", "quorum", ""),
+        ("cg billing", "groups", "billing"),
+        ("consumers", "groups", ""),
+        ("consumer lag", "groups", ""),
+        ("isr", "partitions", ""),
+        ("rf", "move", ""),
+        ("reassign partitions", "move", ""),
+        ("ctx", "clusters", ""),
+        ("txn", "problems", ""),
+        ("restart broker", "may-stop", ""),
+        ("skin light", "theme", "light"),
+        ("snooze 2h", "put-off", "2h"),
     ],
 )
 def test_commands(text: str, name: str, argument: str) -> None:
@@ -31,13 +44,14 @@ def test_commands(text: str, name: str, argument: str) -> None:
 @pytest.mark.parametrize(
     ("text", "part"),
     [
-        ("nonsense", "There is no command 'nonsense'"),
-        ("", "There is no command ''"),
-        ("br", "br may be brokers or broker"),
-        ("broker", "needs a broker's id"),
-        ("broker two", "needs a broker's id"),
-        ("topic", "needs a topic's name"),
-        ("pause now", "takes nothing after it"),
+        ("nonsense", "Unknown command 'nonsense'. Press ctrl+p"),
+        ("", "Unknown command ''"),
+        ("tpoics", "Did you mean :topics"),
+        ("br", "'br' is ambiguous: it matches brokers, broker."),
+        ("broker", "requires a broker ID"),
+        ("broker two", "requires a broker ID"),
+        ("topic", "requires a topic name"),
+        ("pause now", "does not accept an argument"),
     ],
 )
 def test_what_is_not_understood(text: str, part: str) -> None:
@@ -57,6 +71,41 @@ def test_completion_of_words_and_arguments() -> None:
     assert completions("nonsense x", snapshot, may_change=True) == []
     assert "create" in completions("", snapshot, may_change=True)
     assert "create" not in completions("", snapshot, may_change=False)
+
+
+def test_completion_offers_the_command_for_a_synonym() -> None:
+    assert completions("rf", small(), may_change=True) == ["reassign"]
+    assert completions("rf", small(), may_change=False) == []
+    assert completions("not-n", small(), may_change=True) == ["snooze"]
+
+
+@pytest.mark.parametrize("name", ["messages", "snoo"])
+def test_a_topic_name_wins_over_a_synonym_or_an_abbreviation(name: str) -> None:
+    assert parse(name, kraft([topic(name)])) == parse(f"topic {name}")
+
+
+async def test_the_word_of_a_key_does_what_the_key_does() -> None:
+    async with console(small()) as ui:
+
+        async def run(text: str) -> None:
+            await ui.press("colon", *text, "enter")
+
+        await run("sort")
+        await ui.until(lambda: ":sort is not available here. Go to :topics." in ui.text)
+        await ui.press("3")
+        view = ui.app.pages.view
+        assert isinstance(view, TableView)
+        before = view.sort
+        await run("sort")
+        assert view.sort != before
+        await run("filter pay")
+        await ui.until(lambda: view.table.cursor_key == "payments")
+        await run("mark")
+        await ui.until(lambda: view.marks == {"payments"})
+        await run("delete-offsets")
+        assert not ui.app.has_dialog
+        await run("open")
+        await ui.until(lambda: ui.app.page_stack.here.subject == "payments")
 
 
 def test_completion_among_many_topics_looks_at_few() -> None:

@@ -38,6 +38,25 @@ async def test_a_command_that_needs_a_word_more_is_typed_as_far_as_that() -> Non
         assert shown.app.page_stack.here.subject == 2
 
 
+async def test_a_command_of_another_screen_leads_there_and_is_not_run() -> None:
+    async with console(small()) as shown:
+        await shown.press("3", "ctrl+p", *"rewind")
+        await shown.until(lambda: "reset the group's offsets (in Groups)" in shown.text)
+        await shown.press("enter")
+        await shown.until(lambda: "Select a consumer group, then press R" in shown.text)
+        assert shown.app.page_stack.here.screen == "groups"
+        assert not shown.app.has_dialog
+
+
+async def test_a_change_is_found_in_read_only_mode_and_refused() -> None:
+    async with console(small(), is_read_only=True) as shown:
+        await shown.press("3", "ctrl+p", *"purge")
+        await shown.until(lambda: "(this console is read-only)" in shown.text)
+        await shown.press("enter")
+        await shown.until(lambda: "Not done" in shown.text)
+        assert not shown.app.has_dialog
+
+
 async def test_a_topic_is_found_by_a_part_of_its_name_and_opened() -> None:
     async with console(small()) as shown:
         await shown.press("ctrl+p", *"yment")

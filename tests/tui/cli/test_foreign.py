@@ -184,7 +184,7 @@ def test_commands_say_it_in_one_line_and_exit_1() -> None:
 def test_the_console_says_it_in_its_place() -> None:
     sentences = {
         "9": "The quorum state is unknown: the server does not take DescribeQuorum",
-        ":acls": "Access rules could not be read: the server does not take DescribeAcls",
+        ":acls": "ACLs could not be read: the server does not take DescribeAcls",
         ":users": "SCRAM users could not be read: the server does not take DescribeUserScramCredentials",
         ":quotas": "Quotas could not be read: the server does not take DescribeClientQuotas",
         ":moves": "Cannot list reassignments: the server does not take ListPartitionReassignments",

@@ -33,7 +33,7 @@ def move_faults(how: str, value: str, topics: str) -> dict[str, str]:
 @pytest.mark.parametrize("signs", [",", " ,, ", ";"])
 def test_signs_alone_do_not_mean_all_topics(signs: str) -> None:
     assert move_faults(OFF_BROKER, "1", " ") == {}
-    assert move_faults(OFF_BROKER, "1", signs) == {"topics": "names nothing"}
+    assert move_faults(OFF_BROKER, "1", signs) == {"topics": "enter at least one name"}
 
 
 def test_a_factor_needs_topics() -> None:

@@ -44,7 +44,7 @@ def test_a_time_means_the_zone_that_is_shown() -> None:
 
 
 def test_what_is_wrong_stands_at_its_field() -> None:
-    assert form().faults(typed()) == {"until offset": "is needed"}
+    assert form().faults(typed()) == {"until offset": "is required"}
     wrong = {**typed(partitions="0, all"), "until offset": "5"}
     assert form().faults(wrong) == {"partitions": "must be a whole number"}
     assert "write a time as" in form().faults({**typed(until="a time"), "until time": "soon"})["until time"]
@@ -84,7 +84,7 @@ def test_the_acl_form_takes_one_principal_with_commas_and_several_hosts() -> Non
 def test_signs_alone_do_not_mean_all() -> None:
     for signs in (",", " , ", ";"):
         assert form().faults({**typed(partitions=signs), "until offset": "5"}) == {
-            "partitions": "names nothing"
+            "partitions": "enter at least one name"
         }
     assert form().faults({**typed(partitions=" "), "until offset": "5"}) == {}
 
@@ -115,7 +115,7 @@ def test_a_secret_is_typed_twice_with_the_blanks_at_its_ends() -> None:
     texts = {"password": " pass word ", "password again": "pass word"}
     here = {"user": "ann", "mechanisms": ()}
     asked = ChangeForm(operation, "", here, NOW, ClusterSnapshot())
-    assert asked.faults(texts) == {"password again": "type the same once more"}
+    assert asked.faults(texts) == {"password again": "the two entries do not match"}
     texts["password again"] = " pass word "
     assert asked.faults(texts) == {}
     assert values_typed(operation, texts, NOW, known=here)["password"] == Secret(" pass word ")

@@ -32,7 +32,7 @@ def test_a_known_setting_with_its_value_type_and_the_brokers_words() -> None:
 
 def test_the_names_that_begin_so() -> None:
     assert about("ret", KNOWN) == "retention.ms, retention.bytes"
-    assert about("zzz", KNOWN) == "No setting begins with zzz."
+    assert about("zzz", KNOWN) == "No config name starts with zzz."
     assert about("", KNOWN) == ""
     assert about("zzz", {}) == ""
 

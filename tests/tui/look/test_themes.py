@@ -106,11 +106,11 @@ async def test_a_theme_is_put_on_by_its_word() -> None:
             await shown.type(typed)
             await shown.press("enter")
             assert shown.app.theme == worn
-        assert 'ktui-dark. To keep it: theme = "ktui-dark" in config.toml.' in said(shown)
+        assert 'Theme: ktui-dark. To keep it, set theme = "ktui-dark" in config.toml.' in said(shown)
         await shown.press("colon")
         await shown.type("theme pink")
         await shown.press("enter")
-        wrong = "There is no theme 'pink': ktui-dark, ktui-light, ktui-high-contrast, terminal, textual-dark,"
+        wrong = "Unknown theme 'pink'. Choose from: ktui-dark, ktui-light, ktui-high-contrast, terminal, textual-dark,"
         assert any(sentence.startswith(wrong) for sentence in said(shown))
         for typed, worn in (("theme nord", "nord"), ("theme mocha", "catppuccin-mocha")):
             await shown.press("colon")

@@ -59,7 +59,7 @@ async def test_without_an_attribute_it_shows_says_refuses_and_writes(
     monkeypatch.setattr(of, name, Hidden(of, name), raising=False)
     async with console(small(), is_read_only=True) as ui:
         await ui.press("3", "r")
-        assert "Asking the cluster now." in ui.text
+        assert "Refreshing." in ui.text
         await ui.press("n")
         assert "This console is read-only." in ui.text
         await ui.press("ctrl+e")

@@ -62,8 +62,8 @@ async def test_rules_by_principal_and_by_resource(rules: Answering) -> None:
     rules(RULES)
     async with console(small(), cluster=Cluster()) as ui:
         await go(ui, "acls")
-        await ui.until(lambda: "Access rules  4 of 4" in ui.text)
-        assert ui.line_with("ord*").split() == ["User:alice", "Allow", "Read", "Topic", "ord*", "anywhere"]
+        await ui.until(lambda: "ACLs  4 of 4" in ui.text)
+        assert ui.line_with("ord*").split() == ["User:alice", "Allow", "Read", "Topic", "ord*", "any"]
         assert ui.line_with("User:bob").split() == ["User:bob", "Allow", "All", "Cluster", "10.0.0.1"]
         await go(ui, "acls bob")
         assert "User:alice" not in ui.text
@@ -72,12 +72,15 @@ async def test_rules_by_principal_and_by_resource(rules: Answering) -> None:
 @pytest.mark.parametrize(
     ("told", "sentence"),
     [
-        (RequestError(54, "SECURITY_DISABLED"), "No authorizer is configured: everybody may do everything."),
+        (
+            RequestError(54, "SECURITY_DISABLED"),
+            "No authorizer is configured, so all operations are allowed.",
+        ),
         (
             AuthorizationError(31, "X", "needs Describe on Cluster"),
             "could not be read: needs Describe on Cluster.",
         ),
-        ((), "There is no rule; allow.everyone.if.no.acl.found decides"),
+        ((), "No ACLs. Only super users have access, unless allow.everyone"),
     ],
 )
 async def test_why_there_are_none(rules: Answering, told: Any, sentence: str) -> None:
@@ -97,7 +100,7 @@ async def test_old_rules_say_since_when_they_are_not_read(rules: Answering, wher
         await ui.until(lambda: "User:alice" in ui.text)
         rules(AuthorizationError(31, "X", "needs Describe on Cluster"))
         await ui.pass_time(10)
-        await ui.until(lambda: "▲ Access rules, cluster: needs Describe on Cluster" in ui.text)
+        await ui.until(lambda: "▲ ACLs, cluster: needs Describe on Cluster" in ui.text)
         await ui.pass_time(60)
         assert "for 1m" in ui.line_with("needs Describe")
         assert "User:alice" in ui.text
@@ -110,12 +113,12 @@ async def test_what_may_be_done_with_a_topic_and_why(rules: Answering) -> None:
         await ui.app.show_place(Place(ScreenName.TOPIC, "orders", "access"))
         await ui.until(lambda: "[access]" in ui.text and "User:alice" in ui.text)
         assert ui.line_with("User:alice").split() == ["User:alice", "✓", "✓", "-", "-", "✕", "-", "-", "-"]
-        assert ui.line_with("everybody else").split()[2:] == ["✓", "-", "-", "-", "-", "-", "-", "-"]
+        assert ui.line_with("all other principals").split()[3:] == ["✓", "-", "-", "-", "-", "-", "-", "-"]
         await ui.press("enter")
         assert "What User:alice may do with orders" in ui.text
         assert "✕ Delete           Denied by: Deny User:alice Delete on Topic orders." in ui.text
         assert "✓ Read             Allowed by: Allow User:alice Read on Topic ord*." in ui.text
-        assert "super.users may do everything" in ui.text
+        assert "Super users bypass ACLs" in ui.text
 
 
 async def test_users_and_quotas(rules: Answering) -> None:

@@ -38,7 +38,7 @@ async def test_more_partitions_by_keyboard(stage: Stage) -> None:
         await ui.press("ctrl+s")
         await ui.until(lambda: "partitions   12 → 14" in ui.text)
         assert "Keys will move" in ui.text
-        assert "Type yes to do it:" in ui.text
+        assert "Type yes to confirm:" in ui.text
         assert stage.sent(ApiKey.CREATE_PARTITIONS) == []
         await ui.type("yes")
         await ui.press("enter")
@@ -92,7 +92,7 @@ async def test_a_setting_is_shown_with_its_documentation_and_its_difference(stag
         assert stage.sent(ApiKey.INCREMENTAL_ALTER_CONFIGS) == []
         await ui.type("no")
         await ui.press("enter")
-        assert "Nothing was done: that is not yes." in ui.text
+        assert "Nothing was changed. Type yes to confirm." in ui.text
         await ui.press("backspace", "backspace")
         await ui.type("yes")
         await ui.press("enter")
@@ -134,7 +134,7 @@ async def test_a_refusal_of_the_dry_run_is_told_before_anything_is_typed(stage: 
         await ui.type("5")
         await ui.press("ctrl+s")
         await ui.until(lambda: "✕ payments was not changed: a policy" in ui.text and "Friday" in ui.text)
-        await ui.until(lambda: "esc goes back to the form, where ctrl+s asks again." in ui.text)
+        await ui.until(lambda: "Press esc to return to the form, then ctrl+s to try again." in ui.text)
 
 
 async def test_several_marked_topics_are_listed_and_deleted_by_phrase(stage: Stage) -> None:
@@ -150,7 +150,7 @@ async def test_several_marked_topics_are_listed_and_deleted_by_phrase(stage: Sta
         assert ui.app.clipboard.startswith("ktui topic delete ")
         await ui.type("delete 3 topics")
         await ui.press("enter")
-        assert "Nothing was done" in ui.text
+        assert "Nothing was changed" in ui.text
         assert stage.admin.sent == []
         await ui.press(*["backspace"] * 8)
         await ui.type("2 topics")
@@ -166,7 +166,7 @@ async def test_marked_topics_are_named_before_their_plan_is_there(
     async with on_topics(stage) as ui:
         await ui.press("G", "space", "g", "space")
         await opened(ui, "ctrl+d")
-        assert "Reading what would be changed" in ui.text
+        assert "Preparing the plan" in ui.text
         assert ", payments" in ui.text or "payments, " in ui.text
 
 
@@ -327,7 +327,7 @@ async def test_a_setting_of_marked_topics_is_one_change(stage: Stage) -> None:
 async def test_what_changes_one_topic_is_not_opened_for_the_first_of_several(stage: Stage) -> None:
     async with on_topics(stage) as ui:
         await ui.press("j", "space", "space", "G", "plus")
-        await ui.until(lambda: "2 topics are marked, but this changes one at a time" in ui.text)
+        await ui.until(lambda: "2 topics are marked, but this command accepts only one" in ui.text)
         assert len(ui.app.screen_stack) == 1
 
 

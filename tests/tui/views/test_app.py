@@ -18,8 +18,8 @@ async def test_the_first_paint_needs_no_answer() -> None:
     async with console() as ui:
         assert ui.header == "local  ○ connecting…"
         assert "─ Loading…" in ui.text
-        assert "  ".join(ui.lines[1].split()[:4]) == "1  Home  2  Broker"
-        assert ui.keys.endswith(": go  ? help  q quit")
+        assert "  ".join(ui.lines[1].split()[:4]) == "1  Overv  2  Brokers"
+        assert ui.keys.endswith(": cmd  ? help  q quit")
 
 
 async def test_why_nothing_is_read_is_said_and_it_goes_on_trying() -> None:
@@ -28,22 +28,22 @@ async def test_why_nothing_is_read_is_said_and_it_goes_on_trying() -> None:
         await ui.pass_time(1)
         assert "▲ NOT CONNECTED" in ui.header
         assert "▲ 127.0.0.1:1: connect: refused" in ui.text
-        assert "It goes on trying." in ui.text
+        assert "Retrying automatically." in ui.text
         ui.feed.error = None
         await ui.give(small())
         assert "● OK" in ui.header
-        assert "It goes on trying." not in ui.text
+        assert "Retrying automatically." not in ui.text
 
 
 async def test_a_refused_login_says_when_it_is_tried_again_and_which_key_tries_now() -> None:
     async with console() as ui:
         ui.feed.error, ui.feed.login_waits_s = "b1:9092: SASL: no such user", 540.0
         await ui.pass_time(1)
-        assert "The login is tried again in 9m; r tries now." in ui.text
+        assert "Retrying authentication in 9m. Press r to retry now." in ui.text
         ui.feed.login_waits_s = float("inf")
         await ui.pass_time(1)
-        assert "The login is not tried again by itself" in ui.text
-        assert "goes on trying" not in ui.text
+        assert "Authentication is not retried automatically" in ui.text
+        assert "Retrying automatically" not in ui.text
         await ui.press("r")
         assert ui.feed.wishes == 1
 
@@ -85,7 +85,7 @@ async def test_a_long_reason_is_broken_not_cut() -> None:
         ui.feed.error = "b.example:9092: name: " + "the name cannot be resolved " * 4 + "at all"
         await ui.pass_time(1)
         assert "at all" in ui.text
-        assert "It goes on trying." in ui.text
+        assert "Retrying automatically." in ui.text
 
 
 async def test_a_very_long_reason_is_shown_to_its_end_while_nothing_else_is_to_be_seen() -> None:
@@ -93,10 +93,10 @@ async def test_a_very_long_reason_is_shown_to_its_end_while_nothing_else_is_to_b
         ui.feed.error = "b.example:9092: TLS: " + "the certificate is not trusted here " * 9 + "at all"
         await ui.pass_time(1)
         assert "at all" in ui.text
-        assert "It goes on trying." in ui.text
+        assert "Retrying automatically." in ui.text
         await ui.press("3")
         assert "at all" in ui.text
-        assert "It goes on trying." in ui.text
+        assert "Retrying automatically." in ui.text
 
 
 async def test_ten_times_the_same_sentence_is_one_toast() -> None:
@@ -104,7 +104,7 @@ async def test_ten_times_the_same_sentence_is_one_toast() -> None:
         for _ in range(10):
             await ui.press("r")
         assert ui.feed.refreshes == 10
-        assert ui.text.count("Asking the cluster now.") == 1
+        assert ui.text.count("Refreshing.") == 1
 
 
 async def test_withheld_requests_are_retried_by_their_command_and_not_by_refresh() -> None:
@@ -124,7 +124,7 @@ async def test_withheld_requests_are_retried_by_their_command_and_not_by_refresh
 async def test_what_a_key_did_takes_the_place_of_what_the_key_before_did() -> None:
     async with console(small()) as ui:
         await ui.press("less_than_sign", "less_than_sign", "U", "r")
-        assert "Asking the cluster now." in ui.text
+        assert "Refreshing." in ui.text
         assert "rarely" not in ui.text
         assert "Times are shown" not in ui.text
 
@@ -225,7 +225,7 @@ async def test_what_the_command_line_does_not_understand_is_said() -> None:
         await ui.press("colon")
         await ui.type("nonsense")
         await ui.press("enter")
-        await ui.until(lambda: "There is no command 'nonsense'" in ui.text)
+        await ui.until(lambda: "Unknown command 'nonsense'" in ui.text)
 
 
 async def test_tab_completes_a_command() -> None:
@@ -249,16 +249,16 @@ async def test_letters_typed_into_a_bar_run_no_command() -> None:
         await ui.type("pq3")
         assert "PAUSED" not in ui.header
         assert ui.lines[-2].startswith("/pq3")
-        assert ui.keys == "enter keep  esc clear  !part all others  ~expr regular expression"
+        assert ui.keys == "enter apply  esc clear  !text exclude  ~expr regular expression"
 
 
 async def test_help_is_made_from_the_commands() -> None:
     async with console(small(), size=(80, 200)) as ui:
         await ui.press("3", "question_mark")
-        assert ui.lines[0].startswith(" Help  keys on the screen: topics")
-        assert ":problems [filter]   only what is wrong, worst first" in ui.text
-        assert ui.line_with("^d").endswith("opens the dialog; asks for the full name")
-        assert "replicas as assigned: 2 is out of sync and not up, 3 lags" in ui.text
+        assert ui.lines[0].startswith(" Help  Topics")
+        assert ":problems [filter]       list current problems, most severe first" in ui.text
+        assert ui.line_with("^d").endswith("delete the selected topic or other item")
+        assert "assigned replicas: 2 is down, 3 is up but out of sync" in ui.text
         await ui.press("escape")
         assert ui.lines[2].startswith("Topics")
 
@@ -277,7 +277,7 @@ async def test_refresh_and_pace() -> None:
         await ui.press("greater_than_sign")
         assert ui.feed.refreshes == 1
         assert ui.feed.paces == [2.0, 4.0, 2.0, 1.0, 0.5]
-        await ui.until(lambda: "Asks 2 times as often as usual." in ui.text)
+        await ui.until(lambda: "Refresh rate: 2x faster." in ui.text)
 
 
 async def test_read_only_offers_no_changes() -> None:
@@ -366,6 +366,6 @@ async def test_the_palette_offers_what_works_here() -> None:
         await ui.press("3", "ctrl+p")
         await ui.until(lambda: len(ui.app.screen_stack) == 2)
         await ui.type("partitions")
-        await ui.until(lambda: "leaders and in-sync replicas, live" in ui.text)
+        await ui.until(lambda: "list partitions with their leader and ISR" in ui.text)
         await ui.press("enter")
         await ui.until(lambda: ui.lines[2].startswith("Partitions  30"))

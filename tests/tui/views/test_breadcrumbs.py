@@ -15,10 +15,13 @@ from tests.tui.harness import console
     ("places", "text"),
     [
         ([Place("groups")], ""),
-        ([Place("groups"), Place("group", "reports"), Place("why", "reports")], "Groups › reports › why"),
+        (
+            [Place("groups"), Place("group", "reports"), Place("why", "reports")],
+            "Groups › reports › lag causes",
+        ),
         (
             [Place("brokers"), Place("broker", 3), Place("broker-settings", 3)],
-            "Brokers › broker 3 › settings",
+            "Brokers › broker 3 › configs",
         ),
         ([Place("tail"), Place("tail", "orders")], "Records › orders"),
         ([Place("topics"), *(Place("topic", name) for name in "abcd")], "… › a › b › c › d"),

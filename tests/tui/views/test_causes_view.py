@@ -56,9 +56,9 @@ async def open_causes(ui: Console) -> None:
 async def test_a_stuck_record_and_the_way_there(told: list[GroupFacts | AdapterError]) -> None:
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
-        await ui.until(lambda: "43 records wait" in ui.text)
-        assert "orders-1 @ 7" in ui.line_with("stuck at one record")
-        assert "enter show it" in ui.keys
+        await ui.until(lambda: "43 records are waiting" in ui.text)
+        assert "orders-1 @ 7" in ui.line_with("stuck on one record")
+        assert "enter open" in ui.keys
         await ui.press("enter")
         place = ui.app.page_stack.here
         assert (place.screen, place.subject, place.aspect, place.start) == (
@@ -70,7 +70,7 @@ async def test_a_stuck_record_and_the_way_there(told: list[GroupFacts | AdapterE
         await ui.press("escape", "t")
         assert ui.app.page_stack.here == place
         await ui.press("escape")
-        assert "Why is billing behind?" in ui.text
+        assert "Why is billing lagging?" in ui.text
         await ui.press("R")
         await ui.until(lambda: "orders:1" in ui.text)
         assert "skip one record" in ui.line_with("To  ")
@@ -86,19 +86,19 @@ async def test_the_overview_leads_to_the_group_in_trouble_below_something_worse(
         ui.feed.give(without_broker_2(small()), groups=view(listed("billing"), details={"billing": late}))
         await ui.until(lambda: "group billing is falling behind" in ui.text)
         await ui.press("W")
-        await ui.until(lambda: "Why is billing behind?" in ui.text)
+        await ui.until(lambda: "Why is billing lagging?" in ui.text)
 
 
 async def test_the_cause_of_an_earlier_visit_is_not_shown(told: list[GroupFacts | AdapterError]) -> None:
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
-        await ui.until(lambda: "stuck at one record" in ui.text)
+        await ui.until(lambda: "stuck on one record" in ui.text)
         await ui.press("escape")
         told[:] = [NoResponseError("it is busy")]
         await ui.pass_time(causes_view.OLD_S + 1)
         await ui.press("W")
         await ui.until(lambda: "it is busy" in ui.text)
-        assert "stuck at one record" not in ui.text
+        assert "stuck on one record" not in ui.text
 
 
 @pytest.mark.thorough
@@ -107,12 +107,12 @@ async def test_the_record_is_still_known_after_a_look_at_another_group(
 ) -> None:
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
-        await ui.until(lambda: "stuck at one record" in ui.text and "R skip it" in ui.keys)
+        await ui.until(lambda: "stuck on one record" in ui.text and "R skip record" in ui.keys)
         told[:] = [group(part(1, end=50, committed=7, owner=None))]
         for name in ("archiver", "billing"):
             await ui.app.dispatch.go(Place("why", name))
             await ui.pass_time(3)
-        await ui.until(lambda: "stopped at orders-1 @ 7: R skips it" in ui.text)
+        await ui.until(lambda: "stopped at orders-1 @ 7: press R to skip it" in ui.text)
 
 
 @pytest.mark.thorough
@@ -123,9 +123,9 @@ async def test_the_record_is_still_known_when_the_members_were_stopped_to_skip_i
     told[:] = [STUCK, group(stopped), group(replace(stopped, committed=8))]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
-        await ui.until(lambda: "stuck at one record" in ui.text)
+        await ui.until(lambda: "stuck on one record" in ui.text)
         await ui.pass_time(3)
-        await ui.until(lambda: "stopped at orders-1 @ 7: R skips it" in ui.text)
+        await ui.until(lambda: "stopped at orders-1 @ 7: press R to skip it" in ui.text)
         chosen = ui.app.pages.view.chosen()
         assert (chosen.partitions, chosen.thing) == ({"orders": (1,)}, GroupHere("billing"))
         assert chosen.thing.text.startswith("billing, at ")
@@ -150,16 +150,16 @@ async def test_no_cause_after_a_while(told: list[GroupFacts | AdapterError]) -> 
     told[:] = [moving, group(part(end=5, committed=5))]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
-        await ui.until(lambda: "Stay here: the answer comes within" in ui.text)
+        await ui.until(lambda: "The diagnosis will be ready within" in ui.text)
         await ui.pass_time(3)
-        await ui.until(lambda: "It is not behind." in ui.text)
+        await ui.until(lambda: "The group is not lagging." in ui.text)
 
 
 async def test_nobody_tells(told: list[GroupFacts | AdapterError]) -> None:
     told[:] = [NoResponseError("no answer within 5 s")]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
-        await ui.until(lambda: "It could not be read: no answer within 5 s." in ui.text)
+        await ui.until(lambda: "Cannot inspect the group: no answer within 5 s." in ui.text)
 
 
 async def test_a_hot_key_is_told_unless_it_is_masked(told: list[GroupFacts | AdapterError]) -> None:
@@ -167,14 +167,17 @@ async def test_a_hot_key_is_told_unless_it_is_masked(told: list[GroupFacts | Ada
     told[:] = [group(hot, part(0, ends=written(2), moves=commits(1, 2.13), owner=member("b")))]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
-        await ui.until(lambda: "80% of them have the key customer-1." in " ".join(ui.text.split()))
+        await ui.until(lambda: "80% of the records have the key customer-1." in " ".join(ui.text.split()))
     masked = MaskRule("orders", part=RecordPart.KEY)
     async with console(small(), cluster=CLUSTER, mask_rules=(masked,)) as ui:
         await open_causes(ui)
-        await ui.until(lambda: "80% of them have the same key." in " ".join(ui.text.split()))
+        await ui.until(lambda: "80% of the records have the same key." in " ".join(ui.text.split()))
 
 
-@pytest.mark.parametrize(("seen_at", "said"), [(7, "stuck at one record"), (6, "43 records wait. Stay here")])
+@pytest.mark.parametrize(
+    ("seen_at", "said"),
+    [(7, "stuck on one record"), (6, "43 records are waiting. The diagnosis will be ready")],
+)
 async def test_what_the_list_saw_stuck_is_not_watched_again(
     told: list[GroupFacts | AdapterError], seen_at: int, said: str
 ) -> None:
@@ -195,5 +198,8 @@ async def test_it_says_why_the_record_is_not_at_the_committed_offset(
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
         await ui.until(
-            lambda: "It committed 6, where no record lies; this is the next." in " ".join(ui.text.split())
+            lambda: (
+                "The committed offset 6 has no record, so the next record is shown."
+                in " ".join(ui.text.split())
+            )
         )

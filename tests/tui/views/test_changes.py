@@ -237,7 +237,7 @@ async def test_the_form_opens_when_the_defaults_cannot_be_read(admin: FakeAdmin)
 async def test_no_form_without_a_connection(cluster: Any) -> None:
     async with console(cluster=cluster) as ui:
         await ui.press("n")
-        await ui.until(lambda: "There is no connection to the cluster yet." in ui.text)
+        await ui.until(lambda: "Not connected to the cluster yet." in ui.text)
         assert "╭" not in ui.text
 
 
@@ -249,7 +249,7 @@ async def test_a_topic_is_deleted_by_its_typed_name_only(cluster: Any, admin: Fa
         assert "12 partitions   RF 3   size 4.0 KiB" in ui.text
         await ui.type("payment")
         await ui.press("enter")
-        assert "Nothing was done: that is not the full name." in ui.text
+        assert "Nothing was changed. Type the full name to confirm." in ui.text
         assert admin.sent == []
         await ui.type("s")
         await ui.press("enter")
@@ -323,7 +323,7 @@ async def test_a_name_that_was_typed_early_needs_another_enter_once_it_is_shown_
         await opened(ui, "G", "ctrl+d")
         await ui.type("payments")
         await ui.press("enter")
-        assert "Nothing was done yet: read what it does, then press enter again." in ui.text
+        assert "Nothing was changed yet. Review the plan, then press enter again." in ui.text
         may_answer.set()
         await ui.until(lambda: "definition will be saved" in ui.text)
         assert admin.sent == []
@@ -354,4 +354,4 @@ async def test_a_topic_that_is_not_there(cluster: Any) -> None:
         await ui.press("1", "colon")
         await ui.type("delete")
         await ui.press("enter")
-        await ui.until(lambda: ":delete needs a topic's name." in ui.text)
+        await ui.until(lambda: ":delete requires a topic name." in ui.text)

@@ -157,7 +157,7 @@ async def test_who_looks_from_a_browser_writes_no_files_on_the_server(
         await ui.move(busy(), 0)
         await ui.press("c", "ctrl+e")
         assert "export" not in ui.app.dispatch.offered()
-    assert "writes no files" in await export((), "orders", Decoder(), 0.0)
+    assert "Export is not available" in await export((), "orders", Decoder(), 0.0)
     assert written(tmp_path) == []
 
 
@@ -173,7 +173,7 @@ async def test_no_samples_yet() -> None:
 async def test_what_is_typed_behind_a_slash_is_no_command_where_nothing_can_be_filtered() -> None:
     async with console(small()) as ui:
         await ui.press("c", "slash")
-        await ui.until(lambda: "There is nothing to filter here." in ui.text)
+        await ui.until(lambda: "This screen has no filter." in ui.text)
         await ui.type("n3")
         await ui.press("enter")
         assert ui.lines[2].startswith("Chart")

@@ -63,7 +63,7 @@ async def test_the_worst_is_on_top_and_says_why(ui: Console) -> None:
     await go(ui, "connectors", CAUSE)
     bad, good = ui.line_with(" bad  "), ui.line_with(" good ")
     assert "1 task failed" in bad
-    assert "3 of 4 run" in bad
+    assert "3 of 4 running" in bad
     assert "running" in good
     assert ui.lines.index(next(line for line in ui.lines if "1 task failed" in line)) < next(
         place for place, line in enumerate(ui.lines) if " good " in line
@@ -120,7 +120,7 @@ async def test_many_connectors_leave_room_for_the_cause(stub: StubWorker, ui: Co
 
 async def test_without_an_address_it_says_how_to_give_one() -> None:
     async with console(small()) as ui:
-        await go(ui, "connectors", "--kafka-connect http://HOST:8083, or kafka_connect in the profile.")
+        await go(ui, "connectors", "--kafka-connect http://HOST:8083, or set kafka_connect in the profile.")
 
 
 async def test_what_failed_is_restarted_by_one_key(stub: StubWorker, ui: Console) -> None:
@@ -139,7 +139,7 @@ async def test_keys_do_not_wait_for_a_worker_that_is_silent(stub: StubWorker, ui
     await go(ui, "connectors", CAUSE)
     stub.goes_on.clear()
     await ui.press("A")
-    await ui.until(lambda: "Restarting what failed of bad…" in ui.text)
+    await ui.until(lambda: "Restarting the failed instances of bad…" in ui.text)
     assert [each.timeout for each in ui.app._notifications] == [KEPT_S]
     await ui.press("2")
     assert ui.lines[2].startswith("Brokers")
@@ -153,7 +153,7 @@ async def test_what_fails_again_says_so(stub: StubWorker, ui: Console) -> None:
     await go(ui, "connectors", CAUSE)
     await ui.press("A")
     await ui.until(lambda: "bad was restarted and failed again" in ui.text)
-    assert "Needs a look" in ui.text
+    assert "Needs attention" in ui.text
     assert "Not done" not in ui.text
 
 
@@ -207,7 +207,7 @@ async def test_the_tabs_of_one_connector(stub: StubWorker, ui: Console) -> None:
         **{"errors.deadletterqueue.topic.name": "orders-dlq", "password": "hunter2"},
     )
     await go(ui, "connector bad", "tasks 0, 1 failed: no bucket orders")
-    for words in ("WorkerSinkTask.java:358", "orders-dlq", "COMMITTED", "SETTING"):
+    for words in ("WorkerSinkTask.java:358", "orders-dlq", "COMMITTED", "CONFIG "):
         await ui.press("tab")
         await ui.until(lambda words=words: words in ui.text)  # type: ignore[misc]
     assert "hunter2" not in ui.text
@@ -223,7 +223,7 @@ async def test_it_leads_to_its_group_and_a_group_and_a_topic_lead_back(ui: Conso
     assert ui.app.page_stack.here == Place(ScreenName.CONNECTOR, "bad")
     await go(ui, "topic orders", "[partitions]")
     await ui.press("C")
-    await ui.until(lambda: "Connectors of orders  2 of 2" in ui.text)
+    await ui.until(lambda: "Connectors using orders  2 of 2" in ui.text)
     await go(ui, "topic payments", "[partitions]")
     await ui.press("C")
     assert ui.app.page_stack.here.screen == ScreenName.TOPIC

@@ -91,7 +91,7 @@ async def test_the_plan_waits_until_the_members_are_gone(
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         await ui.press("left", "ctrl+s")
-        await ui.until(lambda: "Leave this open" in ui.text)
+        await ui.until(lambda: "Keep this dialog open" in ui.text)
         assert "▲ billing has 1 member now" in ui.text
         assert "Type yes" not in ui.text
         del stage.groups.members["billing"]
@@ -99,7 +99,7 @@ async def test_the_plan_waits_until_the_members_are_gone(
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: list(stage.groups.offsets["billing"].values()) == [0, 0])
-        await ui.until(lambda: "Start its members again." in ui.text)
+        await ui.until(lambda: "You can restart the group's members now." in ui.text)
 
 
 @pytest.mark.parametrize("denied", [(SubjectKind.GROUP, "billing"), (SubjectKind.TOPIC, "orders")])
@@ -112,7 +112,7 @@ async def test_nobody_is_told_to_stop_members_for_a_change_that_is_not_permitted
         await opened(ui, "R")
         await ui.press("left", "ctrl+s")
         await ui.until(lambda: "Not permitted" in ui.text)
-        assert "Leave this open" not in ui.text
+        assert "Keep this dialog open" not in ui.text
 
 
 async def test_what_the_form_opens_on_rewinds_nothing(stage: Stage) -> None:
@@ -169,7 +169,7 @@ async def test_saved_offsets_that_are_not_all_say_so(
         await ui.press("enter")
         await ui.until(lambda: "1,000" in ui.text)
         await ui.press("ctrl+e")
-        await ui.until(lambda: any("are left out" in each.message for each in ui.app._notifications))
+        await ui.until(lambda: any("are omitted" in each.message for each in ui.app._notifications))
 
 
 async def test_a_page_in_a_browser_does_not_read_the_files_of_the_server(

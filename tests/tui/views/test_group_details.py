@@ -23,9 +23,11 @@ def lines(group: GroupDetail, width: int = 80, height: int = 30) -> list[str]:
 def test_what_is_wrong_and_what_to_do() -> None:
     stuck = detail("mailer", part(0, 5, 9, behind_s=100.0, status=LagStatus.STALLED))
     slow = detail("indexer", part(0, 5, 9, behind_s=100.0, status=LagStatus.WARNING))
-    assert lines(stuck)[1] == "   It has members, and commits nothing.  Next: W says why."
-    assert lines(slow)[1] == "   It reads less than is written.  Next: W says what would help."
-    assert "start its consumers" in " ".join(lines(ARCHIVER)[1:3])
+    assert (
+        lines(stuck)[1] == "   The group has members but is not committing.  Next: press W to find out why."
+    )
+    assert lines(slow)[1] == "   The group is slower than the producers.  Next: press W for advice."
+    assert "Next: start them" in " ".join(lines(ARCHIVER)[1:3])
     assert lines(BILLING)[1].startswith("   PARTITION")
 
 
@@ -39,10 +41,10 @@ def test_partitions_stand_in_the_order_of_what_is_shown() -> None:
 
 
 def test_the_curve_stands_beside_the_partitions_where_there_is_room() -> None:
-    assert "Lag of all partitions" in " ".join(lines(ARCHIVER, 160))
-    assert "Lag of all partitions" not in " ".join(lines(ARCHIVER, 80))
+    assert "Total lag" in " ".join(lines(ARCHIVER, 160))
+    assert "Total lag" not in " ".join(lines(ARCHIVER, 80))
     well = replace(BILLING, past=ARCHIVER.past, parts=(part(0, 9, 9, status=LagStatus.OK),))
-    assert "Lag of all partitions" not in " ".join(lines(well, 160))
+    assert "Total lag" not in " ".join(lines(well, 160))
 
 
 def test_no_more_lines_than_there_is_room_for() -> None:

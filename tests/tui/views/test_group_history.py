@@ -68,7 +68,7 @@ async def test_since_when_it_is_behind_and_who_left(monkeypatch: pytest.MonkeyPa
     monkeypatch.setattr(shown, "history_of", again)
     async with console(small()) as ui:
         await open_history(ui)
-        await ui.until(lambda: "Behind since" in ui.text)
+        await ui.until(lambda: "Lagging since" in ui.text)
         assert "for 3h, lag 3,000" in ui.text
         assert "1 left: billing-1 (10.0.0.7)" in ui.text
         await ui.press("left_square_bracket")
@@ -86,7 +86,7 @@ async def test_it_tells_the_same_moment_as_the_list_of_what_is_wrong(monkeypatch
     monkeypatch.setattr(shown, "read_history", read)
     async with console(small()) as ui:
         await open_history(ui)
-        await ui.until(lambda: "Behind since" in ui.text)
+        await ui.until(lambda: "Lagging since" in ui.text)
         assert "for 3h" in ui.text
         late = detail("billing", part(0, 0, 50, status=LagStatus.WARNING, behind_s=900.0))
         ui.feed.give(groups=view(details={"billing": replace(late, behind_since=NOW - 7_200)}))
@@ -107,7 +107,7 @@ async def test_it_goes_on_by_itself(monkeypatch: pytest.MonkeyPatch) -> None:
 
         monkeypatch.setattr(shown, "read_history", read)
         await open_history(ui)
-        await ui.until(lambda: "Behind since" in ui.text)
+        await ui.until(lambda: "Lagging since" in ui.text)
         for count, pause_s in ((2, shown.PERIOD_S), (3, 100.0)):
             await ui.pass_time(pause_s - 2)
             assert len(asked) == count - 1
@@ -129,12 +129,12 @@ async def test_a_coordinator_that_was_silent_once_is_asked_again(monkeypatch: py
         await open_history(ui)
         await ui.until(lambda: r"no answer from \x1b]0;broker\x07" in ui.text)
         await ui.pass_time(10)
-        await ui.until(lambda: "Behind since" in ui.text)
+        await ui.until(lambda: "Lagging since" in ui.text)
         errors.append(NoResponseError("it hangs"))
         await ui.press("r")
         await ui.pass_time(1)
         await ui.until(lambda: "history, group billing: it hangs" in ui.text)
-        assert "Behind since" in ui.text
+        assert "Lagging since" in ui.text
 
 
 @pytest.mark.thorough
@@ -148,10 +148,10 @@ async def test_what_was_read_stays_while_the_log_cannot_be_read(monkeypatch: pyt
     async with console(small()) as ui:
         told += [history(0), GroupHistory(GroupPast("billing", reason="broker 2 is silent"), 0), history(0)]
         await open_history(ui)
-        await ui.until(lambda: "Behind since" in ui.text)
+        await ui.until(lambda: "Lagging since" in ui.text)
         await ui.pass_time(shown.PERIOD_S)
         await ui.until(lambda: "history, group billing: broker 2 is silent" in ui.text)
-        assert "Behind since" in ui.text
+        assert "Lagging since" in ui.text
         await ui.pass_time(10)
         await ui.until(lambda: "is silent" not in ui.text)
 
@@ -168,13 +168,13 @@ async def test_a_past_that_may_not_be_read_says_so(monkeypatch: pytest.MonkeyPat
         step = round(NOW) // PAST_STEP_S
         seen = replace(BILLING, past=((step - 1, 70), (step, 80)))
         ui.feed.give(groups=replace(view(), revision=9, details={"billing": seen}))
-        await ui.until(lambda: "Lag of all partitions" in ui.text)
+        await ui.until(lambda: "Total lag" in ui.text)
 
 
 def test_who_may_not_see_all_topics_is_not_told_that_it_kept_up() -> None:
     told = replace(history(0), behind=(), errors=("the lag on payments is not known: needs Describe",))
     first, error = (plain(line) for line in rows.facts(told, Times(is_utc=True)))
-    assert first.startswith("Whether it kept up all the time is not known, lag ?")
+    assert first.startswith("Lag history is incomplete, lag ?")
     assert error == "▲ the lag on payments is not known: needs Describe"
     document = history_document(told)
     assert document["errors"] == list(told.errors)

@@ -20,7 +20,7 @@ def test_nothing_where_all_is_well() -> None:
 def test_lost_records_with_their_partitions() -> None:
     lost = [part(at, 5, 100, start=25, lost=20) for at in range(5)]
     assert said(*lost) == [
-        "▲ 100 records deleted before it had read them: orders-0, orders-1, orders-2 and 2 more."
+        "▲ 100 records deleted before being consumed: orders-0, orders-1, orders-2 and 2 more."
     ]
 
 
@@ -29,11 +29,11 @@ def test_lost_records_are_older_than_the_first_that_is_left() -> None:
         part(0, 5, 100, start=25, lost=20, behind_s=7_200.0),
         part(1, 5, 100, start=6, lost=1, behind_s=600.0),
     ]
-    assert said(*lost) == ["▲ 21 records older than 10m deleted before it had read them: orders-0, orders-1."]
+    assert said(*lost) == ["▲ 21 records older than 10m deleted before being consumed: orders-0, orders-1."]
 
 
 def test_records_that_retention_takes_next() -> None:
-    soon = ["▲ Retention soon deletes records that it has not read: orders-0."]
+    soon = ["▲ Retention will soon delete unconsumed records: orders-0."]
     assert said(part(0, 1_050, 2_000, start=1_000)) == soon
     assert said(part(0, 1_500, 2_000, start=1_000)) == []
     assert said(part(0, 50, 1_000, start=0)) == []
@@ -43,7 +43,7 @@ def test_records_that_retention_takes_next() -> None:
 
 def test_what_holds_readers_up() -> None:
     waiting = part(3, 5, 9, status=LagStatus.OPEN_TRANSACTION)
-    assert said(waiting) == ["▲ An open transaction holds up who reads committed records: orders-3."]
+    assert said(waiting) == ["▲ An open transaction is blocking read_committed consumers: orders-3."]
 
 
 def test_how_long_records_are_kept() -> None:

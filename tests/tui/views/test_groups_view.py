@@ -19,9 +19,9 @@ async def give(ui: Console, groups: GroupsView) -> None:
 
 
 async def test_a_line_a_group_with_its_lag_and_status() -> None:
-    async with console(small()) as ui:
+    async with console(small(), size=(84, 24)) as ui:
         await ui.press("6")
-        assert "Asking the coordinators" in ui.text
+        assert "Loading consumer groups" in ui.text
         await give(ui, view())
         assert ui.lines[2].startswith("Groups  3 of 3")
         assert ui.line_with("billing").split() == ["billing", "catching", "up", "40s", "100", "-2.0/s", "2"]
@@ -35,7 +35,9 @@ async def test_what_a_group_reads_and_what_is_written_for_it() -> None:
     async with console(small(), size=(160, 45)) as ui:
         await ui.press("6")
         await give(ui, view())
-        reads, written = (ui.line_with("WRITTEN").index(word) + len(word) for word in ("READS", "WRITTEN"))
+        reads, written = (
+            ui.line_with("PRODUCED").index(word) + len(word) for word in ("CONSUMED", "PRODUCED")
+        )
         shown = {name: ui.line_with(name) for name in ("billing", "archiver", "connect-x")}
         cells = {name: (line[reads - 7 : reads], line[written - 7 : written]) for name, line in shown.items()}
         assert {name: tuple(map(str.strip, pair)) for name, pair in cells.items()} == {
@@ -110,7 +112,7 @@ async def test_a_filter_and_an_order() -> None:
         assert "archiver" not in ui.text
         assert "Groups  1 of 3" in ui.text
         await ui.press("escape")
-        assert "sort: behind ↓" in ui.lines[2]
+        assert "sort: time lag ↓" in ui.lines[2]
         assert ui.text.index("archiver") < ui.text.index("billing") < ui.text.index("connect-x")
         await ui.press("s", "s", "s", "s")
         assert "sort: state" in ui.lines[2]
@@ -134,15 +136,15 @@ async def test_no_groups_is_a_sentence() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, replace(EMPTY_GROUPS, is_listed=True))
-        assert "There are no groups, or none that this principal may Describe." in ui.text
+        assert "No consumer groups exist, or you are not authorized to describe any." in ui.text
 
 
 async def test_silent_coordinators_are_not_taken_for_no_groups() -> None:
     async with console(small()) as ui:
         await ui.press("6")
         await give(ui, replace(EMPTY_GROUPS, is_listed=True, stale_coordinators=frozenset({1})))
-        assert "There are no groups" not in ui.text
-        assert "not every broker has told of its groups" in ui.text
+        assert "No consumer groups exist" not in ui.text
+        assert "some brokers have not reported their groups" in ui.text
 
 
 async def test_one_group_by_partition_and_by_member() -> None:
@@ -152,7 +154,7 @@ async def test_one_group_by_partition_and_by_member() -> None:
         await ui.press("j", "enter")
         assert ui.lines[2].startswith("billing  classic")
         assert ui.lines[3] == "Stable   2 members   assignor range   coordinator: broker 1"
-        assert ui.lines[4] == "behind 40s   lag 100   trend -2.0/s   catches up 50s   status catching up"
+        assert ui.lines[4] == "time lag 40s   lag 100   trend -2.0/s   catch-up 50s   status catching up"
         assert ui.line_with("900").split()[:8] == [
             "orders",
             "0",
@@ -180,7 +182,7 @@ async def test_a_group_by_its_word_that_is_not_there() -> None:
         await ui.type("group nope")
         await ui.press("enter")
         await give(ui, view())
-        assert "There is no group nope, or this principal may not see it." in ui.text
+        assert "Group nope does not exist, or you are not authorized to describe it." in ui.text
 
 
 async def test_the_groups_of_a_topic() -> None:

@@ -32,7 +32,7 @@ def shown(
 
 def test_the_line_says_what_can_be_done_here() -> None:
     assert shown(TOPICS, 80) == (
-        "enter open  / filter  t tail  s sort  n new  ^d delete  : go  ? help  q quit"
+        "enter open  / filter  t tail  s sort  n new  ^d delete  : cmd  ? help  q quit"
     )
     assert shown(TOPICS, 80, way_back=True).endswith("q back")
 

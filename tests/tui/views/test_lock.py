@@ -16,9 +16,9 @@ async def test_locked_offers_no_changes_until_the_name_is_typed() -> None:
         assert "^d delete" not in ui.keys
         await ui.press("n", "ctrl+d")
         assert len(ui.app.screen_stack) == 1
-        await ui.until(lambda: "Changes are locked; L unlocks them." in ui.text)
+        await ui.until(lambda: "Changes are locked. Press L to unlock them." in ui.text)
         await ui.press("L")
-        await ui.until(lambda: "Type the cluster's name" in ui.text)
+        await ui.until(lambda: "Type the cluster name" in ui.text)
         await ui.type("loca")
         await ui.press("enter")
         assert lock.is_locked
@@ -41,16 +41,16 @@ async def test_locked_at_once_by_the_same_key() -> None:
         await ui.press("colon")
         await ui.type("delete orders")
         await ui.press("enter")
-        await ui.until(lambda: "Changes are locked; L unlocks them." in ui.text)
+        await ui.until(lambda: "Changes are locked. Press L to unlock them." in ui.text)
 
 
 async def test_the_key_is_named_as_the_user_has_it() -> None:
     lock = Lock(is_locked=True)
     async with console(small(), lock=lock, keymap={"lock": "K"}) as ui:
         await ui.press("3", "n")
-        await ui.until(lambda: "Changes are locked; K unlocks them." in ui.text)
+        await ui.until(lambda: "Changes are locked. Press K to unlock them." in ui.text)
         await ui.press("K")
-        await ui.until(lambda: "K locks at once" in " ".join(ui.text.replace("│", "").split()))
+        await ui.until(lambda: "Press K to lock again sooner" in " ".join(ui.text.replace("│", "").split()))
 
 
 async def test_read_only_is_never_unlocked() -> None:

@@ -335,7 +335,7 @@ async def test_a_group_that_stopped_before_the_round_does_not_hold_it_up(
 
 async def test_opened_while_paused_it_says_why_it_waits(brokers: Brokers) -> None:
     async with opened(small(), "p") as ui:
-        await ui.until(lambda: "The console is paused: p resumes it." in ui.text)
+        await ui.until(lambda: "The console is paused. Press p to resume." in ui.text)
         await ui.press("p")
         await ui.until(lambda: "paused" not in ui.text and "Checking…" not in ui.text)
 

@@ -170,7 +170,7 @@ async def test_nothing_loaded_is_not_nothing_there() -> None:
     async with console(replace(small(), is_loaded=False, topics=TopicMap())) as ui:
         await ui.press("4")
         assert "Partitions  not loaded" in ui.lines[2]
-        assert "Nothing has been read yet." in ui.text
+        assert "Nothing has been loaded yet." in ui.text
 
 
 async def test_topics_that_may_not_be_seen_are_not_called_well() -> None:

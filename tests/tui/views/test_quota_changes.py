@@ -56,7 +56,7 @@ async def test_the_first_quota_is_made_in_an_empty_list(quotas: LittleQuotas, tm
     quotas.quotas.clear()
     async with on_quotas(quotas, tmp_path) as ui:
         assert "a new" in ui.keys
-        assert "e limits" not in ui.keys
+        assert "e edit" not in ui.keys
         await opened(ui, "a")
         assert "Name " not in ui.text
         await ui.press("ctrl+s")

@@ -122,11 +122,11 @@ async def test_only_what_works_in_a_replay_is_offered(path: Path) -> None:
         await console.press("colon")
         await console.type("create")
         await console.press("enter")
-        await console.until(lambda: "This is a replay" in console.text)
+        await console.until(lambda: "Not available in a replay" in console.text)
         await console.press("question_mark")
-        assert "Changing the cluster" not in console.text
+        assert "Cluster changes" not in console.text
         await console.press("G")
-        assert "The replay" in "\n".join(_help(console))
+        assert "\nReplay\n" in "\n".join(_help(console))
 
 
 async def test_a_configuration_that_was_not_recorded_is_not_waited_for(path: Path) -> None:

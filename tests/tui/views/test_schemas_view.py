@@ -45,7 +45,7 @@ async def test_a_subject_and_what_its_newest_version_changed() -> None:
             assert ui.line_with(" orders-value").split() == ["orders-value", "AVRO", "1-2", "FULL", "orders"]
             await ui.press("down")
             await ui.until(lambda: "+ currency: string, default EUR" in ui.text)
-            assert "What version 2 changed since version 1" in ui.text
+            assert "Changes since version 1" in ui.text
             assert "t records" in ui.keys
             await go(ui, "schemas nothing")
             assert "No matches for /nothing" in ui.text
@@ -93,7 +93,7 @@ async def test_a_registry_that_hangs_holds_up_nothing(monkeypatch: pytest.Monkey
         stub.pause.clear()
         async with console(small(), size=WIDE, schema_registry=stub.url) as ui:
             await go(ui, "schemas")
-            assert "Asking the schema registry…" in ui.text or "could not be read" in ui.text
+            assert "Loading subjects…" in ui.text or "could not be read" in ui.text
             await ui.press("3")
             assert "orders" in ui.text
             await go(ui, "schemas")
@@ -113,7 +113,7 @@ async def test_a_registry_that_hangs_holds_up_nothing(monkeypatch: pytest.Monkey
 async def test_without_a_registry_it_says_how_to_name_one() -> None:
     async with console(small(), size=WIDE) as ui:
         await go(ui, "schemas")
-        assert "No schema registry is named: start with --schema-registry URL" in ui.text
+        assert "No Schema Registry is configured. Pass --schema-registry URL" in ui.text
 
 
 async def go_to_schemas(ui: Console, part: str) -> None:
@@ -127,7 +127,7 @@ async def test_each_version_can_be_read() -> None:
         server.add("orders-value", order(CURRENCY))
         async with console(small(), size=WIDE, schema_registry=server.url) as ui:
             await go_to_schemas(ui, "+ currency")
-            assert "tab version before" in ui.keys
+            assert "tab older version" in ui.keys
             await ui.press("tab")
             await ui.until(lambda: "orders-value  version 1, schema 1" in ui.text)
             assert "currency" not in ui.text
@@ -140,9 +140,9 @@ async def test_references_both_ways() -> None:
         server.add("item", order())
         server.add("cart", '"Order"', "AVRO", ("Order", "item", 1))
         async with console(small(), size=WIDE, schema_registry=server.url) as ui:
-            await go_to_schemas(ui, "refers to Order: version 1 of item")
+            await go_to_schemas(ui, "references Order: version 1 of item")
             await ui.press("down")
-            await ui.until(lambda: "version 1 of cart refers to it" in ui.text)
+            await ui.until(lambda: "referenced by version 1 of cart" in ui.text)
 
 
 async def test_a_registry_that_was_asked_by_a_tail_names_the_topic() -> None:
@@ -168,7 +168,7 @@ async def test_the_rule_is_set_by_a_key(cluster: SimpleNamespace) -> None:
         async with console(small(), size=WIDE, schema_registry=server.url, cluster=cluster) as ui:
             await go_to_schemas(ui, "BACKWARD")
             await ui.press("e")
-            await ui.until(lambda: "What a new version must keep" in ui.text)
+            await ui.until(lambda: "Set the compatibility level" in ui.text)
             assert "DEFAULT" in ui.line_with("Compatibility"), "it begins with the rule in force"
             await ui.press("tab", "right", "right", "enter")
             await ui.until(lambda: "BACKWARD, as the registry → BACKWARD_TRANSITIVE" in ui.text)

@@ -5,8 +5,10 @@ from __future__ import annotations
 from ktui.adapters.problems.book import ProblemsView
 from ktui.adapters.problems.model import About, Kind, Problem, Severity
 from ktui.tui.actions.page_stack import Place
-from ktui.tui.views.tabs import current_tab, news_of
-from ktui.widgets.text.cells import Tone
+from ktui.tui.actions.screens import NUMBERED
+from ktui.tui.views.tabs import current_tab, news_of, tabs
+from ktui.widgets.bars.tab_bar import arrange
+from ktui.widgets.text.cells import Tone, plain
 from tests.tui.builders import small
 from tests.tui.harness import console
 
@@ -30,6 +32,13 @@ def test_the_lit_tab_is_that_of_the_thing_that_is_shown() -> None:
     came = (Place("connectors"), Place("topic", "orders"), Place("why", "billing"))
     assert [current_tab(came[:most]) for most in (1, 2, 3)] == ["connectors", "topics", "groups"]
     assert current_tab((Place("topics"), Place("chart"))) == "topics"
+
+
+def test_a_narrow_tab_abbreviates_its_name_and_all_tabs_fit_into_eighty_columns() -> None:
+    shown = tabs({screen.name for screen in NUMBERED}, {}, {})
+    assert all(tab.title.startswith(tab.short) for tab in shown)
+    text = "".join(plain(runs) for _, runs in arrange(shown, None, 80))
+    assert [tab.short for tab in shown if tab.short not in text] == []
 
 
 async def test_digits_and_clicks_choose_screens_from_everywhere() -> None:

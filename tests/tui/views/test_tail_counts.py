@@ -18,12 +18,12 @@ def words(counts: Counts) -> str:
 def test_what_is_missing_is_counted_where_everything_is() -> None:
     assert words(Counts(seen=5, matched=5, shown=5)) == "5 records: from now on, then live"
     told = words(Counts(lost=7, damaged=2, held_back=1))
-    assert "7 deleted unread  2 unreadable batches  1 behind an open transaction" in told
+    assert "7 deleted before being read  2 unreadable batches  1 blocked by an open transaction" in told
 
 
 def test_advice_names_the_keys_of_the_user() -> None:
     spec = TailSpec("orders", start=Back(20), filter=parse_filter("key=c42", 0))
     view = TailSnapshot(spec, state=TailState.WAITING, counts=Counts(seen=5, matched=1))
-    assert plain(state_remark(view, is_following=False, newer=0, key="f5")) == "Paused: f5 follows"
-    assert plain(counts_line(view, width=200, key="f6")[1].runs) == "f6 looks further back"
-    assert "f6 looks further back" in nothing_yet(view, "f6")
+    assert plain(state_remark(view, is_following=False, newer=0, key="f5")) == "Paused (f5 to follow)"
+    assert plain(counts_line(view, width=200, key="f6")[1].runs) == "f6 to search further back"
+    assert "f6 to search further back" in nothing_yet(view, "f6")

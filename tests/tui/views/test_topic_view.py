@@ -169,6 +169,6 @@ async def test_a_tab_without_an_answer_says_why(cluster: Cluster, monkeypatch: p
     monkeypatch.setattr(topic_details, "fetch_topic_details", fail)
     async with console(small(), cluster=cluster) as ui:
         await ui.press("3", "p", "enter", "tab")
-        await ui.until(lambda: "The console is paused: p resumes it." in ui.text)
+        await ui.until(lambda: "The console is paused. Press p to resume." in ui.text)
         await ui.press("p")
         await ui.until(lambda: "No broker is responding." in ui.text)

@@ -227,7 +227,7 @@ async def test_a_click_on_the_last_line_presses_the_key_and_a_filter_stands_besi
         await ui.until(lambda: ui.app.filter_bar.is_open)
         await ui.type("pay")
         await ui.press("enter")
-        assert ui.lines[2].startswith("Topics  1 of 5  /pay  esc shows all")
+        assert ui.lines[2].startswith("Topics  1 of 5  /pay  esc to clear")
 
 
 async def test_marks_that_the_filter_hides_decide_nothing_and_all_end_with_a_change() -> None:

@@ -68,10 +68,10 @@ async def test_a_user_is_made_where_there_is_none(stage: Stage) -> None:
         await ui.press("enter")
         await ui.type(NEW)
         await ui.press("enter")
-        await ui.until(lambda: "type the same once more" in ui.text)
+        await ui.until(lambda: "the two entries do not match" in ui.text)
         await ui.type("new passwort")
         await ui.press("enter")
-        assert "type the same once more" in ui.text
+        assert "the two entries do not match" in ui.text
         await ui.press("backspace")
         await ui.type("d")
         assert NEW not in ui.text

@@ -122,7 +122,7 @@ async def test_another_size_is_drawn_at_once(drawings: list[float]) -> None:
         assert "\n".join(shown_lines(chart)) + "\n" == chart_picture(data(), 100, 30).text()
         await pilot.resize_terminal(20, 5)
         await pilot.pause()
-        assert shown_lines(chart)[2] == "A chart needs 32x8 …"
+        assert shown_lines(chart)[2] == "The chart needs at …"
 
 
 async def test_a_hidden_chart_is_drawn_when_it_is_shown(drawings: list[float]) -> None:

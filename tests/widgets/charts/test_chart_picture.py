@@ -215,7 +215,7 @@ def test_a_library_that_cannot_be_loaded_is_a_sentence(monkeypatch: pytest.Monke
     plotting._plotext.cache_clear()
     shown = lines(one())
     plotting._plotext.cache_clear()
-    assert shown[2].startswith("The library that draws charts cannot be loaded: ")
+    assert shown[2].startswith("Cannot load the chart library: ")
     assert plotting.DOCUMENTATION not in sys.modules
 
 

@@ -47,7 +47,7 @@ async def test_anything_else_does_nothing_and_says_so(typed: str) -> None:
     async with app.run_test(size=SIZE) as pilot:
         await pilot.press(*("space" if character == " " else character for character in typed), "enter")
         assert app.results == []
-        assert part(pilot, "status") == "Nothing was done: that is not the full name."
+        assert part(pilot, "status") == "Nothing was changed. Type the full name to confirm."
         await pilot.press("escape")
         await pilot.pause()
         assert app.results == [False]

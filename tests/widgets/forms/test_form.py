@@ -42,7 +42,7 @@ class FormApp(WidgetApp):
         self.push_screen(self.form, self.results.append)
 
     def check(self, values: Mapping[str, str]) -> Mapping[str, str]:
-        return {"name": "there is a topic of that name"} if values["name"] == "taken" else {}
+        return {"name": "this topic already exists"} if values["name"] == "taken" else {}
 
     async def submit(self, values: Mapping[str, str]) -> FormOutcome:
         self.sent.append(values)
@@ -70,8 +70,8 @@ async def settled(pilot: Pilot[None]) -> None:
 @pytest.mark.parametrize(
     ("spec", "value", "error"),
     [
-        (FieldSpec("k", "K", required=True), "", "is needed"),
-        (FieldSpec("k", "K", required=True), "  ", "is needed"),
+        (FieldSpec("k", "K", required=True), "", "is required"),
+        (FieldSpec("k", "K", required=True), "  ", "is required"),
         (FieldSpec("k", "K"), "", ""),
         (FieldSpec("k", "K", kind=FieldKind.INT), "12", ""),
         (FieldSpec("k", "K", kind=FieldKind.INT), "-1", ""),
@@ -117,7 +117,7 @@ async def test_errors_appear_while_typing_in_place_of_the_hint() -> None:
     async with app.run_test(size=SIZE) as pilot:
         assert remark(app, "name") == "letters and digits"
         await pilot.press(*"taken")
-        assert remark(app, "name") == "! there is a topic of that name"
+        assert remark(app, "name") == "! this topic already exists"
         await pilot.press("x")
         assert remark(app, "name") == "letters and digits"
         await pilot.press("tab", "x")
@@ -130,7 +130,7 @@ async def test_what_is_wrong_is_not_sent_and_the_first_wrong_field_gets_the_focu
         await pilot.press("tab", "x", "ctrl+s")
         await settled(pilot)
         assert app.sent == []
-        assert remark(app, "name") == "! is needed"
+        assert remark(app, "name") == "! is required"
         assert part(pilot, "sentence") == "", "it stands at the field"
         assert next(iter(app.form.query(FieldRow))).field.has_focus
 
@@ -197,7 +197,7 @@ async def test_while_waiting_it_is_sent_once_and_escape_warns_first() -> None:
         await pilot.pause()
         assert len(app.sent) == 1
         assert app.results == []
-        assert "answer is not there yet" in part(pilot, "sentence")
+        assert "there is no response yet" in part(pilot, "sentence")
         assert app.form.query_one("#send", PushButton).is_blocked
         await pilot.press("escape")
         await pilot.pause()

@@ -43,11 +43,11 @@ def check(values: Values, partitions: int | None) -> dict[str, str]:
     if partition.isdecimal() and partitions is not None and int(partition) >= partitions:
         errors["partition"] = f"the topic has {partitions} partitions, 0 to {partitions - 1}"
     elif partition.startswith("-"):
-        errors["partition"] = "partitions are counted from 0"
+        errors["partition"] = "partition numbers start at 0"
     if values["kind"] == TOMBSTONE and values["value"].strip():
-        errors["value"] = "a tombstone has no value: empty this, or choose text"
+        errors["value"] = "a tombstone has no value: clear this field or choose text"
     if values["kind"] == TOMBSTONE and not values["key"]:
-        errors["key"] = "a tombstone says which key is gone"
+        errors["key"] = "a tombstone requires a key"
     return errors
 
 

@@ -46,7 +46,7 @@ class ProduceForm(FormScreen):
         """Where it landed."""
         known = state.newest.topics.get(topic)
         partitions = known.partition_count if known is not None else None
-        again = f"To send a record again: esc, {state.key('tail-here')} lists them, {state.key('produce')} on that one."
+        again = f"To resend a record, select it in Records ({state.key('tail-here')}) and press {state.key('produce')}."
         super().__init__(
             "Produce a record",
             _fields(key, partitions, self._schema_of(RecordPart.KEY), self._schema_of(RecordPart.VALUE)),
@@ -55,7 +55,7 @@ class ProduceForm(FormScreen):
             action="Send",
             intro=(
                 where_line(topic, state.settings.name, state.settings.environment),
-                line(Run("Acknowledged by all in-sync replicas. It cannot be taken back.", Tone.MUTED)),
+                line(Run("The record is produced with acks=all. This cannot be undone.", Tone.MUTED)),
                 line(Run(again, Tone.MUTED)),
             ),
         )
@@ -92,17 +92,17 @@ def _fields(
     key: str, partitions: int | None, key_schema: SchemaFile | None, schema: SchemaFile | None
 ) -> tuple[FieldSpec, ...]:
     span = "" if partitions is None else f", 0 to {partitions - 1}"
-    by = "" if key_schema is None else f"; written by {key_schema}"
+    by = "" if key_schema is None else f"; encoded with {key_schema}"
     return (
         line_of(KEY, key, f"{KEY.hint}{by}"),
         FieldSpec(
-            "kind", "Value is", kind=FieldKind.CHOICE, choices=new_record.VALUE_KINDS, value=new_record.TEXT
+            "kind", "Value type", kind=FieldKind.CHOICE, choices=new_record.VALUE_KINDS, value=new_record.TEXT
         ),
         FieldSpec(
             "value",
             "Value",
             kind=FieldKind.LINES,
-            hint="" if schema is None else f"JSON, written by {schema}",
+            hint="" if schema is None else f"JSON, encoded with {schema}",
         ),
         line_of(HEADERS),
         line_of(PARTITION, hint=f"{PARTITION.hint}{span}"),

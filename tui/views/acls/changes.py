@@ -18,6 +18,6 @@ async def add_rule(app: DialogHost, chosen: Selection) -> None:
 async def delete_rule(app: DialogHost, chosen: Selection) -> None:
     here = chosen.one(RuleHere)
     if here is None:
-        app.refuse("There is no access rule here.")
+        app.refuse("No ACL is selected.")
         return
-    await show_change(app, DeleteAcls((here.entry,)), "Delete an access rule", "Delete")
+    await show_change(app, DeleteAcls((here.entry,)), "Delete an ACL", "Delete")

@@ -24,11 +24,11 @@ from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone, line
 
 ACL_COLUMNS: Final = (
     ColumnSpec("principal", "PRINCIPAL", 22, min_width=14),
-    ColumnSpec("permission", "RULE", 6),
+    ColumnSpec("permission", "TYPE", 6),
     ColumnSpec("operation", "OPERATION", 16, min_width=13),
-    ColumnSpec("kind", "ON", 15, min_width=8),
+    ColumnSpec("kind", "RESOURCE", 15, min_width=8),
     ColumnSpec("name", "NAME", 20, grow=True, min_width=12, holds_names=True),
-    ColumnSpec("host", "FROM HOST", 16, min_width=9, rank=1),
+    ColumnSpec("host", "HOST", 16, min_width=9, rank=1),
 )
 ACL_SORTS: Final = ("principal", "name")
 _MARKS: Final = {
@@ -52,8 +52,8 @@ TOPIC_COLUMNS: Final = (
     ColumnSpec("principal", "PRINCIPAL", 24, grow=True, min_width=14),
     *(ColumnSpec(which, _SHORT[which], 6, Align.RIGHT) for which in OPERATIONS[ResourceKind.TOPIC]),
 )
-LEGEND: Final = "✓ allowed  ✕ denied by a rule  - no rule  enter: why"
-SUPER_USERS: Final = "super.users may do everything; who they are is not told to clients."
+LEGEND: Final = "✓ allowed  ✕ denied  - no ACL  enter: explain"
+SUPER_USERS: Final = "Super users bypass ACLs. Brokers do not report who they are."
 
 
 def acl_rows(entries: Iterable[AclEntry], matches: Callable[[str], bool], column: str) -> list[Row]:
@@ -72,7 +72,7 @@ def _acl_row(entry: AclEntry) -> Row:
         Run(safe(entry.operation)),
         Run(safe(entry.kind), Tone.MUTED),
         name_cell(entry),
-        Run("anywhere" if entry.host == ANY_HOST else safe(entry.host), Tone.MUTED),
+        Run("any" if entry.host == ANY_HOST else safe(entry.host), Tone.MUTED),
     )
     return Row(entry, cells)
 
@@ -106,7 +106,7 @@ def topic_rows(
 
 def _principal(principal: str) -> Run:
     if principal == ANY_PRINCIPAL:
-        return Run("everybody else", Tone.MUTED)
+        return Run("all other principals", Tone.MUTED)
     return Run(safe(exact(principal)))
 
 
@@ -128,7 +128,7 @@ def why_lines(
         )
     lines += [(), line(Run(SUPER_USERS, Tone.MUTED))]
     if any(entry.kind == ResourceKind.CLUSTER and entry.concerns(principal) for entry in entries):
-        lines.append(line(Run("Create and Delete may also be had on the Cluster.", Tone.MUTED)))
+        lines.append(line(Run("Create and Delete can also be granted on the Cluster resource.", Tone.MUTED)))
     return tuple(lines)
 
 
@@ -139,10 +139,10 @@ def sentence(verdict: AccessVerdict) -> str:
 def absence(error: Exception | None, *, no_authorizer: bool, what: str) -> str:
     """What stands where no row does."""
     if no_authorizer:
-        return "No authorizer is configured: everybody may do everything."
+        return "No authorizer is configured, so all operations are allowed."
     if error is not None:
         return f"{what} could not be read: {safe(str(error))}."
-    return "Reading…"
+    return "Loading…"
 
 
 __getattr__ = old_names_of(__name__)

@@ -20,17 +20,17 @@ if TYPE_CHECKING:
 
 class AclsView(AccessView[AclEntry]):
     ABOUT = HelpPage(
-        "Who may do what?",
+        "ACLs: which principal can perform which operation.",
         (
-            ("NAME", "this very name; ord* begins with ord, * is every name"),
-            ("deny", "wins over every allow"),
+            ("NAME", "a literal name, a prefix (ord*) or any name (*)"),
+            ("deny", "takes precedence over allow"),
         ),
-        (("add-rule", "a new rule"), ("delete", "the rule under the cursor")),
+        (("add-rule", "create ACLs"), ("delete", "delete the selected ACL")),
     )
     COLUMNS = acl_rows.ACL_COLUMNS
     SORTS = acl_rows.ACL_SORTS
-    TITLE = "Access rules"
-    NONE = "There is no rule; allow.everyone.if.no.acl.found decides, and super.users may do everything."
+    TITLE = "ACLs"
+    NONE = "No ACLs. Only super users have access, unless allow.everyone.if.no.acl.found=true."
 
     async def fetch(self, cluster: Cluster) -> tuple[AclEntry, ...]:
         return await fetch_acls(cluster.pool)
@@ -45,7 +45,7 @@ class AclsView(AccessView[AclEntry]):
 
     def offers(self) -> frozenset[str]:
         on_rule = {"delete", "delete-rule"} if self.table.cursor_key is not None else set()
-        return super().offers() | {"add-rule"} | on_rule
+        return super().offers() | {"add-rule", "make-rule"} | on_rule
 
     def chosen(self) -> Selection:
         key = self.table.cursor_key

@@ -16,7 +16,7 @@ from ktui.widgets.text.fitting import wrap_line
 
 COLUMNS: Final = (
     ColumnSpec("cause", "CAUSE", 30, min_width=26),
-    ColumnSpec("where", "WHERE", 24, grow=True, min_width=16),
+    ColumnSpec("where", "LOCATION", 24, grow=True, min_width=16),
     ColumnSpec("since", "SINCE", 8, Align.RIGHT),
 )
 _INDENT: Final = "  "

@@ -54,19 +54,19 @@ class Judged(NamedTuple):
 
 class CausesView(DetailedTableView):
     ABOUT = HelpPage(
-        "Why is this group behind, and since when?",
+        "Why this consumer group is lagging, and since when.",
         (
-            ("SINCE", "when it began, as far as the group's commits tell"),
-            ("watching", "what is to be seen so far does not decide it"),
+            ("SINCE", "when the cause began, based on the group's commits"),
+            ("observing", "there is not enough data for a diagnosis yet"),
         ),
         (
-            ("open", "the record, or what tells more"),
-            ("history", "its past"),
-            ("reset-offsets", "reset its offsets"),
+            ("open", "open the related record, topic or events"),
+            ("history", "show the group's history"),
+            ("reset-offsets", "reset the group's offsets"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
-        "open": "show it",
+        "open": "open",
         "history": "history",
         "reset-offsets": "reset offsets",
     }
@@ -162,7 +162,7 @@ class CausesView(DetailedTableView):
         return tuple(rows.details(selected, seen.facts.now, self.size.width))
 
     def title(self) -> Line:
-        name = Run(f"Why is {safe(exact(self._group))} behind?", Tone.TITLE)
+        name = Run(f"Why is {safe(exact(self._group))} lagging?", Tone.TITLE)
         # The list of what is wrong has the word, so that no two screens tell two moments.
         began = self.state.problems.group_since(self._group)
         if began is None and self._seen is not None:
@@ -176,22 +176,22 @@ class CausesView(DetailedTableView):
         if stopped is not None:
             at = "" if stopped.offset is None else f" @ {stopped.offset:,}"
             where = f"stopped at {safe(str(stopped.topic))}-{stopped.partition}{at}"
-            return ((Run(f"{where}: {self.state.key('reset-offsets')} skips it", Tone.WARN),),)
+            return ((Run(f"{where}: press {self.state.key('reset-offsets')} to skip it", Tone.WARN),),)
         if seen is None or not seen.is_unsettled:
             return ()
-        return ((Run(f"watching for {age(seen.facts.watched_s)}…", Tone.MUTED),),)
+        return ((Run(f"observing for {age(seen.facts.watched_s)}…", Tone.MUTED),),)
 
     def faults(self) -> Sequence[Fault]:
         unknown = {} if self._seen is None else self._seen.facts.unknown
-        told = [
-            Fault(f"{what} not known", "", reason, self._unknown_since) for what, reason in unknown.items()
-        ]
+        told = [Fault(f"{what} unknown", "", reason, self._unknown_since) for what, reason in unknown.items()]
         return (*super().faults(), *self._reader.faults("causes", f"group {self._group}"), *told)
 
     def empty_text(self, model: RowModel) -> str:
         if self._seen is None:
             error = self._reader.error
-            return "Looking at the group…" if error is None else f"It could not be read: {safe(str(error))}."
+            return (
+                "Inspecting the group…" if error is None else f"Cannot inspect the group: {safe(str(error))}."
+            )
         return (so_far if self._seen.is_unsettled else all_is_well)(self._seen.facts)
 
     def offers(self) -> frozenset[str]:
@@ -200,7 +200,9 @@ class CausesView(DetailedTableView):
 
     def first_keys(self) -> Mapping[str, str]:
         group = self.chosen().one(GroupHere)
-        return {**self.KEYS, "reset-offsets": "skip it"} if group is not None and group.record else self.KEYS
+        return (
+            {**self.KEYS, "reset-offsets": "skip record"} if group is not None and group.record else self.KEYS
+        )
 
     def chosen(self) -> Selection:
         found = self._stopped_at or self._selected

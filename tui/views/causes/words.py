@@ -35,17 +35,17 @@ _NO_TIMEOUT_S: Final = (2**31 - 1) / 1000
 _NAMED: Final = 3
 """Partitions in one sentence."""
 TITLES: Final[Mapping[LagCause, str]] = {
-    LagCause.STUCK_RECORD: "stuck at one record",
-    LagCause.OPEN_TRANSACTION: "an open transaction",
-    LagCause.MEMBERS_COME_AND_GO: "members come and go",
+    LagCause.STUCK_RECORD: "stuck on one record",
+    LagCause.OPEN_TRANSACTION: "open transaction",
+    LagCause.MEMBERS_COME_AND_GO: "members keep leaving",
     LagCause.TOO_FEW_MEMBERS: "too few members",
-    LagCause.HOT_PARTITION: "one hot partition",
-    LagCause.TOO_SLOW: "too slow for what is written",
-    LagCause.NO_MEMBERS: "nobody reads",
-    LagCause.BROKER_TROUBLE: "trouble of a broker",
-    LagCause.REBALANCING: "a rebalance that does not end",
+    LagCause.HOT_PARTITION: "hot partition",
+    LagCause.TOO_SLOW: "consumers too slow",
+    LagCause.NO_MEMBERS: "no consumers",
+    LagCause.BROKER_TROUBLE: "broker problem",
+    LagCause.REBALANCING: "stuck rebalance",
     LagCause.RECORDS_LOST: "records lost",
-    LagCause.BEYOND_END: "committed beyond the end",
+    LagCause.BEYOND_END: "offset beyond the log end",
 }
 
 
@@ -73,62 +73,65 @@ def evidence(finding: Finding, now: float) -> str:
         case HeldUp() as told:
             return _held_up(told, finding, now)
         case Left(who, times, within_s, is_at_one_record):
-            record = (
-                " None of them got past this record: it may be what ends them." if is_at_one_record else ""
-            )
+            record = " No member got past this record, so it may be the cause." if is_at_one_record else ""
             return (
-                f"{safe(who)} left {times} times in {age(within_s)}; nothing is read while partitions change hands."
-                f"{record} Its log says why: it ends, or takes longer than max.poll.interval.ms for what it has read."
+                f"{safe(who)} left {times} times in {age(within_s)}, and each rebalance pauses consumption."
+                f"{record} Check the consumer's log: it either exits or exceeds max.poll.interval.ms."
             )
         case FallsBehind() as told:
             return _falls_behind(told, finding)
         case Nobody(unread, has_others):
-            who = "No member of the group reads it" if has_others else "The group has no member"
+            who = "No member is assigned to this topic" if has_others else "The group has no members"
             return f"{who}, and {counted(unread, 'record')} {_wait(unread)}."
         case BrokerFails(broker, reason):
-            who = "No broker leads it" if broker is None else f"Broker {broker}"
-            return f"{who}: {safe(reason)}. The events of the cluster tell more."
+            who = "The partition has no leader" if broker is None else f"Broker {broker}"
+            return f"{who}: {safe(reason)}. See the cluster events for details."
         case GoesOn(state, for_s, members, committed_at):
             last = "" if committed_at is None else f", and the last commit was {age(now - committed_at)} ago"
             return (
-                f"{safe(state)} for {age(for_s)} at least, with {counted(members, 'member')}{last}. One of them does"
-                " not take part, and is waited for until its max.poll.interval.ms is over; a dead one, its session."
+                f"The group has been in {safe(state)} for at least {age(for_s)} with {counted(members, 'member')}"
+                f"{last}. One member has not rejoined. The coordinator waits for it until max.poll.interval.ms"
+                " expires, or until its session times out if it has died."
             )
         case Lost() as told:
             return _lost(told, now)
         case Beyond(committed, end):
             return (
-                f"Committed was {number(committed)}, and the partition ends at {number(end)}: the topic was made anew,"
-                " or lost records. auto.offset.reset decides where members go on; ktui group reset sets it."
+                f"The committed offset is {number(committed)}, but the end offset is {number(end)}. The topic was"
+                " recreated or lost records. Consumers resume according to auto.offset.reset. To choose the offset"
+                " yourself, run ktui group reset."
             )
 
 
 def _stands_still(told: StandsStill, finding: Finding, now: float) -> str:
-    who = "Its member" if told.client is None else f"Client {safe(told.client)}"
+    who = "The consumer" if told.client is None else f"Client {safe(told.client)}"
     stood = "" if finding.since is None else f" for {age(now - finding.since)}"
     waits = f"{counted(told.unread, 'record')} {_wait(told.unread)}"
-    behind = (
-        f" {_listed(told.waiting)}, which it reads too, {_wait(len(told.waiting))} behind it."
-        if told.waiting
-        else ""
-    )
+    behind = f" This also blocks {_listed(told.waiting)} on the same consumer." if told.waiting else ""
     if not told.has_begun:
         where = (
             ""
             if finding.offset is not None
-            else " It may be stuck at an older one: auto.offset.reset decides."
+            else " Depending on auto.offset.reset, it may be stuck on an older record."
         )
-        return f"{who} has committed nothing of it{stood}, and {waits}: it is stuck, or never commits.{where}{behind}"
-    seldom = "" if told.is_pause_known else " Too few commits are known to tell whether it commits seldom."
+        return (
+            f"{who} has not committed an offset for this partition{stood}, and {waits}."
+            f" It is either stuck or never commits.{where}{behind}"
+        )
+    seldom = "" if told.is_pause_known else " It may just commit rarely: too few commits are known to tell."
     batch = ""
     if told.at_once > 1:
-        batch = f" It commits some {number(told.at_once)} at a time: the cause may be one of the next."
+        batch = (
+            f" It commits about {number(told.at_once)} records at a time, so a later record may be the cause."
+        )
     key = "" if finding.key is None else f" (key {_short(finding.key)})"
     is_later = told.committed is not None
     gap = (
-        f" It committed {number(told.committed)}, where no record lies; this is the next." if is_later else ""
+        f" The committed offset {number(told.committed)} has no record, so the next record is shown."
+        if is_later
+        else ""
     )
-    return f"{who} has not got past it{key}{stood}; {waits}.{gap}{seldom}{batch}{behind}"
+    return f"{who} has been stuck on this record{key}{stood}, and {waits}.{gap}{seldom}{batch}{behind}"
 
 
 def _listed(parts: Sequence[TopicPartition]) -> str:
@@ -139,7 +142,7 @@ def _listed(parts: Sequence[TopicPartition]) -> str:
 
 
 def _wait(count: int) -> str:
-    return "waits" if count == 1 else "wait"
+    return "is waiting" if count == 1 else "are waiting"
 
 
 def _held_up(told: HeldUp, finding: Finding, now: float) -> str:
@@ -197,17 +200,19 @@ def _timeout(transaction: OpenTransaction, now: float) -> str:
 
 
 def _falls_behind(told: FallsBehind, finding: Finding) -> str:
-    pace = f"{rate(told.written)} records a second are written and {rate(told.read)} are read"
+    pace = f"Producers write {rate(told.written)} records per second and the group consumes {rate(told.read)}"
     if finding.cause is LagCause.HOT_PARTITION:
-        share = "" if told.share is None else f"It gets {told.share:.0%} of the records of its topic: "
+        share = (
+            "" if told.share is None else f"This partition receives {told.share:.0%} of the topic's records. "
+        )
         which = "the same key" if finding.key is None else f"the key {_short(finding.key)}"
-        key = "" if told.key_share is None else f" {told.key_share:.0%} of them have {which}."
+        key = "" if told.key_share is None else f" {told.key_share:.0%} of the records have {which}."
         return f"{share}{pace}.{key}"
-    members = counted(told.members, "member")
+    size = f"{counted(told.members, 'member')} for {counted(told.partitions, 'partition')}"
     if finding.cause is LagCause.TOO_FEW_MEMBERS:
-        needed = "" if told.needed is None else f"; {told.needed} would keep up, at this pace"
-        return f"{pace}, by {members} for {counted(told.partitions, 'partition')}{needed}."
-    return f"{pace}, by {members} for {counted(told.partitions, 'partition')}: more members would not help."
+        needed = "" if told.needed is None else f" At this rate, it needs {told.needed} members to keep up."
+        return f"{pace}, with {size}.{needed}"
+    return f"{pace}, with {size}. Adding members would not help."
 
 
 def _short(key: bytes) -> str:
@@ -218,13 +223,14 @@ def _short(key: bytes) -> str:
 def _lost(told: Lost, now: float) -> str:
     if told.count:
         older = "" if told.older_than is None else f" older than {age(now - told.older_than)}"
-        return f"{counted(told.count, 'record')}{older} {_were(told.count)} deleted before the group had read them."
+        return f"{counted(told.count, 'record')}{older} {_were(told.count)} deleted before being consumed."
     if told.deleted_at is None:
         return (
-            "Nothing yet, but the first unread record is among the oldest, and the partition has nearly reached"
-            " retention.bytes."
+            "No records are lost yet, but the first unconsumed record is among the oldest, and the partition has"
+            " nearly reached retention.bytes."
         )
-    return f"Nothing yet, but retention may delete the first unread record in {age(max(0.0, told.deleted_at - now))}."
+    left = age(max(0.0, told.deleted_at - now))
+    return f"No records are lost yet, but retention may delete the first unconsumed record in {left}."
 
 
 def _were(count: int) -> str:
@@ -244,7 +250,7 @@ def so_far(facts: GroupFacts) -> str:
     """What stands while watching longer may tell a cause."""
     lag = sum(part.lag for part in facts.parts)
     waits = f"{counted(lag, 'record')} {_wait(lag)}. " if lag else ""
-    return f"{waits}Stay here: the answer comes within {age(max(1.0, LONGEST_S - facts.watched_s))}."
+    return f"{waits}The diagnosis will be ready within {age(max(1.0, LONGEST_S - facts.watched_s))}."
 
 
 def all_is_well(facts: GroupFacts) -> str:
@@ -252,7 +258,7 @@ def all_is_well(facts: GroupFacts) -> str:
     lag = sum(part.lag for part in facts.parts)
     wait = f"{counted(lag, 'record')} {_wait(lag)}"
     if lag and facts.is_empty:
-        return f"The group has no member, and {wait}."
+        return f"The group has no members, and {wait}."
     if all(part.lag <= 1 for part in facts.parts) and is_off_by_one(facts):
         return (
             "The consumers seem to commit the offset of the last processed record instead of the next one: every"
@@ -260,27 +266,27 @@ def all_is_well(facts: GroupFacts) -> str:
             " records again. Commit the offset plus one."
         )
     if lag and facts.unknown:
-        return f"No cause is known; {wait}."
+        return f"The cause is unknown, and {wait}."
     if lag and is_unsettled(facts):
-        return f"It was watched for too short a time to say why {wait}."
+        return f"The group was not observed for long enough to tell why {wait}."
     if paused := next((part for part in facts.parts if has_paused(part, facts.now)), None):
         where, for_s = (
             f"{safe(paused.topic)}-{paused.index}",
             facts.now - (paused.stands_since(facts.now) or 0.0),
         )
-        return f"No cause is known yet: {where} has not moved for {age(for_s)}, and {wait}."
+        return (
+            f"The cause is still unknown. The offset of {where} has not moved for {age(for_s)}, and {wait}."
+        )
     if lag:
-        return f"No cause was found: it reads, and {wait}."
+        return f"No cause was found. The group is consuming, and {wait}."
     if facts.is_awaited or any(part.committed is not None and part.end is None for part in facts.parts):
         return "The lag is unknown: a broker did not return the offsets."
     if facts.is_partial:
-        return "Whether it is behind is not known: this principal may not describe all of its topics."
+        return "The lag is unknown: you are not authorized to describe all of the group's topics."
     if all(part.committed is None for part in facts.parts):
-        return doubt(facts) or "It has committed nothing on topics that this principal may describe."
-    where = (
-        " on the topics that this principal may describe" if facts.is_empty and not facts.knows_past else ""
-    )
-    return doubt(facts) or f"It is not behind{where}."
+        return doubt(facts) or "The group has no committed offsets on topics that you can describe."
+    where = " on the topics that you can describe" if facts.is_empty and not facts.knows_past else ""
+    return doubt(facts) or f"The group is not lagging{where}."
 
 
 def doubt(facts: GroupFacts) -> str | None:
@@ -292,6 +298,6 @@ def doubt(facts: GroupFacts) -> str | None:
     if not new:
         return None
     return (
-        f"Nothing was committed in {counted(new, 'partition')} with records: the members wait for new ones"
-        " (auto.offset.reset=latest), are stuck at the first one (earliest), or keep their offsets elsewhere."
+        f"No offsets are committed for {counted(new, 'non-empty partition')}. The consumers may be waiting for new"
+        " records (auto.offset.reset=latest), stuck on the first record (earliest), or storing offsets elsewhere."
     )

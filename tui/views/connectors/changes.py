@@ -43,7 +43,7 @@ if TYPE_CHECKING:
 
 Open = Callable[[DialogHost, Selection], Awaitable[Any]]
 Kind = Callable[[Worker, str], ConnectorChange]
-NONE_HERE: Final = "There is no connector here."
+NONE_HERE: Final = "No connector is selected."
 
 
 def _connector(chosen: Selection) -> ConnectorHere:
@@ -135,7 +135,7 @@ async def _ask_for(
     await ask_and_show(app, lambda: make_form(attempt), change, title=title, action=action)
 
 
-restart: Final = _at_once(RestartConnector, "Restarting what failed of")
+restart: Final = _at_once(RestartConnector, "Restarting the failed instances of")
 pause: Final = _at_once(PauseConnector, "Pausing")
 resume: Final = _at_once(ResumeConnector, "Resuming")
 stop: Final = _confirmed(StopConnector, "Stop a connector", "Stop")

@@ -64,24 +64,24 @@ _ASKED: Final = (ConnectorTab.TOPICS, ConnectorTab.OFFSETS, ConnectorTab.CONFIGU
 
 class ConnectorView(TabbedView):
     ABOUT = HelpPage(
-        "Does this connector do its work, and if not, why?",
+        "A connector's tasks, errors, topics, offsets and config.",
         (
-            ("tasks", "what failed first; enter: the record it failed on"),
-            ("trace", "all that Java says of it"),
-            ("topics", "what it reads or writes, and its dead letters"),
-            ("offsets", "how far it is"),
+            ("tasks", "failed tasks first; enter opens the failing record"),
+            ("trace", "the full Java stack trace"),
+            ("topics", "the topics it uses, including its dead-letter topic"),
+            ("offsets", "the connector's current position"),
         ),
         (
-            ("restart-connector", "start what failed anew"),
-            ("next-tab", "the trace, topics, offsets, configuration"),
-            ("connected", "the group that it reads with"),
+            ("restart-connector", "restart the failed connector or tasks"),
+            ("next-tab", "switch to the trace, topics, offsets or configuration"),
+            ("connected", "go to the connector's consumer group"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
-        "restart-connector": "restart what failed",
+        "restart-connector": "restart failed",
         "open": "open",
         "next-tab": "next tab",
-        "connected": "its group",
+        "connected": "group",
         "tail-here": "records",
     }
 
@@ -147,7 +147,7 @@ class ConnectorView(TabbedView):
         table.show(TupleModel([] if connector is None else self._rows(connector)))
         is_sink = connector is not None and connector.group is not None and self.state.player is None
         has_record = is_sink and self.tab == ConnectorTab.TASKS and "open" in self.offers()
-        self.show_tabs((Run("enter: the record it failed on", Tone.MUTED),) if has_record else ())
+        self.show_tabs((Run("enter: show failing record", Tone.MUTED),) if has_record else ())
 
     def _rows(self, connector: Connector) -> list[Row]:
         state, matches = self.state, self.name_filter.matches
@@ -171,23 +171,23 @@ class ConnectorView(TabbedView):
         if connector is None:
             if view.connectors is None:
                 return unknown_text(view)
-            return f"There is no connector {safe(self.subject)}."
+            return f"Connector {safe(self.subject)} does not exist."
         if not self.name_filter.is_empty:
             return self.name_filter.nothing_text
         if self.tab == ConnectorTab.TRACE:
-            return "Nothing has failed."
+            return "No failures."
         if self._reads_group:
-            return "Reading…" if self._lag is None else "Nothing was committed."
+            return "Loading…" if self._lag is None else "No committed offsets."
         if self.state.player is not None and self.tab in _ASKED:
             return (
                 "The configuration is never recorded."
                 if self.tab == ConnectorTab.CONFIGURATION
-                else "This is not recorded."
+                else "Recordings do not include this data."
             )
         reader = self._readers.get(self.tab)
         if reader is not None and reader.value is None:
-            return "Asking the worker…" if reader.error is None else safe(str(reader.error))
-        return "The worker tells of none."
+            return "Querying the Connect worker…" if reader.error is None else safe(str(reader.error))
+        return "The Connect worker returned no entries."
 
     # What a view answers
 
@@ -265,7 +265,7 @@ class ConnectorView(TabbedView):
             if trace is not None and self.state.player is not None:
                 self.go_to_tab(ConnectorTab.TRACE)
             elif trace is not None:
-                self.post_message(Say("Looking for the record that it failed on…"))
+                self.post_message(Say("Searching for the failing record…"))
                 self.run_worker(
                     self._show_record(found, trace), group="record", exclusive=True, exit_on_error=False
                 )
@@ -286,11 +286,11 @@ class ConnectorView(TabbedView):
             return
         if found is None:
             self.go_to_tab(ConnectorTab.TRACE)
-            self.post_message(Say("Neither the trace nor the offsets tell on which record it failed."))
+            self.post_message(Say("Cannot identify the failing record from the stack trace or the offsets."))
             return
         place = found.place
         if not found.is_exact:
-            self.post_message(Say("It stands here: it failed on this record or on one of the next."))
+            self.post_message(Say("The task failed on this record or shortly after it."))
         start = f"+{place.offset}"
         self.post_message(Go(Place(ScreenName.TAIL, place.topic, f"partition={place.partition}", start)))
 

@@ -24,7 +24,7 @@ MORE: Final = " more"
 """With a blank, as no setting has: these two are none."""
 CLASS: Final = "connector.class"
 _LABEL: Final = 36
-_MORE: Final = FieldSpec(MORE, "More settings", kind=FieldKind.LINES, hint="NAME=VALUE, one a line; or JSON")
+_MORE: Final = FieldSpec(MORE, "More configs", kind=FieldKind.LINES, hint="NAME=VALUE per line, or JSON")
 
 
 class ConnectorForm(FormScreen):
@@ -64,8 +64,8 @@ class EditConnectorForm(ConnectorForm):
             f"Configuration of {safe(connector)}",
             (*(_field(name, str(shown[name])) for name in names if name != "name"), _MORE),
             attempt,
-            action="Show the difference",
-            intro="An empty value takes a setting away. *** is a secret; it stays unless you type another.",
+            action="Review changes",
+            intro="Clear a value to remove that config. Secrets (***) are kept unless you replace them.",
         )
 
 
@@ -74,11 +74,11 @@ class CreateConnectorForm(ConnectorForm):
         known = (*kinds, *short_names(kinds))
         fields = (
             FieldSpec(NAME, "Name", required=True),
-            FieldSpec(CLASS, CLASS, required=True, suggestions=known, hint="→ takes what is suggested"),
+            FieldSpec(CLASS, CLASS, required=True, suggestions=known, hint="→ accepts the suggestion"),
             _MORE,
         )
-        intro = "What the connector needs besides is asked for when it is known which one it is."
-        super().__init__("Create a connector", fields, attempt, action="Show what it does", intro=intro)
+        intro = "After you choose a class, the form asks for any other required configs."
+        super().__init__("Create a connector", fields, attempt, action="Review plan", intro=intro)
 
 
 def short_names(kinds: Sequence[str]) -> Mapping[str, str]:
@@ -111,7 +111,7 @@ def _more(typed: Typed) -> Typed:
     text = typed.get(MORE, "")
     if not text.lstrip().startswith("{"):
         return parse_configs(filter(str.strip, text.splitlines()))
-    return {name: value for name, value in settings_of_json(text, "This").items() if name != "name"}
+    return {name: value for name, value in settings_of_json(text, "The input").items() if name != "name"}
 
 
 def _faults(typed: Typed) -> Typed:
@@ -134,7 +134,7 @@ def _refused(settings: Iterable[Setting], typed: Typed) -> FormOutcome:
             errors[setting.name] = complaint
         else:
             fields.append(_field(setting.name, "", hint=safe(setting.documentation)))
-    sentence = "" if errors else "The connector needs more than that."
+    sentence = "" if errors else "The connector requires more configs."
     return FormOutcome(False, sentence, errors, fields)
 
 

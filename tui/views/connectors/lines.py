@@ -30,12 +30,12 @@ def state_run(state: str) -> Run:
 
 
 def tasks_cell(connector: Connector) -> Run:
-    """`3 of 4 run`"""
+    """`3 of 4 running`"""
     total = len(connector.tasks)
     if not total:
         return Run("none", Tone.MUTED)
     return Run(
-        f"{connector.running} of {total} run", Tone.NORMAL if connector.running == total else Tone.WARN
+        f"{connector.running} of {total} running", Tone.NORMAL if connector.running == total else Tone.WARN
     )
 
 
@@ -66,7 +66,7 @@ def trace_lines(connector: Connector) -> Iterator[Line]:
     for who, trace in failures(connector):
         if trace and trace != connector.loss:
             yield ()
-            yield (Run(f"Trace of {who}", Tone.TITLE),)
+            yield (Run(f"Stack trace of {who}", Tone.TITLE),)
             yield from ((Run(f"  {safe(line.strip())}", Tone.MUTED),) for line in trace.splitlines())
 
 

@@ -27,21 +27,21 @@ TASK_COLUMNS: Final = (
     ColumnSpec("state", "STATE", 10),
     ColumnSpec("since", "SINCE", 8),
     ColumnSpec("worker", "WORKER", 24, min_width=14),
-    ColumnSpec("cause", "WHY", 30, grow=True, min_width=10),
+    ColumnSpec("cause", "ERROR", 30, grow=True, min_width=10),
 )
 TRACE_COLUMNS: Final = (ColumnSpec("line", "TRACE", 60, grow=True, min_width=20),)
 TOPIC_COLUMNS: Final = (
     ColumnSpec("topic", "TOPIC", 36, grow=True, min_width=20, holds_names=True),
-    ColumnSpec("use", "WHAT FOR", 14),
+    ColumnSpec("use", "USE", 14),
     ColumnSpec("partitions", "PARTITIONS", 10, Align.RIGHT),
 )
 SETTING_COLUMNS: Final = (
-    ColumnSpec("name", "SETTING", 40, min_width=24),
+    ColumnSpec("name", "CONFIG", 40, min_width=24),
     ColumnSpec("value", "VALUE", 40, grow=True, min_width=20),
 )
 OFFSET_COLUMNS: Final = (
-    ColumnSpec("partition", "READ FROM", 40, grow=True, min_width=20),
-    ColumnSpec("offset", "UP TO", 30, grow=True, min_width=16),
+    ColumnSpec("partition", "SOURCE PARTITION", 40, grow=True, min_width=20),
+    ColumnSpec("offset", "OFFSET", 30, grow=True, min_width=16),
 )
 ITSELF: Final = -1
 """The key of the connector among its tasks."""
@@ -64,7 +64,7 @@ def facts(connector: Connector, groups: GroupsView) -> Iterator[Line]:
     state: Line = (state_cell(connector), Run("   "), tasks_cell(connector))
     if connector.group is not None:
         behind, lag = lag_cells(connector, groups)
-        late = (Run("   behind ", Tone.MUTED), behind) if behind.text not in ("", NONE) else ()
+        late = (Run("   time lag ", Tone.MUTED), behind) if behind.text not in ("", NONE) else ()
         group = Run(f"   group {safe(connector.group)}", Tone.MUTED)
         state = (*state, *late, Run("   lag ", Tone.MUTED), lag, group)
     yield state
@@ -116,7 +116,7 @@ def topic_rows(connector: Connector, active: Iterable[str], topics: TopicMap, ma
 
 def _partitions(topics: TopicMap, name: str) -> Run:
     topic = topics.get(name)
-    return Run("not there", Tone.WARN) if topic is None else Run(number(topic.partition_count), Tone.MUTED)
+    return Run("missing", Tone.WARN) if topic is None else Run(number(topic.partition_count), Tone.MUTED)
 
 
 def setting_rows(config: Mapping[str, str | Secret], matches: Matches) -> list[Row]:

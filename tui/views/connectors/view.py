@@ -38,8 +38,8 @@ ON_CONNECTOR: Final = frozenset({
 def unknown_text(view: ConnectorsView) -> str:
     """Why no connector is known, in one line of 80 cells where somebody can do something about it."""
     if not view.is_asked:
-        return "Give --kafka-connect http://HOST:8083, or kafka_connect in the profile."
-    return safe(view.reason or "Asking for the connectors…")
+        return "Pass --kafka-connect http://HOST:8083, or set kafka_connect in the profile."
+    return safe(view.reason or "Loading connectors…")
 
 
 def keys_on(connector: Connector | None, keys: Mapping[str, str]) -> Mapping[str, str]:
@@ -50,24 +50,24 @@ def keys_on(connector: Connector | None, keys: Mapping[str, str]) -> Mapping[str
 
 class ConnectorListView(DetailedTableView):
     ABOUT = HelpPage(
-        "What does Kafka Connect bring in and take out?",
+        "Kafka Connect connectors, with failed ones first.",
         (
-            ("STATE", "of the connector, or how many of its tasks failed"),
-            ("SINCE", "when that began"),
-            ("BEHIND LAG", "of a sink: for how long, and how many records"),
-            ("TOPICS", "those that its configuration names"),
+            ("STATE", "the connector's state, or the number of failed tasks"),
+            ("SINCE", "when it entered that state"),
+            ("TIME LAG, LAG", "a sink's consumer lag, in time and in records"),
+            ("TOPICS", "the topics named in its configuration"),
         ),
         (
-            ("open", "its tasks, trace, topics, offsets and configuration"),
-            ("restart-connector", "start what failed anew"),
-            ("connected", "the group that it reads with"),
-            ("delete", "the connector"),
+            ("open", "show its tasks, trace, topics, offsets and configuration"),
+            ("restart-connector", "restart the failed connector or tasks"),
+            ("connected", "go to the connector's consumer group"),
+            ("delete", "delete the connector"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
-        "restart-connector": "restart what failed",
+        "restart-connector": "restart failed",
         "open": "open",
-        "connected": "its group",
+        "connected": "group",
         "schema-here": "schemas",
     }
     COLUMNS = rows.COLUMNS
@@ -153,7 +153,7 @@ class ConnectorListView(DetailedTableView):
         return None if found is None else found.only_topic
 
     def title(self) -> Line:
-        about = "" if self._topic is None else f" of {safe(self._topic)}"
+        about = "" if self._topic is None else f" using {safe(self._topic)}"
         name = Run(f"Connectors{about}", Tone.TITLE)
         known = self.state.connectors.connectors
         if known is None:

@@ -55,7 +55,7 @@ class DeadLettersView(DetailedTableView):
             ("failed 3 times", "was sent back twice and will not be sent again"),
         ),
         (
-            ("open", "list a cause's dead letters, or show one with all its headers"),
+            ("open", "list a cause's dead letters, or open one in full"),
             ("send-back", "send back the selected cause or dead letter"),
         ),
     )

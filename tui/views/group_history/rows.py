@@ -19,9 +19,9 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import Align, ColumnSpec, Line, Run, Tone
 
 COLUMNS: Final = (
-    ColumnSpec("at", "WHEN", 12),
+    ColumnSpec("at", "TIME", 12),
     ColumnSpec("members", "MEMBERS", 7, Align.RIGHT),
-    ColumnSpec("what", "WHAT", 60, grow=True, min_width=20),
+    ColumnSpec("what", "EVENT", 60, grow=True, min_width=20),
 )
 _NAMED: Final = 3
 """Members in one line."""
@@ -42,7 +42,7 @@ def facts(history: GroupHistory, times: Times, since: float | None = None) -> tu
     past = history.past
     if past.whole_from is None:
         why = safe(past.reason or "the log is empty")
-        return ((Run(f"▲ The past cannot be read: {why}. What is seen from now on is shown.", Tone.WARN),),)
+        return ((Run(f"▲ Cannot read the group's history: {why}. Showing live data only.", Tone.WARN),),)
     now = past.read_at / 1000
     lines: list[Line] = [_verdict(history, times, now, since)]
     if past.reason:
@@ -56,9 +56,9 @@ def facts(history: GroupHistory, times: Times, since: float | None = None) -> tu
 def _verdict(history: GroupHistory, times: Times, now: float, since: float | None) -> Line:
     rebalances = sum(event.kind is PastKind.REBALANCED for event in events_of(history))
     known_from = _moment((history.past.whole_from or 0) / 1000, times, now)
-    whole = Run(f"   {counted(rebalances, 'rebalance')}   known from {known_from} on", Tone.MUTED)
+    whole = Run(f"   {counted(rebalances, 'rebalance')}   history starts {known_from}", Tone.MUTED)
     if not history.points:
-        return (Run("It committed nothing.", Tone.MUTED), whole)
+        return (Run("No commits", Tone.MUTED), whole)
     lag = Run(f", lag {number(None if history.errors else history.points[-1].lag)}")
     newest = history.behind[-1] if history.behind else None
     if newest is None:
@@ -66,27 +66,27 @@ def _verdict(history: GroupHistory, times: Times, now: float, since: float | Non
     if newest.ended_ms is None:
         began = newest.began_ms / 1000 if since is None else since
         known = _since(newest, times, now) if since is None else _moment(since, times, now)
-        text = f"Behind since {known}, for {age(now - began)}"
+        text = f"Lagging since {known}, for {age(now - began)}"
         return (Run(text, Tone.BAD), lag, whole)
     until = _moment(newest.ended_ms / 1000, times, now)
-    was = f"   was behind from {_since(newest, times, now)} to {until}, lag up to {number(newest.peak.lag)}"
+    was = f"   lagged from {_since(newest, times, now)} to {until}, peak lag {number(newest.peak.lag)}"
     return (_not_behind(history, since), lag, Run(was, Tone.WARN), whole)
 
 
 def _not_behind(history: GroupHistory, since: float | None) -> Run:
     """Describe a group that the history does not show as behind now. That alone does not make it healthy."""
     if history.errors:
-        return Run("Whether it kept up all the time is not known", Tone.WARN)
+        return Run("Lag history is incomplete", Tone.WARN)
     members = members_at(history.past.generations, history.past.read_at)
     lag = history.points[-1].lag
     if members == 0:
         return Run("No members", Tone.MUTED if lag == 0 else Tone.WARN)
     if history.doubts or lag is None or since is not None:
-        return Run("Unknown whether it keeps up", Tone.WARN)
+        return Run("Current status unknown", Tone.WARN)
     if members is None:
-        return Run("Not behind now")
+        return Run("Not lagging now")
     is_whole = not history.behind and all(point.lag is not None for point in history.points)
-    return Run("It kept up all the time" if is_whole else "It keeps up", Tone.GOOD)
+    return Run("Kept up throughout" if is_whole else "Keeping up", Tone.GOOD)
 
 
 def _moment(at: float, times: Times, now: float) -> str:
@@ -96,7 +96,7 @@ def _moment(at: float, times: Times, now: float) -> str:
 
 def _since(behind: Behind, times: Times, now: float) -> str:
     text = _moment(behind.began_ms / 1000, times, now)
-    return f"{text} or before" if behind.was_so_before else text
+    return f"{text} or earlier" if behind.was_so_before else text
 
 
 def curve(history: GroupHistory, times: Times, size: CurveSize) -> tuple[Line, ...]:
@@ -116,14 +116,14 @@ def _drawn(points: Points, marks: Sequence[Happening], times: Times, size: Curve
     start, end = points[0][0], points[-1][0]
     data = AreaData(points, end, max(1.0, end - start), short_number, times.shown_zone, tuple(marks))
     drawn = area_chart(data, size.width, size.height, size.glyphs)
-    return ((Run("Lag of all partitions", Tone.TITLE),), *drawn)
+    return ((Run("Total lag", Tone.TITLE),), *drawn)
 
 
 def _marks(history: GroupHistory) -> Sequence[Happening]:
     marks = []
     for event in events_of(history):
         if event.kind is PastKind.FELL_BEHIND:
-            marks.append(Happening(event.at_ms / 1000, "behind", Tone.BAD))
+            marks.append(Happening(event.at_ms / 1000, "lagging", Tone.BAD))
         elif event.joined or event.left:
             marks.append(
                 Happening(event.at_ms / 1000, _change(event), Tone.WARN if event.left else Tone.MUTED)
@@ -160,24 +160,24 @@ def words(event: PastEvent) -> Line:
     """What happened, in one line."""
     match event.kind:
         case PastKind.FELL_BEHIND:
-            return (Run(f"fell behind: lag up to {number(event.lag)}", Tone.BAD),)
+            return (Run(f"fell behind: peak lag {number(event.lag)}", Tone.BAD),)
         case PastKind.CAUGHT_UP:
             return (Run("caught up", Tone.GOOD),)
         case PastKind.CREATED:
-            return (Run("the group began"),)
+            return (Run("the group was created"),)
         case PastKind.DELETED:
             return (Run("the group was deleted", Tone.WARN),)
         case PastKind.RESTARTED:
             return (Run(f"restarted: {_names(event.joined)}   "), Run("no rebalance", Tone.MUTED))
     runs = []
     if event.new_type is not None:
-        runs.append(Run(f"now of type {event.new_type}   "))
+        runs.append(Run(f"type changed to {event.new_type}   "))
     if event.left:
         runs.append(Run(f"left: {_names(event.left)}   ", Tone.WARN))
     if event.joined:
         runs.append(Run(f"joined: {_names(event.joined)}   ", Tone.GOOD))
     if event.members == 0:
-        runs.append(Run("nobody reads now   ", Tone.BAD))
+        runs.append(Run("no members remain   ", Tone.BAD))
     return (*runs, Run(f"rebalance {event.generation}", Tone.MUTED if runs else Tone.NORMAL))
 
 

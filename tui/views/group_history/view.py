@@ -49,20 +49,24 @@ _LEAST_ROWS: Final = 5
 
 class GroupHistoryView(View):
     ABOUT = HelpPage(
-        "Since when is this group behind, and what happened to it then?",
+        "A consumer group's past lag, membership changes and rebalances.",
         (
-            ("known from", "older commits were compacted away; nothing before is drawn"),
-            ("behind", "what was written a minute before had not been committed"),
-            ("MEMBERS", "how many there were afterwards"),
+            ("history starts", "older commits were removed by compaction"),
+            ("lagging", "records over a minute old were still uncommitted"),
+            ("MEMBERS", "the number of members after the event"),
         ),
         (
-            ("why-here", "why it is behind"),
-            ("shorter", "less time"),
-            ("longer", "more time"),
-            ("refresh", "read it again"),
+            ("why-here", "find out why the group is lagging"),
+            ("shorter", "show a shorter time range"),
+            ("longer", "show a longer time range"),
+            ("refresh", "reload the history"),
         ),
     )
-    KEYS: ClassVar[Mapping[str, str]] = {"why-here": "why behind", "shorter": "shorter", "longer": "longer"}
+    KEYS: ClassVar[Mapping[str, str]] = {
+        "why-here": "diagnose lag",
+        "shorter": "zoom in",
+        "longer": "zoom out",
+    }
 
     def __init__(self, state: ConsoleState) -> None:
         super().__init__(state)
@@ -142,8 +146,8 @@ class GroupHistoryView(View):
 
     def _empty_text(self, history: GroupHistory | None) -> str:
         if history is None:
-            return "Reading the log of its coordinator…"
-        return "No rebalance in this time." if history.past.whole_from is not None else ""
+            return "Reading __consumer_offsets…"
+        return "No rebalances in this time range." if history.past.whole_from is not None else ""
 
     def faults(self) -> Sequence[Fault]:
         """What is shown may be of an hour ago."""

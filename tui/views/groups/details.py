@@ -100,5 +100,5 @@ def _line(part: GroupPart, room_for_names: int) -> Line:
 
 
 def _header(room_for_names: int) -> Line:
-    numbers = "".join(fit(title, _NUMBER, Align.RIGHT) for title in ("COMMITTED", "END", "LAG", "BEHIND"))
-    return (Run(f"   {fit('PARTITION', room_for_names)}{numbers}  READ BY", Tone.MUTED),)
+    numbers = "".join(fit(title, _NUMBER, Align.RIGHT) for title in ("COMMITTED", "END", "LAG", "TIME LAG"))
+    return (Run(f"   {fit('PARTITION', room_for_names)}{numbers}  CONSUMER", Tone.MUTED),)

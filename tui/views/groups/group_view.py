@@ -39,23 +39,23 @@ class GroupTab(StrEnum):
 
 class GroupView(TabbedView):
     ABOUT = HelpPage(
-        "How far has this group read, partition by partition, and who reads it?",
+        "A consumer group's offsets and lag per partition, and its members.",
         (
-            ("COMMITTED", "the next offset it would read; -: nothing was committed"),
-            ("END", "the next offset that will be written"),
+            ("COMMITTED", "the next offset to consume; - means no committed offset"),
+            ("END", "the end offset: the next offset to be written"),
             ("CLIENT", "the member that the partition is assigned to"),
         ),
         (
-            ("next-tab", "members"),
-            ("why-here", "why it is behind"),
-            ("tail-here", "records from the committed offset on"),
-            ("reset-offsets", "reset its offsets"),
-            ("export", "its offsets, into a file"),
+            ("next-tab", "switch between partitions and members"),
+            ("why-here", "find out why the group is lagging"),
+            ("tail-here", "show records, starting at the committed offset"),
+            ("reset-offsets", "reset the group's offsets"),
+            ("export", "save the offsets to a CSV file"),
         ),
     )
 
     KEYS: ClassVar[Mapping[str, str]] = {
-        "why-here": "why behind",
+        "why-here": "diagnose",
         "history": "history",
         "tail-here": "next records",
         "reset-offsets": "reset offsets",
@@ -107,20 +107,22 @@ class GroupView(TabbedView):
     def _empty_text(self, group: GroupListed | None, detail: GroupDetail | None) -> str:
         if group is None:
             if not self.state.groups.is_listed:
-                return "Asking the coordinators for their groups…"
+                return "Loading consumer groups…"
             if why_no_groups(self.state.snapshot) is not None:
                 return no_groups_hint(self.state.key("problems"))
-            return f"There is no group {safe(self.subject)}, or this principal may not see it."
+            return f"Group {safe(self.subject)} does not exist, or you are not authorized to describe it."
         is_replay = self.state.player is not None
         if detail is None or (detail.seen is None and detail.parts is None and not detail.reason):
-            return "It had not been read by this moment." if is_replay else "Reading…"
+            return "The recording has no data for this group yet." if is_replay else "Loading…"
         if is_replay and self.tab == GroupTab.MEMBERS and detail.seen is None and not detail.reason:
-            return "Its members were not asked for at this moment."
+            return "The group's members were not recorded at this time."
         if not self.name_filter.is_empty:
             return self.name_filter.nothing_text
         if self.tab == GroupTab.MEMBERS:
-            return "It has no members." if detail.seen is not None else "The members could not be read."
-        return "Nothing was committed." if detail.parts is not None else "The offsets could not be read."
+            return (
+                "The group has no members." if detail.seen is not None else "The members could not be read."
+            )
+        return "No committed offsets." if detail.parts is not None else "The offsets could not be read."
 
     def wanted_groups(self) -> Wanted:
         return Wanted(has_list=True, groups=frozenset({self.subject}))
@@ -156,7 +158,7 @@ class GroupView(TabbedView):
         if name == "export" and self._detail is not None:
             told = export_offsets(self.subject, self._detail.parts or (), self.state.now())
             if self._detail.is_partial:
-                told += ". Offsets on topics that you may not describe are left out."
+                told += ". Offsets on topics that you cannot describe are omitted."
             self.post_message(Say(told))
 
     @on(BigTable.Selected)

@@ -43,20 +43,22 @@ def notes(parts: Sequence[GroupPart], kept_for: KeptFor = lambda topic: None) ->
         # What is left begins with the first unread record: the lost ones were written before it.
         ages = [part.behind_s for part in lost if part.behind_s]
         older = f" older than {age(min(ages))}" if ages else ""
-        yield _note(f"{count}{older} deleted before it had read them: {_where(lost)}.", Tone.BAD)
+        yield _note(f"{count}{older} deleted before being consumed: {_where(lost)}.", Tone.BAD)
     beyond = [part for part in parts if part.status is LagStatus.BEYOND_END]
     if beyond:
-        yield _note(f"Committed beyond the end: {_where(beyond)}. auto.offset.reset decides.", Tone.BAD)
+        yield _note(
+            f"Committed offset is past the end: {_where(beyond)}. auto.offset.reset applies.", Tone.BAD
+        )
     about_to = [part for part in parts if not part.lost and part.may_lose(kept_for(part.topic))]
     if about_to:
-        yield _note(f"Retention soon deletes records that it has not read: {_where(about_to)}.", Tone.WARN)
+        yield _note(f"Retention will soon delete unconsumed records: {_where(about_to)}.", Tone.WARN)
     waiting = [part for part in parts if part.status is LagStatus.OPEN_TRANSACTION]
     if waiting:
         yield _note(
-            f"An open transaction holds up who reads committed records: {_where(waiting)}.", Tone.WARN
+            f"An open transaction is blocking read_committed consumers: {_where(waiting)}.", Tone.WARN
         )
     if any(part.is_off_by_one for part in parts):
-        yield _note("Its consumers commit the last processed offset, not the next one.", Tone.MUTED)
+        yield _note("The consumers commit the last processed offset, not the next one.", Tone.MUTED)
     doubtful = [part for part in parts if part.is_off_by_one is None and part.status is LagStatus.STALLED]
     if doubtful:
         yield _note(f"Stuck on the last record, or commits are off by one: {_where(doubtful)}.", Tone.WARN)
@@ -67,14 +69,14 @@ def next_step(detail: GroupDetail, keymap: Mapping[str, str] | None) -> Iterator
     why = key_text(BY_NAME["why-here"], keymap or {})
     match detail.status:
         case LagStatus.STALLED:
-            what = "It has members, and commits nothing."
-            then = f"{why} says why."
+            what = "The group has members but is not committing."
+            then = f"press {why} to find out why."
         case LagStatus.STOPPED:
-            what = "Nobody reads for it."
-            then = "start its consumers, they go on at the first unread record."
+            what = "No consumers are running."
+            then = "start them to resume consumption."
         case LagStatus.WARNING:
-            what = "It reads less than is written."
-            then = f"{why} says what would help."
+            what = "The group is slower than the producers."
+            then = f"press {why} for advice."
         case _:
             return
     advice = () if keymap is None else (Run(f"Next: {then}", Tone.NORMAL),)

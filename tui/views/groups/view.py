@@ -30,25 +30,26 @@ from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
 
 class GroupListView(DetailedTableView):
     ABOUT = HelpPage(
-        "Who reads, and how far behind?",
+        "Consumer groups and their lag.",
         (
-            ("STATE", "keeps up, TOO SLOW, STUCK, …; see below"),
-            ("BEHIND", "the age of the first record that it has not read"),
-            ("LAG", "records that are there and not committed as read"),
+            ("STATE", "keeping up, STUCK, …; see Consumer groups below"),
+            ("TIME LAG", "the age of the first unconsumed record"),
+            ("LAG", "the number of records after the committed offsets"),
             ("TREND", "how fast the lag grows (+) or shrinks (-)"),
-            ("READS WRITTEN", "records a second: by the group, and for it"),
-            ("CATCHES UP", "time to catch up at this pace; never: the lag grows"),
+            ("CONSUMED", "records per second that the group consumes"),
+            ("PRODUCED", "records per second produced to its partitions"),
+            ("CATCH-UP", "time to catch up at this rate; never if the lag grows"),
         ),
         (
-            ("open", "its members and partitions"),
-            ("why-here", "why it is behind"),
-            ("reset-offsets", "reset its offsets"),
-            ("delete", "the group"),
+            ("open", "show the group's partitions and members"),
+            ("why-here", "find out why the group is lagging"),
+            ("reset-offsets", "reset the group's offsets"),
+            ("delete", "delete the group"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
         "open": "open",
-        "why-here": "why behind",
+        "why-here": "diagnose",
         "reset-offsets": "reset offsets",
         "filter": "filter",
         "sort": "sort",
@@ -110,24 +111,24 @@ class GroupListView(DetailedTableView):
         name = Run("Groups", Tone.TITLE)
         view = self.state.groups
         if not view.listed and not view.is_listed:
-            return (name, Run("  not read yet", Tone.MUTED))
+            return (name, Run("  not loaded yet", Tone.MUTED))
         shown = f"  {number(self.table.model.count)} of {number(len(view.listed))}"
-        more = () if view.is_listed else (Run("  reading…", Tone.MUTED),)
+        more = () if view.is_listed else (Run("  loading…", Tone.MUTED),)
         return (name, Run(shown, Tone.MUTED), *more)
 
     def empty_text(self, model: RowModel) -> str:
         view = self.state.groups
         if not view.is_listed and self.state.player is not None:
-            return "No groups were recorded at this moment."
+            return "No groups were recorded at this time."
         if not view.is_listed:
-            return "Asking the coordinators for their groups…"
+            return "Loading consumer groups…"
         if not self.name_filter.is_empty:
             return super().empty_text(model)
         if view.stale_coordinators:
-            return "No group is known; not every broker has told of its groups."
+            return "No groups found, but some brokers have not reported their groups."
         if why_no_groups(self.state.snapshot) is not None:
             return no_groups_hint(self.state.key("problems"))
-        return "There are no groups, or none that this principal may Describe."
+        return "No consumer groups exist, or you are not authorized to describe any."
 
     def faults(self) -> Sequence[Fault]:
         return (*super().faults(), *self.state.groups.faults)

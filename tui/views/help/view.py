@@ -11,7 +11,7 @@ from textual.binding import Binding, BindingType
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.rates.view import EMPTY_VIEW, RatesView
 from ktui.tui.actions.command_kinds import NOTHING
-from ktui.tui.actions.commands import BY_NAME, COMMANDS, TABLE_KEYS, Command, HelpGroup, key_text
+from ktui.tui.actions.commands import BY_NAME, COMMANDS, TABLE_KEYS, Command, HelpGroup, how_to_run
 from ktui.tui.actions.permissions import SEEING, changing
 from ktui.tui.text.rates_help import rates_lines
 from ktui.tui.views.help_page import HelpPage
@@ -20,55 +20,64 @@ from ktui.widgets.forms.dialog import ClosesOnce
 from ktui.widgets.lines.lines_panel import LinesPanel
 from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import Line, Run, Tone, line
-from ktui.widgets.text.fitting import fit, wrap_line
+from ktui.widgets.text.fitting import cell_width, fit, wrap_line
 
 TAIL_FILTERS: Final = (
-    ("word", 'key, value or a header contains it; "a = b" with signs'),
-    ("key=K key^=K key*=K", "the key is, begins with, contains; key~R matches"),
-    ("key:int64=5", "the key in another form: hex, int32, int64, uuid"),
-    ("value*=V value~R", "the value contains, matches; tombstone: has none"),
-    ("header.NAME=V", "a header; header.NAME alone: is there"),
-    ("trace:id=ID", "a trace or correlation id, in any header for such"),
+    ("word", 'key, value or a header contains it; quote "a = b"'),
+    ("key=K key^=K key*=K", "key equals, starts with or contains K; key~R: regex"),
+    ("key:int64=5", "key in another format: hex, int32, int64 or uuid"),
+    ("value*=V value~R", "value contains V or matches R; tombstone: null value"),
+    ("header.NAME=V", "header equals V; header.NAME alone: header exists"),
+    ("trace:id=ID", "trace or correlation ID, in any tracing header"),
     ("partition=0,4-6", "only these partitions"),
-    ("time>=-5m time<…", "by timestamp"),
-    ("amount > 100", "a field of the JSON shown; .items[].sku = B2"),
-    ("!TERM and or ( )", "the opposite, and others joined; a blank is and"),
+    ("time>=-5m time<…", "timestamp range"),
+    ("amount > 100", "JSON field; nested fields too: .items[].sku = B2"),
+    ("!TERM and or ( )", "negate, combine and group terms; a space means and"),
 )
+
 SIGNS: Final = (
-    ("1 2✕ 3!", "replicas as assigned: 2 is out of sync and not up, 3 lags"),
+    ("1 2✕ 3!", "assigned replicas: 2 is down, 3 is up but out of sync"),
     ("◆", "the active controller"),
-    ("✕ ▲ ▼", "a broker that is missing, fenced, shutting down"),
-    ("▁▂▅█", "messages a second, a cell a second; · means no answer"),
-    ("est.", "bytes a second estimated from how the leaders' logs grow"),
-    ("~", "the row changed a moment ago"),
-    ("▸ ▾ ≈", "a story, an open one; a time known only from two looks"),
-    ("?", "not known"),
-    ("no right", "this principal may not ask for it; narrow columns say denied"),
-    ("live", "heard within two periods of asking; else the age of the picture"),
+    ("✕ ▲ ▼", "a broker that is missing, fenced or shutting down"),
+    ("▁▂▅█", "messages per second, one cell per second; · means no data"),
+    ("est.", "bytes per second, estimated from log growth on the leaders"),
+    ("~", "the row has just changed"),
+    ("▸ ▾", "a collapsed or expanded event group"),
+    ("≈", "an approximate time: it happened between two polls"),
+    ("?", "unknown"),
+    ("denied", "your principal is not authorized to read this value"),
+    ("live", "data is at most two refresh intervals old; otherwise its age is shown"),
 )
 WORD: Final = 16
 _OF_GROUPS: Final = (
-    "Lag is the end offset of a partition less the committed offset: records that were not yet read, or read and "
-    "not yet committed. Records that were deleted before the group had read them are lost, not lag. A share "
-    "group's is what its coordinator counts; before Kafka 4.2 records that are done behind an open one count as well.",
-    "BEHIND is the age of the first record that was not read. It is known from when the end of the partition passed "
-    "it, or that record is read, which needs Read on the topic. 5m+ means at least five minutes.",
-    "TREND is how fast the lag grew (+) or shrank (-) in the last minute, CATCHES UP the time until nothing is left at "
-    "this pace. Groups in sight are asked for their members and offsets every five seconds, the others once a minute.",
-    "A group has the worst state of its partitions; in brackets the word of the command line's JSON:",
-    "keeps up (OK): no lag, or less than 30 seconds behind.   catches up (OK): further behind, and the lag gets less.",
-    "TOO SLOW (WARNING): it is read, and the lag never got less.   WENT BACK (REWIND): the committed offset did.",
-    "STUCK (STALLED): a member has the partition, and the committed offset has not moved for far longer than usual.   "
-    "late: it may be stuck or slow; that is not known yet.",
-    "NOBODY READS (STOPPED): no member has the partition, and the committed offset stands still.",
-    "OPEN TRANSACTION: the next record is in a transaction that is not ended. Who reads committed records waits for "
-    "its end.",
-    "BEYOND END: the committed offset is behind the end of the partition. The topic was deleted and made anew, or has "
-    "lost records. There is no lag then; auto.offset.reset decides where reading goes on.",
-    "no members: the group is empty and not late yet.   unknown: its coordinator is unavailable.   "
-    "RECORDS LOST: records were deleted before the group read them.",
-    "… : not watched long enough (20 seconds).   no commits: members have partitions, and nothing was committed.",
+    "LAG is the end offset minus the committed offset: records that are not yet consumed or not yet committed. "
+    "Records that were deleted before the group consumed them count as lost, not as lag. For a share group, the "
+    "coordinator reports the lag. Before Kafka 4.2, it also counts acknowledged records that follow an "
+    "unacknowledged record.",
+    "TIME LAG is the age of the first unconsumed record. ktui derives it from the end offsets it has observed, or "
+    "reads the record, which requires Read on the topic. 5m+ means at least five minutes.",
+    "TREND is how fast the lag grew (+) or shrank (-) in the last minute. CATCH-UP is the time until the lag reaches "
+    "zero at this rate. Visible groups are polled every five seconds, and other groups once a minute.",
+    "A group's state is the worst state of its partitions. The value in JSON output is shown in parentheses.",
+    "keeping up (OK): no lag, or a time lag under 30 seconds.",
+    "catching up (OK): the time lag is higher, but the lag is shrinking.",
+    "FALLING BEHIND (WARNING): the group is consuming, but its lag has not shrunk.",
+    "REWOUND (REWIND): the committed offset moved backwards.",
+    "STUCK (STALLED): the partition is assigned, but its committed offset has not moved for much longer than usual.",
+    "lagging: the group may be stuck or slow, but it is too early to tell.",
+    "NO CONSUMERS (STOPPED): the partition is not assigned, and its committed offset is not moving.",
+    "OPEN TRANSACTION: the next record is part of an open transaction, which blocks read_committed consumers.",
+    "BEYOND END: the committed offset is past the end offset, because the topic was recreated or lost records. "
+    "The lag is undefined, and auto.offset.reset determines where consumers resume.",
+    "RECORDS LOST: records were deleted before the group consumed them.",
+    "no members: the group is empty, but not lagging yet.",
+    "no commits: members have partitions assigned, but have not committed any offsets.",
+    "unknown: the group's coordinator is unavailable.",
+    "… : the group has been observed for less than 20 seconds.",
 )
+_PALETTE_KEY: Final = ("ctrl+p", "search all commands and topics")
+_LINE: Final = 77
+"""Cells per line in an 80-column terminal, between the margins and the scroll bar."""
 _WIDTH: Final = 74
 _RIGHT: Final = 27
 
@@ -77,15 +86,16 @@ class HelpScreen(ClosesOnce[None]):
     """All keys; those that work in the view below first."""
 
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("escape,q,question_mark,f1,enter", "dismiss", "Close", show=False, id="help.close")
+        Binding("escape,q,question_mark,f1,enter", "dismiss", "Close", show=False, id="help.close"),
+        Binding("ctrl+p", "search", "Search commands", show=False, priority=True, id="help.search"),
     ]
 
     def __init__(self, lines: Sequence[Line], here: str) -> None:
         super().__init__()
         self._title = StatusLine(
             (
-                StatusSegment((Run("Help", Tone.TITLE), Run(f"  keys on the screen: {here}", Tone.MUTED))),
-                StatusSegment((Run("esc closes", Tone.MUTED),), grow_right=True),
+                StatusSegment((Run("Help", Tone.TITLE), Run(f"  {here}", Tone.MUTED))),
+                StatusSegment((Run("ctrl+p searches commands  esc closes", Tone.MUTED),), grow_right=True),
             ),
             classes="title",
         )
@@ -98,6 +108,10 @@ class HelpScreen(ClosesOnce[None]):
     def on_mount(self) -> None:
         self._panel.focus()
 
+    def action_search(self) -> None:
+        self.dismiss()
+        self.app.call_later(self.app.action_command_palette)
+
 
 def help_lines(
     offered: Collection[str],
@@ -107,7 +121,7 @@ def help_lines(
     is_replay: bool = False,
     page: HelpPage | None = None,
 ) -> tuple[Line, ...]:
-    """What the screen is about first. Commands that are only offered elsewhere are grey."""
+    """List what works on this screen, then its legend, then all commands. Those not offered here are grey."""
     about = () if page is None else (*screen_lines(page, offered, keymap), ())
     shown = (*about, *_lines(offered, keymap, is_replay), (), *rates_lines(rates))
     return shown if is_replay else (*shown, (), *groups_lines(), (), *permissions_lines())
@@ -120,57 +134,76 @@ def _lines(offered: Collection[str], keymap: Mapping[str, str], is_replay: bool)
             continue
         yield (Run(group.value, Tone.TITLE),)
         for command in here:
-            yield _command_line(command, command.name in offered, keymap)
+            yield from _command_lines(command, command.name in offered, keymap)
         if group is HelpGroup.MOVING:
-            yield from (_sign(keys, meaning) for keys, meaning in TABLE_KEYS)
+            for keys, meaning in TABLE_KEYS:
+                yield from _sign(keys, meaning)
         yield ()
-    yield (Run("Filters of a tail", Tone.TITLE),)
+    yield (Run("Record filters", Tone.TITLE),)
     yield from (_filter(text, meaning) for text, meaning in TAIL_FILTERS)
     yield ()
-    yield (Run("Signs", Tone.TITLE),)
+    yield (Run("Symbols", Tone.TITLE),)
     for sign, meaning in SIGNS:
-        yield _sign(sign, meaning)
+        yield from _sign(sign, meaning)
 
 
-def _command_line(command: Command, is_here: bool, keymap: Mapping[str, str]) -> Line:
-    word = f":{command.words[0]}" if command.words else command.title
-    if command.argument is not NOTHING:
-        word += f" {command.argument.value}"
-    return _entry(key_text(command, keymap), command.help, word, is_here=is_here)
+def _command_lines(command: Command, is_here: bool, keymap: Mapping[str, str]) -> Iterator[Line]:
+    word = command.spoken if command.argument is NOTHING else f"{command.spoken} {command.argument.value}"
+    how = how_to_run(command, keymap)
+    key, tone = "" if how == command.spoken else how, Tone.NORMAL if is_here else Tone.MUTED
+    start = (Run(f"  {key:<6}", Tone.KEY if is_here else Tone.MUTED), Run(f" {word:<24} ", tone))
+    return _hanging(start, Run(command.help, tone))
 
 
-def _entry(key: str, meaning: str, word: str, *, is_here: bool) -> Line:
-    tone = Tone.NORMAL if is_here else Tone.MUTED
-    return (
-        Run(f"  {key:<10}", Tone.KEY if is_here else Tone.MUTED),
-        Run(f" {word:<20}", tone),
-        Run(f" {meaning}", tone),
-    )
+def _hanging(start: Line, text: Run) -> Iterator[Line]:
+    """Wrap the text in the column to the right of `start`."""
+    indent = cell_width(start)
+    for number, piece in enumerate(wrap_line((text,), _LINE - indent)):
+        yield (*((Run(" " * indent),) if number else start), *piece)
 
 
 def _filter(text: str, meaning: str) -> Line:
     return (Run(f"  {fit(text, 21)}", Tone.KEY), Run(meaning))
 
 
-def _sign(sign: str, meaning: str) -> Line:
-    return (Run(f"  {fit(sign, 13)}", Tone.KEY), Run(meaning))
+def _sign(sign: str, meaning: str) -> Iterator[Line]:
+    return _hanging((Run(f"  {fit(sign, 13)}", Tone.KEY),), Run(meaning))
 
 
 # The part of the help that is about the screen one came from.
 def screen_lines(page: HelpPage, offered: Collection[str], keymap: Mapping[str, str]) -> Iterator[Line]:
-    """What it answers first; keys that do not work now are left out."""
+    """Yield the screen's purpose, the keys that work on it now, and then its legend."""
     yield (Run(page.answers, Tone.TITLE),)
-    for word, meaning in page.words:
-        yield (Run(f"  {fit(word, WORD)} ", Tone.ACCENT), Run(meaning))
     for name, purpose in page.next:
         if name in offered:
-            key = key_text(BY_NAME[name], keymap)
-            yield (Run(f"  {fit(key, WORD)} ", Tone.KEY), Run(purpose))
+            yield (Run(f"  {fit(how_to_run(BY_NAME[name], keymap), WORD)} ", Tone.KEY), Run(purpose))
+    for key, purpose in (*_other_keys(page, offered, keymap), _PALETTE_KEY):
+        yield from _hanging((Run(f"  {fit(key, WORD)} ", Tone.KEY),), Run(purpose))
+    if page.words:
+        yield ()
+        yield (Run("Legend", Tone.TITLE),)
+    for word, meaning in page.words:
+        yield (Run(f"  {fit(word, WORD)} ", Tone.ACCENT), Run(meaning))
+
+
+def _other_keys(
+    page: HelpPage, offered: Collection[str], keymap: Mapping[str, str]
+) -> Iterator[tuple[str, str]]:
+    """Yield the commands that are specific to this screen and that its page does not describe."""
+    listed = {how_to_run(BY_NAME[name], keymap) for name, _ in page.next if name in offered}
+    own = [
+        c for c in COMMANDS if c.name in offered and (c.is_local or c.needs_topic or c.where or c.in_replay)
+    ]
+    # Where two commands share a key, the specific one says what the key does here.
+    replaced = {command.stands_for for command in own}
+    for command in sorted(own, key=lambda command: bool(command.in_replay)):
+        if command.name not in replaced and (key := how_to_run(command, keymap)) not in listed:
+            yield key, command.help
 
 
 # The help's words about groups: what the lag is, and when which status is given.
 def groups_lines() -> Iterator[Line]:
-    yield (Run("Groups", Tone.TITLE),)
+    yield (Run("Consumer groups", Tone.TITLE),)
     for sentence in _OF_GROUPS:
         for piece in wrap_line(line(sentence), _WIDTH):
             yield (Run("  "), *piece)
@@ -179,10 +212,12 @@ def groups_lines() -> Iterator[Line]:
 # The rights, for the help: a line for each thing that is seen or done.
 def permissions_lines(*, with_changes: bool = True) -> Iterator[Line]:
     """By the right that comes first; a title before them."""
-    yield (Run("Rights, each needed for", Tone.TITLE),)
+    yield (Run("Required permissions", Tone.TITLE),)
     before = ""
     for right, meaning in (*_seeing(), *(_changing() if with_changes else ())):
-        yield (Run(f"  {fit(right if right != before else '', _RIGHT)}", Tone.KEY), Run(meaning))
+        yield from _hanging(
+            (Run(f"  {fit(right if right != before else '', _RIGHT)}", Tone.KEY),), Run(meaning)
+        )
         before = right
 
 

@@ -12,7 +12,7 @@ from ktui.widgets.tables.rows import Row
 from ktui.widgets.text.cells import ColumnSpec, Run, Tone
 
 QUOTA_COLUMNS: Final = (
-    ColumnSpec("entity", "WHOSE", 36, grow=True, min_width=20),
+    ColumnSpec("entity", "ENTITY", 36, grow=True, min_width=20),
     ColumnSpec("limits", "LIMITS", 60, grow=True, min_width=30),
 )
 

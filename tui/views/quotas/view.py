@@ -23,18 +23,18 @@ _ON_EACH: Final = frozenset({"edit-config", "edit-quota", "delete", "delete-quot
 
 class QuotasView(AccessView[Quota]):
     ABOUT = HelpPage(
-        "Who is held to how much?",
+        "Quotas for users, client IDs and IP addresses.",
         (
-            ("(default)", "everybody for whom nothing closer is set"),
-            ("user, client-id", "clients with this id that log in as this user"),
+            ("(default)", "applies when no more specific quota is set"),
+            ("user, client-id", "clients with this ID that authenticate as this user"),
         ),
         (
-            ("add-rule", "a new quota"),
-            ("edit-config", "its limits"),
-            ("delete", "all limits of the one under the cursor"),
+            ("add-rule", "add a quota"),
+            ("edit-config", "edit the selected quota"),
+            ("delete", "delete all limits of the selected quota"),
         ),
     )
-    KEYS: ClassVar[Mapping[str, str]] = {"add-rule": "new", "edit-config": "limits", "delete": "delete"}
+    KEYS: ClassVar[Mapping[str, str]] = {"add-rule": "new", "edit-config": "edit", "delete": "delete"}
     COLUMNS = rows.QUOTA_COLUMNS
     TITLE = "Quotas"
     NONE = "There are no quotas."

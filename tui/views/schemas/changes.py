@@ -17,14 +17,14 @@ from ktui.tui.kinds.schemas import SubjectHere
 from ktui.tui.text.sanitise import safe
 
 TIMEOUT_S: Final = 10.0
-NONE_HERE: Final = "There is no schema here."
+NONE_HERE: Final = "No subject is selected."
 
 
 async def set_compatibility(app: DialogHost, chosen: Selection) -> None:
     registry, subject = _here(app, chosen)
     rule = await in_thread(lambda: registry.own_rule(subject)) or INHERITED
     here = {"registry": registry, "subject": subject}
-    about = f"What a new version must keep: {safe(subject)}"
+    about = f"Set the compatibility level: {safe(subject)}"
     await fill_in(app, SetCompatibilityOperation(), here, about, offered={"rule": rule})
 
 

@@ -71,7 +71,7 @@ def _facts(subject: SchemaSubject | None) -> tuple[Run, Run, Run]:
 
 def waiting_lines(name: str, problem: str | None, width: int) -> Sequence[Line]:
     """In place of a schema that is not known."""
-    why = "is being read…" if problem is None else f"could not be read: {problem}"
+    why = "Loading…" if problem is None else f"Cannot load the schema: {problem}"
     return (heading((Run(safe(name), Tone.TITLE),), width), (_INDENT, Run(safe(why), Tone.MUTED)))
 
 
@@ -80,8 +80,8 @@ def page_lines(page: SchemaPage, width: int) -> Sequence[Line]:
     version = page.version
     told = f"  version {version.number}" + ("" if version.id is None else f", schema {version.id}")
     links = (
-        *(f"refers to {use.name}: version {use.version} of {use.subject}" for use in version.uses),
-        *(f"{user} refers to it" for user in page.users),
+        *(f"references {use.name}: version {use.version} of {use.subject}" for use in version.uses),
+        *(f"referenced by {user}" for user in page.users),
     )
     return (
         heading((Run(safe(version.subject), Tone.TITLE), Run(told, Tone.MUTED)), width),
@@ -94,8 +94,7 @@ def page_lines(page: SchemaPage, width: int) -> Sequence[Line]:
 def _changes(page: SchemaPage) -> Iterator[Line]:
     if page.changes is None:
         return
-    number = page.version.number
-    what = f"What version {number} changed" if page.changes else f"Version {number} changed no field"
+    what = "Changes" if page.changes else "No field changes"
     yield (_INDENT, Run(f"{what} since version {page.before}", Tone.MUTED))
     yield from ((_INDENT, _change(change)) for change in page.changes)
     yield ()
@@ -111,4 +110,4 @@ def _text(text: str, *, is_json: bool) -> Iterator[Line]:
     for line in lines[:MOST_LINES]:
         yield (_INDENT, *(coloured(line) if is_json else (Run(safe(line)),)))
     if len(lines) > MOST_LINES:
-        yield (_INDENT, Run(f"and {number(len(lines) - MOST_LINES)} lines more", Tone.MUTED))
+        yield (_INDENT, Run(f"and {number(len(lines) - MOST_LINES)} more lines", Tone.MUTED))

@@ -29,7 +29,7 @@ from ktui.widgets.text.cells import Line, Run, Tone
 
 TIMEOUT_S: Final = 3.0
 NO_REGISTRY: Final = (
-    "No schema registry is named: start with --schema-registry URL, or add schema_registry to the profile."
+    "No Schema Registry is configured. Pass --schema-registry URL, or set schema_registry in the profile."
 )
 _SLICE: Final = 2_000
 _ON_EACH: Final = frozenset({"open", "edit-config", "set-compatibility", "delete", "delete-schema"})
@@ -37,22 +37,22 @@ _ON_EACH: Final = frozenset({"open", "edit-config", "set-compatibility", "delete
 
 class SchemasView(DetailedTableView):
     ABOUT = HelpPage(
-        "Which schemas are there, and what did the newest version change?",
+        "Schema Registry subjects, and what changed in each version.",
         (
-            ("COMPATIBILITY", "the rule that a new version must keep"),
-            ("TOPIC", "the one of its name, and those where a tail has met it"),
-            ("+ - ~", "a field that is new, gone, or another"),
+            ("COMPATIBILITY", "the compatibility level that new versions must meet"),
+            ("TOPIC", "topics that match its name or were seen using it"),
+            ("+ - ~", "a field that was added, removed or changed"),
         ),
         (
-            ("open", "read the schema; again: back"),
-            ("tail-here", "the records of its topic"),
-            ("edit-config", "what a new version must keep"),
-            ("delete", "the subject or a version"),
+            ("open", "scroll the schema; press again to return to the list"),
+            ("tail-here", "show the records of the subject's topic"),
+            ("edit-config", "set the compatibility level"),
+            ("delete", "delete the subject or one of its versions"),
         ),
     )
     KEYS: ClassVar[Mapping[str, str]] = {
-        "open": "read",
-        "next-tab": "version before",
+        "open": "view",
+        "next-tab": "older version",
         "filter": "filter",
         "tail-here": "records",
         "edit-config": "compatibility",
@@ -181,7 +181,7 @@ class SchemasView(DetailedTableView):
             if places is not None or sought in book.problems:
                 self._sought = None
                 self.state.schemas_met.discard(sought)
-                why = book.problems.get(sought, "no subject has it any more")
+                why = book.problems.get(sought, "it no longer belongs to any subject")
                 self.post_message(Say(f"Schema {schema} was not found: {safe(why)}."))
             return
         found = next((place for place in places if topic_of(place.subject) == topic), places[0])
@@ -253,7 +253,5 @@ class SchemasView(DetailedTableView):
             return NO_REGISTRY
         if self._book.names is None:
             why = self._book.error
-            return (
-                "Asking the schema registry…" if why is None else f"Schemas could not be read: {safe(why)}."
-            )
+            return "Loading subjects…" if why is None else f"Schemas could not be read: {safe(why)}."
         return super().empty_text(model) if self._book.names else "The registry has no subjects."

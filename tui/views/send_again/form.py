@@ -56,7 +56,7 @@ class SendAgainForm(FormScreen):
     SendAgainForm #keys {{ width: 1fr; }}
     """
     BINDINGS: ClassVar[list[BindingType]] = [
-        Binding("ctrl+t", "put_back", "As it was", priority=True, id="send-again.put-back"),
+        Binding("ctrl+t", "put_back", "Revert", priority=True, id="send-again.put-back"),
         Binding("ctrl+n", "new", "New record", priority=True, id="send-again.new"),
     ]
 
@@ -78,7 +78,7 @@ class SendAgainForm(FormScreen):
         # In another topic, which no rule names, what is masked here could be read.
         may_move = not any(decoder.is_masked(record.topic, part, record.headers) for part in RecordPart)
         super().__init__(
-            "Send again",
+            "Resend a record",
             tuple(_fields(draft, may_move=may_move)),
             check=self._faults,
             submit=self._send_off,
@@ -89,13 +89,13 @@ class SendAgainForm(FormScreen):
 
     def compose(self) -> ComposeResult:
         placeholders = {
-            "partition": f"{self._draft.original.partition} as it was; by the key if that changes"
+            "partition": f"{self._draft.original.partition} (original), or by key if you change the key"
         }
         self._rows = [TightRow(spec, placeholders.get(spec.key, "")) for spec in self._specs]
         self._fields = VerticalScroll(*self._rows, id="fields", can_focus=False)
-        keys = Note(line(Run(" ^t", Tone.KEY), " as it was  ", Run("^n", Tone.KEY), " new record"), id="keys")
+        keys = Note(line(Run(" ^t", Tone.KEY), " revert  ", Run("^n", Tone.KEY), " new record"), id="keys")
         buttons = Horizontal(self._send, self._cancel, keys, id="buttons")
-        self._beside.border_title = Content("As it was")
+        self._beside.border_title = Content("Original")
         yield self._beside
         yield self.make_box(self._title, self._intro, self._fields, self._preview, self._sentence, buttons)
 
@@ -126,7 +126,7 @@ class SendAgainForm(FormScreen):
         yield from lines_beside(self._draft.original, look, self._state.now())
         if self._newer is not None and self._newer.last:
             yield ()
-            yield (Run("Newer records of this key", Tone.TITLE),)
+            yield (Run("Newer records with this key", Tone.TITLE),)
             for record in self._newer.last:
                 text = one_line(look.beginning_of(record).text, _BESIDE)
                 yield (Run(f"{record.offset:,}  ", Tone.MUTED), Run(text))
@@ -161,7 +161,7 @@ class SendAgainForm(FormScreen):
         topic = cluster.topics.get(edited.topic)
         partition = None if edited.record is None else edited.record.partition
         if topic is None and (cluster.knows_topics or not edited.topic):
-            faults["topic"] = "there is no such topic"
+            faults["topic"] = "this topic does not exist"
         elif topic is not None and partition is not None and partition >= topic.partition_count:
             faults["partition"] = (
                 f"the topic has {topic.partition_count} partitions, 0 to {topic.partition_count - 1}"

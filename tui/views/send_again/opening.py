@@ -16,7 +16,7 @@ from ktui.tui.views.send_again.form import SendAgainForm
 from ktui.tui.views.tail.reading import decoder_of
 from ktui.tui.views.topics.changes import produce
 
-NO_RECORD: Final = "No record has been read yet; :produce TOPIC writes a new one."
+NO_RECORD: Final = "No record is selected. To produce a new record, type :produce TOPIC."
 
 
 async def send_again(app: DialogHost, chosen: Selection) -> None:

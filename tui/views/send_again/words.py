@@ -20,7 +20,7 @@ _NAMED: Final = 4
 def differences(draft: Draft, edited: Edited) -> Iterator[Line]:
     for name, part in (("key", draft.key), ("value", draft.value)):
         if part.form is Form.FIXED:
-            yield (Run(safe(f"The {name} is sent as it is: {part.note}."), Tone.MUTED),)
+            yield (Run(safe(f"The {name} is sent unchanged: {part.note}."), Tone.MUTED),)
     if edited.record is None:
         return
     told, old, new = edited.differences, draft.original, edited.record
@@ -33,21 +33,21 @@ def differences(draft: Draft, edited: Edited) -> Iterator[Line]:
     if (new.value != old.value and not draft.value.is_exact) or (
         new.key != old.key and not draft.key.is_exact
     ):
-        yield (Run("▲ The schema does not reproduce the original: more than this may differ.", Tone.WARN),)
+        yield (Run("▲ Re-encoding does not reproduce the original, so other fields may differ.", Tone.WARN),)
 
 
 def readers(draft: Draft, edited: Edited, groups: Sequence[str], *, is_complete: bool) -> Iterator[Line]:
     """`groups`: those that are known to read the topic that it goes to."""
     record, where = draft.original, safe(edited.topic)
-    others = "" if is_complete else " Not all groups are known."
+    others = "" if is_complete else " Other groups may be affected too."
     if groups:
         names = safe(first_few(groups, _NAMED))
         who = (
-            f"The group {names} reads {where}: it"
+            f"Group {names} consumes {where} and"
             if len(groups) == 1
-            else f"The groups {names} read {where}: they"
+            else f"Groups {names} consume {where} and"
         )
-        twice = " and the original" if edited.differences else " twice"
+        twice = " as well as the original" if edited.differences else " twice"
         yield (
             Run(
                 f"▲ {who} will see this record{twice if edited.topic == record.topic else ''}.{others}",
@@ -55,19 +55,19 @@ def readers(draft: Draft, edited: Edited, groups: Sequence[str], *, is_complete:
             ),
         )
     elif is_complete:
-        yield (Run(f"No group reads {where}; readers without a group are not seen.", Tone.MUTED),)
+        yield (Run(f"No group consumes {where}. Consumers without a group cannot be detected.", Tone.MUTED),)
     else:
-        yield (Run(f"▲ Who reads {where} is not known.", Tone.WARN),)
+        yield (Run(f"▲ The consumers of {where} are unknown.", Tone.WARN),)
 
 
 def newer(found: Newer | None, *, is_compacted: bool) -> Line:
     """None: it is being looked for."""
     if found is None:
-        return (Run("Looking for newer records of this key…", Tone.MUTED),)
+        return (Run("Checking for newer records with this key…", Tone.MUTED),)
     if not found.found:
         if found.is_all:
-            return (Run("Its partition has no newer record of this key.", Tone.MUTED),)
-        return (Run("▲ Whether this key has newer records is not known.", Tone.WARN),)
+            return (Run("The partition has no newer record with this key.", Tone.MUTED),)
+        return (Run("▲ Could not check for newer records with this key.", Tone.WARN),)
     many = f"{'' if found.is_all else 'at least '}{counted(found.found, 'newer record')}"
-    then = "compaction will keep this one instead" if is_compacted else "this one will come last"
+    then = "compaction will keep this one instead" if is_compacted else "this one will become the latest"
     return (Run(f"▲ This key has {many}: {then}.", Tone.BAD if is_compacted else Tone.WARN),)

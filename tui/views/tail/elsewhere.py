@@ -36,7 +36,7 @@ def ask_where_else(view: Widget, state: ConsoleState, decoder: Decoder, record: 
     filters = dict(ways_to_follow(record, decoder))
     if not filters:
         why = "has no key" if record.key is None else "has a masked key"
-        view.post_message(Say(f"This record {why}, and no header with a trace or a correlation id."))
+        view.post_message(Say(f"Nothing to search for: this record {why} and no trace or correlation ID."))
         return
 
     def go(values: dict[str, str] | None) -> None:
@@ -73,17 +73,17 @@ class ElsewhereForm(FormScreen):
             if has_time
             else str(EARLIEST)
         )
-        places = "earliest, -2d, or a time"
+        places = "earliest, -2d or a time"
         fields = (
-            FieldSpec("what", "Look for", kind=FieldKind.CHOICE, choices=ways, value=ways[0]),
+            FieldSpec("what", "Search for", kind=FieldKind.CHOICE, choices=ways, value=ways[0]),
             FieldSpec("topics", "In topics", value="*", hint="names or patterns: order*, payments"),
             FieldSpec(
                 "start", "From", value=start, hint=places,
-                origin=f"an hour before it; or {places}" if has_time else "",
+                origin=f"1h before the record; also accepts {places}" if has_time else "",
             ),
         )  # fmt: skip
         super().__init__(
-            "Where else did it go?", fields, check=self._faults, preview=self._told, action="Search"
+            "Search other topics", fields, check=self._faults, preview=self._told, action="Search"
         )
 
     def _faults(self, values: Mapping[str, str]) -> dict[str, str]:

@@ -22,7 +22,7 @@ _STRETCH: Final = 100
 async def export(records: Iterable[Record], topic: str, decoder: Decoder, now: float) -> str:
     """Says what became of it. A file that is there already is left alone."""
     if terminal.is_served():
-        return "A page writes no files: they would be the server's."
+        return "Export is not available in the web view."
     path = Path(f"{file_stem(topic, now)}.jsonl")
     count = 0
     try:
@@ -34,10 +34,10 @@ async def export(records: Iterable[Record], topic: str, decoder: Decoder, now: f
                 if count % _STRETCH == 0:
                     await asyncio.sleep(0)
     except OSError as error:
-        return f"Not written: {safe(str(path))}: {safe(error.strerror or str(error))}."
+        return f"Cannot write {safe(str(path))}: {safe(error.strerror or str(error))}."
     cut = (
         ""
         if not any(record.cut for record in records)
-        else " Long values are cut; open a record to have it whole."
+        else " Long values are truncated. Open a record to export it in full."
     )
     return f"Written to {safe(str(Path.cwd()))}: {counted(count, 'record')} in {path.name}.{cut}"

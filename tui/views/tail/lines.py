@@ -26,7 +26,7 @@ from ktui.widgets.lines.segments import StatusSegment
 from ktui.widgets.text.cells import Line, Run, Tone
 from ktui.widgets.text.fitting import fit, text_width
 
-TOO_LARGE: Final = "Too large for the clipboard of a terminal; ctrl+e in the record writes a file."
+TOO_LARGE: Final = "The value is too large to copy. Open the record and press ctrl+e to export it."
 TIME_WIDTH: Final = 12
 _GAP: Final = "  "
 _HEADS: Final = ("TIME", "P", "OFFSET", "KEY", "VALUE")
@@ -47,18 +47,18 @@ _WORTH_TELLING: Final = 50_000
 """Bytes a second."""
 
 ABOUT: Final = HelpPage(
-    "What is in this topic, for this key, now?",
+    "Tail and search the records of a topic.",
     (
-        ("order", "by time; one partition's records stay as they are in it"),
-        ("38 of 1,204", "records that fit the filter, of those that were read"),
-        ("to read", "records that are there and not read yet"),
-        ("MB/s of", "what is read, of what may be read"),
+        ("order", "by timestamp; each partition keeps its offset order"),
+        ("38 of 1,204", "matching records out of all records read"),
+        ("to read", "records that remain to be read"),
+        ("MB/s", "the current read rate and its limit"),
     ),
     (
-        ("filter", "key, value, header, partition, time"),
-        ("from", "where to begin"),
-        ("open", "a whole record"),
-        ("find-elsewhere", "its key or trace in other topics"),
+        ("filter", "filter by key, value, header, partition or time"),
+        ("from", "choose where to start reading"),
+        ("open", "show the full record"),
+        ("find-elsewhere", "search other topics for this key or trace ID"),
     ),
 )
 
@@ -235,7 +235,7 @@ def title(topic: str, view: TailSnapshot | None, filter_text: str, *, is_masked:
     if view is not None:
         runs += [Run("   "), *_partition_words(view)]
     if is_masked:
-        runs += [Run("  masks", Tone.MUTED)]
+        runs += [Run("  masked", Tone.MUTED)]
     return tuple(runs)
 
 
@@ -273,10 +273,13 @@ def state_remark(view: TailSnapshot | None, *, is_following: bool, newer: int, k
         return (Run("ended", Tone.WARN),)
     if not is_following:
         return (
-            Run(f"Paused, {newer:,} new: {key} follows" if newer else f"Paused: {key} follows", Tone.ACCENT),
+            Run(
+                f"Paused, {newer:,} new ({key} to follow)" if newer else f"Paused ({key} to follow)",
+                Tone.ACCENT,
+            ),
         )
     if view.state is TailState.SAMPLING:
-        return (Run("learning the partitioner", Tone.MUTED),)
+        return (Run("detecting the partitioner", Tone.MUTED),)
     if view.state is TailState.STARTING:
         return (Run("starting", Tone.MUTED),)
     if (far := how_far(view)) is not None:
@@ -304,19 +307,17 @@ def _count_segments(view: TailSnapshot, written: Callable[[int], str], key: str)
     then = ", then live" if view.spec.follows and view.state is not TailState.ENDED else ""
     parts = [StatusSegment((Run(found), Run(f": {safe(start_words(view.spec.start))}{then}", Tone.MUTED)))]
     if is_filtered and counts.matched and isinstance(view.spec.start, Back):
-        parts.append(StatusSegment((Run(f"{key} looks further back", Tone.WARN),), rank=4))
+        parts.append(StatusSegment((Run(f"{key} to search further back", Tone.WARN),), rank=4))
     if counts.dropped:
-        parts.append(
-            StatusSegment((Run(f"the newest {written(counts.shown)} are kept", Tone.MUTED),), rank=1)
-        )
+        parts.append(StatusSegment((Run(f"showing the newest {written(counts.shown)}", Tone.MUTED),), rank=1))
     if counts.behind:
         parts.append(StatusSegment((Run(f"{written(counts.behind)} to read", Tone.ACCENT),)))
     if counts.lost:
-        parts.append(StatusSegment((Run(f"{written(counts.lost)} deleted unread", Tone.BAD),)))
+        parts.append(StatusSegment((Run(f"{written(counts.lost)} deleted before being read", Tone.BAD),)))
     if counts.damaged:
         parts.append(StatusSegment((Run(f"{written(counts.damaged)} unreadable batches", Tone.BAD),)))
     if counts.held_back:
-        words = f"{written(counts.held_back)} behind an open transaction"
+        words = f"{written(counts.held_back)} blocked by an open transaction"
         parts.append(StatusSegment((Run(words, Tone.WARN),), rank=2))
     if counts.bytes_per_s >= _WORTH_TELLING:
         parts.append(StatusSegment((Run(pace(counts, view.spec.bytes_per_s), Tone.MUTED),), rank=3))
@@ -329,23 +330,23 @@ def start_words(start: Start) -> str:
         case Latest():
             return "from now on"
         case Earliest():
-            return "all from the first one"
+            return "from the beginning"
         case Back(count=1):
-            return "the last one of each partition"
+            return "last record per partition"
         case Back(count):
-            return f"the last {count:,} of each partition"
+            return f"last {count:,} per partition"
         case Offset(offset):
             return f"from offset {offset:,}"
         case StartOffsets():
-            return "from where it was stopped"
+            return "from where reading stopped"
         case Since():
             return f"since {start}"
 
 
 def pace(counts: Counts, budget: int | None) -> str:
-    """`2.1 MB/s of 10`."""
+    """`2.1 MB/s (limit 10)`."""
     now = f"{counts.bytes_per_s / 1e6:.1f} MB/s"
-    return f"{now}, no limit" if budget is None else f"{now} of {megabytes(budget)}"
+    return f"{now}, no limit" if budget is None else f"{now} (limit {megabytes(budget)})"
 
 
 def megabytes(value: int) -> str:
@@ -353,7 +354,7 @@ def megabytes(value: int) -> str:
 
 
 def budget_sentence(budget: int | None) -> str:
-    return "Reads without a limit." if budget is None else f"Reads at most {megabytes(budget)} MB/s."
+    return "Rate limit removed." if budget is None else f"Rate limit: {megabytes(budget)} MB/s."
 
 
 def end_lines(view: TailSnapshot | None, failure: str | None) -> tuple[Line, ...]:
@@ -386,8 +387,10 @@ def nothing_yet(view: TailSnapshot, key: str) -> str:
     start = view.spec.start
     if view.spec.filter.takes_all:
         is_empty = isinstance(start, Back | Earliest) and not view.counts.lost
-        return f"{'This topic is empty' if is_empty else 'Nothing yet'}. New records appear here."
-    found = f"Nothing matches among {counted(view.counts.seen, 'record')}"
+        return f"{'This topic is empty' if is_empty else 'No records yet'}. New records will appear here."
+    found = f"No matches in {counted(view.counts.seen, 'record')}"
     if isinstance(start, Earliest):
-        return f"{found}, which are all. New ones appear here."
-    return f"{found}: {safe(start_words(start))}. {key} looks further back; new ones appear here."
+        return f"{found} (searched from the beginning). Waiting for new records."
+    return (
+        f"{found} ({safe(start_words(start))}). Press {key} to search further back, or wait for new records."
+    )

@@ -62,5 +62,5 @@ def budget_of(text: str) -> int | None:
     except ValueError:
         budget = 0
     if not LEAST_BUDGET <= budget <= MOST_BUDGET:
-        raise NotUnderstood(":budget takes megabytes a second, from 0.1 to 1000, or none.")
+        raise NotUnderstood(":rate-limit accepts a rate from 0.1 to 1000 MB/s, or none.")
     return budget

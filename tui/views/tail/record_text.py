@@ -137,7 +137,7 @@ def _ago(record: Record, now: float) -> str:
 
 def _sections(record: Record, look: RecordLook, why: str) -> Iterator[Line]:
     yield _labelled("time", time_words(record, look.times))
-    yield _labelled("size", f"{size_in_words(record.size)} of key, value and headers")
+    yield _labelled("size", f"{size_in_words(record.size)} (key, value and headers)")
     yield _labelled("partition", why)
     yield ()
     key = look.key_of(record)
@@ -165,9 +165,9 @@ def _value_lines(record: Record, value: Reading, look: RecordLook) -> Iterator[L
     yield from _alternatives(record.value, value)
     if left > 0:
         more = (
-            f"… {left:,} more; a shows them"
+            f"… {left:,} more (press a to show all)"
             if look.most_bytes < MOST_BYTES
-            else f"… {left:,} more; ^e writes them"
+            else f"… {left:,} more (press ^e to export all)"
         )
         yield (Run(more, Tone.WARN),)
 
@@ -202,20 +202,20 @@ def _moment(record: Record, times: Times) -> str:
 def why_partition(record: Record, view: TailSnapshot | None) -> str:
     """Why the record is in this partition, as far as the evidence says."""
     if record.key is None:
-        return f"{record.partition}: without a key, the producer chose any"
+        return f"{record.partition}: chosen by the producer (the record has no key)"
     if view is not None:
         view = next((one for one in view.topics if one.spec.topic == record.topic), view)
     evidence = view.evidence if view is not None else None
     if evidence is None or evidence.partitioner is None:
         seen = (
-            f"; {counted(evidence.samples, 'sample')} fit no one partitioner"
+            f" (no known partitioner matches the {counted(evidence.samples, 'sample')})"
             if evidence and evidence.samples
             else ""
         )
-        return f"{record.partition}: the producer's choice{seen}"
+        return f"{record.partition}: chosen by the producer{seen}"
     return (
-        f"{record.partition}: by {evidence.partitioner} of the key, as in "
-        f"{counted(evidence.samples, 'sample')}: evidence, not proof"
+        f"{record.partition}: probably the {evidence.partitioner} hash of the key "
+        f"(inferred from {counted(evidence.samples, 'sample')})"
     )
 
 
@@ -257,7 +257,7 @@ def _header_text(name: str, value: bytes) -> str:
         return f"{int.from_bytes(value, signed=True)} (int{8 * len(value)})"
     text = safe(value[:_HEADER_BYTES].decode("utf-8", "backslashreplace"))
     left = len(value) - _HEADER_BYTES
-    return f"{text}… {left:,} bytes more" if left > 0 else text
+    return f"{text}… {left:,} more bytes" if left > 0 else text
 
 
 def _alternatives(data: bytes | None, shown: Reading) -> Iterator[Line]:

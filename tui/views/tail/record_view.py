@@ -48,7 +48,7 @@ MARGINS: Final = 3
 """Columns beside the text: a blank on either side, and the bar for scrolling."""
 MOST_COPIED: Final = 64 << 10
 KEYS: Final = (
-    ("tab", "pretty/text/hex"), ("← →", "neighbours"), ("a", "all of it"), ("y", "copy"), ("^e", "export"),
+    ("tab", "pretty/text/hex"), ("← →", "prev/next"), ("a", "show all"), ("y", "copy"), ("^e", "export"),
     ("esc", "back"),
 )  # fmt: skip
 
@@ -70,15 +70,15 @@ class RecordCommand(NamedTuple):
 class RecordScreen(ClosesOnce[RecordCommand | None]):
     BINDINGS: ClassVar[list[BindingType]] = [
         Binding("escape,q,enter", "dismiss", "Back", show=False, id="record.close"),
-        Binding("tab", "mode", "Other form", show=False, priority=True, id="record.mode"),
-        Binding("left,h,left_square_bracket", "neighbour(-1)", "Before", show=False, id="record.before"),
-        Binding("right,l,right_square_bracket", "neighbour(1)", "After", show=False, id="record.after"),
-        Binding("a", "all", "All of it", show=False, id="record.all"),
+        Binding("tab", "mode", "Next format", show=False, priority=True, id="record.mode"),
+        Binding("left,h,left_square_bracket", "neighbour(-1)", "Previous", show=False, id="record.before"),
+        Binding("right,l,right_square_bracket", "neighbour(1)", "Next", show=False, id="record.after"),
+        Binding("a", "all", "Show all", show=False, id="record.all"),
         Binding("y", "copy", "Copy", show=False, id="record.copy"),
         Binding("ctrl+e", "export", "Export", show=False, id="record.export"),
-        Binding("v", "schema", "Its schema", show=False, id="record.schema"),
-        Binding("P", "leave_for('produce')", "Send again", show=False, id="produce"),
-        Binding("F", "leave_for('find-elsewhere')", "Where else", show=False, id="find-elsewhere"),
+        Binding("v", "schema", "Schema", show=False, id="record.schema"),
+        Binding("P", "leave_for('produce')", "Resend", show=False, id="produce"),
+        Binding("F", "leave_for('find-elsewhere')", "Trace", show=False, id="find-elsewhere"),
     ]
 
     def __init__(
@@ -106,8 +106,8 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         has_schema = schema_place(self.record, self._decoder) is not None
         more = [("v", "schema")] if has_schema else []
         if self._state.settings.may_change:
-            more.append((self._state.key("produce"), "send again"))
-        more.append((self._state.key("find-elsewhere"), "where else"))
+            more.append((self._state.key("produce"), "resend"))
+        more.append((self._state.key("find-elsewhere"), "trace"))
         yield KeyBar(_fitting([*KEYS[:2], *more, *KEYS[2:-1]], KEYS[-1], self.app.size.width))
 
     def on_mount(self) -> None:
@@ -181,9 +181,10 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
             if (record.offset > here.offset) - (record.offset < here.offset) == step
         ]
         if not wanted:
-            self._remark = {-1: "There is none before it.", 1: "There is none after it."}.get(
-                step, "It is gone."
-            )
+            self._remark = {
+                -1: "No earlier record in this partition.",
+                1: "No later record in this partition.",
+            }.get(step, "This record no longer exists.")
         else:
             self._remark = ""
             self.record = wanted[0]
@@ -198,7 +199,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
         if event.state is not WorkerState.ERROR or error is None:
             return
         if isinstance(error, AdapterError | TimeoutError):
-            self._remark = str(error) or "It was not read in time."
+            self._remark = str(error) or "Timed out reading the record."
             self._show()
         else:
             self.post_message(TaskFailed(error))
@@ -206,7 +207,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
     def action_copy(self) -> None:
         text = copied_value(self.record, self._look)
         if len(text) > MOST_COPIED:
-            self._remark = "Too large for the clipboard of a terminal; ctrl+e writes a file."
+            self._remark = "Too large to copy. Press ctrl+e to export it."
         else:
             self.app.copy_to_clipboard(for_clipboard(text))
             self._remark = "Value copied."
@@ -215,7 +216,7 @@ class RecordScreen(ClosesOnce[RecordCommand | None]):
     def action_schema(self) -> None:
         place = schema_place(self.record, self._decoder)
         if place is None:
-            self._remark = "No schema of the registry is named in it."
+            self._remark = "This record has no schema ID."
             self._show()
         else:
             self.app.post_message(Go(place))

@@ -37,7 +37,7 @@ class SearchLook(TailLook):
         return
 
     def heading(self) -> Line:
-        words = f"{'TIME':<{TIME_WIDTH}}  {'AFTER':>{SINCE_WIDTH}}  {_TOPIC:<{self.topic_width}}  "
+        words = f"{'TIME':<{TIME_WIDTH}}  {'DELTA':>{SINCE_WIDTH}}  {_TOPIC:<{self.topic_width}}  "
         return (Run(f"{words}{self._place('P', 'OFFSET')}{'KEY':<{self.key_width}}  VALUE", Tone.MUTED),)
 
     def line(self, record: Record, before: Record | None = None) -> Line:
@@ -75,7 +75,7 @@ def outlook(view: TailSnapshot | None, stop_key: str) -> tuple[Line, ...]:
         if place.is_read and place.trouble and view.stopped is None
     ][:1]
     if not view.spec.filter.takes_all and (long := estimate(view)) is not None:
-        return ((Run(f"{long[0].upper()}{long[1:]}; {stop_key} stops.", Tone.ACCENT),), *troubles)
+        return ((Run(f"{long[0].upper()}{long[1:]}. Press {stop_key} to stop.", Tone.ACCENT),), *troubles)
     is_through = all(
         one.is_read_through or one.stopped is not None or one.state is TailState.WAITING
         for one in view.topics

@@ -51,9 +51,9 @@ class TailView(View):
     ABOUT = tail_lines.ABOUT
     FILTER_HINTS = WHILE_FILTERING_RECORDS
     KEYS: ClassVar[Mapping[str, str]] = {
-        "filter": "search", "from": "from when", "follow": "follow", "open": "open", "produce": "write",
-        "tail": "topics", "command": "go", "find-elsewhere": "where else", "schema-here": "schema",
-        "all-partitions": "all partitions", "export": "save", "copy": "copy",
+        "filter": "search", "from": "start at", "follow": "follow", "open": "open", "produce": "produce",
+        "tail": "topics", "command": "cmd", "find-elsewhere": "trace", "schema-here": "schema",
+        "all-partitions": "all partitions", "export": "export", "copy": "copy",
     }  # fmt: skip
 
     class Arrived(Message):
@@ -120,8 +120,10 @@ class TailView(View):
         self._stopping = None
         if self._run is not None and not self.is_shown:
             self._run.stop()
-            then = "searches again" if is_several(self._topic) else "goes on from there"
-            self.away = f"Stopped after a minute out of sight; f {then}."
+            then = "search again" if is_several(self._topic) else "resume"
+            self.away = (
+                f"Stopped after one minute in the background. Press {self.state.key('follow')} to {then}."
+            )
 
     def _begin(self, place: Place) -> None:
         """Another topic, or the same one with another filter or from another place."""
@@ -245,7 +247,7 @@ class TailView(View):
     def offers(self) -> frozenset[str]:
         offered = {"follow", "filter", "from", "budget", "export"}
         if self.lines.cursor is not None:
-            offered |= {"open", "copy", "find-elsewhere"}
+            offered |= {"open", "copy", "find-elsewhere", "send-again"}
         if self._tail is not None and self._tail.state is not TailState.ENDED:
             offered.add("stop-reading")
         if self.leads("schema-here") is not None:
@@ -275,7 +277,7 @@ class TailView(View):
     def run_typed(self, name: str, argument: str) -> str:
         """`:from` and `:budget`."""
         if self._run is None:
-            raise NotUnderstood("No topic is shown.")
+            raise NotUnderstood("No topic is open.")
         if name == "from":
             try:
                 start = self._start_of(argument)
@@ -284,14 +286,14 @@ class TailView(View):
             self.lines.follow()
             self.away = None
             self._run.want(self._run.spec.beginning_at(start))
-            return f"Reads from {start}."
+            return f"Reading from {start}."
         return self._set_budget(budget_of(argument))
 
     def change_pace(self, factor: float) -> str:
         """Half or twice as many bytes a second, and what it is now."""
         now = self._tail.spec.bytes_per_s if self._tail is not None else None
         if now is None:
-            return "There is no limit; :budget 10 sets one of 10 MB/s."
+            return "No rate limit is set. Type :rate-limit 10 to limit reads to 10 MB/s."
         return self._set_budget(paced_budget(now, factor))
 
     def _set_budget(self, budget: int | None) -> str:

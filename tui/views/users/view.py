@@ -22,12 +22,12 @@ _ON_USER: Final = frozenset({"edit-config", "set-password", "delete", "delete-us
 
 class UsersView(AccessView[ScramUser]):
     ABOUT = HelpPage(
-        "Which users have SCRAM credentials?",
-        (("MECHANISMS", "and their iterations; brokers do not tell passwords"),),
+        "Users that have SCRAM credentials.",
+        (("MECHANISMS", "with iteration counts; brokers never return passwords"),),
         (
-            ("add-rule", "a new user"),
-            ("edit-config", "a new password for the one here"),
-            ("delete", "the user under the cursor"),
+            ("add-rule", "create a user"),
+            ("edit-config", "change the selected user's password"),
+            ("delete", "delete the selected user"),
         ),
     )
     COLUMNS = rows.USER_COLUMNS

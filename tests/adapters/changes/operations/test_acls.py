@@ -1,4 +1,4 @@
-"""Access rules made and deleted, against values."""
+"""ACLs made and deleted, against values."""
 
 from __future__ import annotations
 

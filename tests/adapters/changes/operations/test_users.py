@@ -201,7 +201,7 @@ async def test_what_was_refused_is_told_beside_a_lost_answer(
 
 async def test_a_name_is_written_as_rules_and_shells_take_it(users: LittleUsers, operator: Operator) -> None:
     warnings = (await operator.plan(replace(BOB, user="User:bob b"))).warnings
-    assert warnings[0] == "Access rules will call it User:User:bob b: SCRAM users are named without User:"
+    assert warnings[0] == "ACLs will call it User:User:bob b: SCRAM users are named without User:"
     assert "--allow-principal 'User:User:bob b' …" in warnings[1]
 
 

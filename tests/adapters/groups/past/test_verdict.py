@@ -63,12 +63,12 @@ async def verdict(
 
 
 async def test_a_group_that_commits_what_is_written_kept_up(monkeypatch: pytest.MonkeyPatch) -> None:
-    assert (await verdict(monkeypatch, [*READ, 1])).startswith("It kept up all the time, lag 1 ")
+    assert (await verdict(monkeypatch, [*READ, 1])).startswith("Kept up throughout, lag 1 ")
 
 
 async def test_seconds_of_history_prove_nothing(monkeypatch: pytest.MonkeyPatch) -> None:
     text = await verdict(monkeypatch, [9] * 3_000, [(8, 10)])
-    assert text.startswith("Unknown whether it keeps up, lag 2,990 ")
+    assert text.startswith("Current status unknown, lag 2,990 ")
     assert "▲ only 8s of history" in text
 
 
@@ -92,7 +92,7 @@ async def test_no_all_clear_without_evidence(
     reason: str,
 ) -> None:
     text = await verdict(monkeypatch, records, commits, start=start)
-    assert text.startswith(f"Unknown whether it keeps up, lag {lag} ")
+    assert text.startswith(f"Current status unknown, lag {lag} ")
     assert reason in text
 
 

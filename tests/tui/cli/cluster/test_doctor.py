@@ -65,7 +65,7 @@ def test_rights_are_told_and_what_is_not_told_is_said() -> None:
     assert told == [
         "  cluster    ID abc, 3 brokers",
         "  access     cluster permissions: Describe",
-        "             missing DescribeConfigs on Cluster, required for: settings of brokers, quotas",
+        "             missing DescribeConfigs on Cluster, required for: broker configs, quotas",
     ]
     silent = list(finding_lines(Rights("abc", 3, None), is_coloured=False))
     assert "do not report" in silent[1]

@@ -105,8 +105,8 @@ async def test_one_described_and_one_that_is_not_there(capsys: pytest.CaptureFix
     assert told.err == "ktui: Group nope does not exist, or you are not authorized to describe it.\n"
     lines = told.out.splitlines()
     assert lines[0] == "billing  classic  Stable   2 members   assignor range   coordinator: broker 1"
-    assert lines[1] == "  behind 40s   lag 100   trend -2.0/s   catches up 50s   status catching up"
-    assert lines[2] == "  ▲ Retention soon deletes records that it has not read: orders-0."
+    assert lines[1] == "  time lag 40s   lag 100   trend -2.0/s   catch-up 50s   status catching up"
+    assert lines[2] == "  ▲ Retention will soon delete unconsumed records: orders-0."
     assert lines[4].split() == [
         "orders", "0", "900", "1,000", "100", "40s", "-2.0/s", "catching", "up", "billing-1", "10.0.0.7",
     ]  # fmt: skip
@@ -141,7 +141,7 @@ async def test_committed_beyond_the_end(
     await describe_groups(ConnectionConfig(), ["lost"], over_s=None, as_json=False)
     lines = capsys.readouterr().out.splitlines()
     assert lines[1].endswith("status BEYOND END")
-    assert lines[2].startswith("  ▲ Committed beyond the end: orders-1.")
+    assert lines[2].startswith("  ▲ Committed offset is past the end: orders-1.")
     assert lines[5].split()[:8] == ["orders", "1", "10", "3", "?", "?", "BEYOND", "END"]
     await list_groups(ConnectionConfig(), with_lag=True, as_json=False)
     assert capsys.readouterr().out.splitlines()[1].split() == [
@@ -169,7 +169,7 @@ async def test_a_lag_that_may_not_be_told_is_null_and_refused(
     )
     assert await describe_groups(ConnectionConfig(), ["billing"], over_s=None, as_json=False) == 1
     lines = capsys.readouterr().out.splitlines()
-    assert lines[1].startswith("  behind ?   lag ?")
+    assert lines[1].startswith("  time lag ?   lag ?")
     assert "▲ needs Describe" in lines[2]
     assert lines[5].split()[:7] == ["secret", "0", "?", "?", "?", "?", "billing-1"]
     assert await list_groups(ConnectionConfig(), with_lag=True, as_json=False) == 0

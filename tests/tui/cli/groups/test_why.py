@@ -60,7 +60,7 @@ async def test_json(capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFa
     assert told.err == "ktui: note: watching the group for up to 55s\n"
     document = json.loads(told.out)
     (cause,) = document["causes"]
-    assert "43 records wait" in cause.pop("evidence")
+    assert "43 records are waiting" in cause.pop("evidence")
     assert cause == {
         "cause": "stuck-record", "topic": "orders", "partition": 1, "offset": 7, "key": {"base64": "/w=="},
         "producer_id": None, "transaction_status": None, "since": "1970-01-12T13:45:40.000Z",
@@ -73,7 +73,7 @@ async def test_text(capsys: pytest.CaptureFixture[str], facts: Callable[[GroupFa
     facts(STUCK)
     await why.why_group(ConnectionConfig(), "billing", most_s=None, as_json=False)
     lines = capsys.readouterr().out.splitlines()
-    assert lines[:2] == ["billing  since 1970-01-12T13:45:40.000Z", "  stuck at one record: orders-1 @ 7"]
+    assert lines[:2] == ["billing  since 1970-01-12T13:45:40.000Z", "  stuck on one record: orders-1 @ 7"]
     assert lines[-1] == "  unknown: the past: needs Read on topic __consumer_offsets"
 
 
@@ -86,7 +86,7 @@ async def test_a_group_that_may_have_hidden_offsets_is_refused(
     assert await why.why_group(ConnectionConfig(), "billing", most_s=None, as_json=False) == 1
     assert capsys.readouterr().out.splitlines() == [
         "billing",
-        "  Whether it is behind is unknown: this principal may not describe all of its topics.",
+        "  The lag is unknown: you are not authorized to describe all of the group's topics.",
         "  unknown: offsets: needs Describe on Topic",
     ]
 
@@ -101,4 +101,4 @@ async def test_no_cause(capsys: pytest.CaptureFixture[str], facts: Callable[[Gro
         "unknown": [],
     }
     await why.why_group(ConnectionConfig(), "billing", most_s=None, as_json=False)
-    assert capsys.readouterr().out == "billing\n  It is not behind.\n"
+    assert capsys.readouterr().out == "billing\n  The group is not lagging.\n"

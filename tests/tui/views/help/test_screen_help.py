@@ -1,6 +1,7 @@
 from __future__ import annotations
 
 import pytest
+from textual.command import CommandPalette
 
 from ktui.tui.actions.commands import BY_NAME
 from ktui.tui.actions.screens import SCREENS
@@ -26,3 +27,14 @@ async def test_the_help_begins_with_the_screen_and_the_users_own_keys() -> None:
         assert "Topics with their health, throughput, size and consumer groups." in shown.lines[2]
         assert "f5" in shown.line_with("chart its throughput")
         assert "by name" in shown.text
+
+
+async def test_the_keys_of_this_screen_come_before_the_legend_and_the_other_screens() -> None:
+    async with console(small(), size=(80, 60)) as shown:
+        await shown.press("3", "question_mark")
+        parts = ("add partitions", "search all commands and topics", "Legend", "Screens")
+        assert sorted(parts, key=shown.text.index) == list(parts)
+        assert "connector" not in shown.text.partition("Legend")[0]
+        await shown.press("ctrl+p")
+        await shown.until(lambda: isinstance(shown.app.screen, CommandPalette))
+        assert len(shown.app.screen_stack) == 2

@@ -64,7 +64,7 @@ async def test_records_without_a_schema_have_no_such_key(tails: Tails, server: L
         await give(ui, tails.last, [record(17)])
         assert "v schema" not in ui.keys
         await ui.press("enter", "v")
-        assert "No schema of the registry is named in it." in ui.text
+        assert "This record has no schema ID." in ui.text
 
 
 @pytest.mark.thorough

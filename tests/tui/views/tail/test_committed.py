@@ -1,4 +1,4 @@
-"""`t` on a partition of a group: its records from the committed offset on."""
+"""`t` on a partition of a group: its show records, starting at the committed offset."""
 
 from __future__ import annotations
 

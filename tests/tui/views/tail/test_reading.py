@@ -16,5 +16,5 @@ def test_a_budget_is_in_megabytes_unless_a_unit_is_given(text: str, budget: int 
 
 @pytest.mark.parametrize("text", ["", "much", "0.01", "5000", "-1"])
 def test_no_budgets(text: str) -> None:
-    with pytest.raises(NotUnderstood, match=":budget takes megabytes a second"):
+    with pytest.raises(NotUnderstood, match=":rate-limit accepts a rate from"):
         budget_of(text)

@@ -36,7 +36,7 @@ async def test_a_record_in_three_ways(tails: Tails) -> None:
         assert ui.lines[2] == "orders  partition 4  offset 17"
         text = ui.text
         assert f"2026-11-23 14:00:00.000 UTC, CreateTime ({AT_MS})" in text
-        assert "4: by murmur2 of the key, as in 600 samples: evidence, not proof" in text
+        assert "4: probably the murmur2 hash of the key (inferred from 600 samples)" in text
         assert [line.strip() for line in ui.lines if "trace" in line or "bytes " in line][1:] == [
             "trace  abc", "trace  null", "bytes  \\xff",
         ]  # fmt: skip
@@ -60,7 +60,7 @@ async def test_neighbours_whatever_the_filter_says(tails: Tails) -> None:
         assert "other" in ui.text
         tails.last.neighbours = (record(16, b"other"),)
         await ui.press("left")
-        await ui.until(lambda: "There is none before it." in ui.lines[2])
+        await ui.until(lambda: "No earlier record in this partition." in ui.lines[2])
         tails.last.neighbours = NoResponseError("broker 2: no answer")
         await ui.press("right")
         await ui.until(lambda: "broker 2: no answer" in ui.lines[2])
@@ -74,9 +74,9 @@ async def test_long_values_are_cut_until_asked_for(tails: Tails) -> None:
         await open_record(ui, tails.last, record(17, value=whole[:20_000], cut=len(whole) - 20_000))
         await ui.until(lambda: tails.last.asked == [(0, 17, 0, 0)])
         await ui.press("G")
-        await ui.until(lambda: "… 23,619 more; a shows them" in ui.text)
+        await ui.until(lambda: "… 23,619 more (press a to show all)" in ui.text)
         await ui.press("a")
-        await ui.until(lambda: "a shows them" not in ui.text)
+        await ui.until(lambda: "press a to show all" not in ui.text)
         await ui.press("G")
         await ui.until(lambda: "END" in ui.text)
 
@@ -185,7 +185,7 @@ async def test_what_is_masked_is_seen_nowhere(
     async with tail_of(tails, mask_rules=rules) as ui:
         secret = record(17, b"alice", b'{"card":{"number":"4711-0815","kind":"x"}}')
         await give(ui, tails.last, [secret, record(18, b"alice", b"card 4711-0815")])
-        assert "  masks" in ui.lines[2]
+        assert "  masked" in ui.lines[2]
         seen = [ui.text]
         await ui.press("up", "up", "y", "ctrl+e")
         seen.append(ui.app.clipboard)

@@ -27,7 +27,7 @@ async def test_one_list_with_the_topic_the_time_between_and_the_gap(tails: Tails
         await give(ui, tails.last, FOUND, topics=TOPICS, places=())
         assert ui.lines[2].startswith("order*,pay*,invoices  key = c42   3 of 18 partitions in 3 topics")
         assert ui.lines[3:6] == [
-            "  TIME            AFTER  TOPIC     KEY     VALUE",
+            "  TIME            DELTA  TOPIC     KEY     VALUE",
             '  14:00:00.000           orders    c42     {"id":1}',
             '  14:00:01.250    +1.2s  payments  c42     {"id":1}',
         ]

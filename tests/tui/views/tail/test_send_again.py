@@ -38,17 +38,20 @@ async def test_it_is_whole_marked_and_says_who_sees_it_twice(
         await give(ui, tails.last, [PAID])
         await ui.press("P")
         await ui.until(lambda: "This key has 3 newer records" in ui.text)
-        assert "Who reads orders is not known." in ui.text
+        assert "The consumers of orders are unknown." in ui.text
         ui.feed.give(groups=view())
         await ui.press("down", "5")
         await ui.until(lambda: "~ amount: 194 → 1945" in ui.text)
         assert '~ "amount": 1945' in ui.text
         assert '  "order": 1562,' in ui.text
         said = " ".join(ui.text.replace("│", "").split())
-        assert "The groups archiver, billing read orders: they will see this record and the original." in said
+        assert (
+            "Groups archiver, billing consume orders and will see this record as well as the original."
+            in said
+        )
         await ui.press("ctrl+t")
         await ui.until(lambda: "The same key, value and headers" in ui.text)
-        assert "they will see this record twice." in " ".join(ui.text.replace("│", "").split())
+        assert "and will see this record twice." in " ".join(ui.text.replace("│", "").split())
         await ui.press("down", "0", "ctrl+s")
         await ui.until(lambda: bool(sent))
         assert sent == [NewRecord(b'{"order":1562,"amount":1940}', b"c42", PAID.headers, 1, number=0)]
@@ -64,17 +67,17 @@ async def test_on_its_page_it_is_the_neighbour_that_is_shown(
         await ui.press("enter", "right")
         await ui.until(lambda: "offset 481" in ui.text)
         await ui.press("P")
-        await ui.until(lambda: "orders-1 @ 481" in ui.text and "Newer records of this key" in ui.text)
-        assert "As it was" in ui.line_with("─ Send again")
+        await ui.until(lambda: "orders-1 @ 481" in ui.text and "Newer records with this key" in ui.text)
+        assert "Original" in ui.line_with("─ Resend a record")
         await ui.press("ctrl+n")
-        await ui.until(lambda: "Produce a record" in ui.text and "To send a record again" in ui.text)
+        await ui.until(lambda: "Produce a record" in ui.text and "To resend a record" in ui.text)
         assert not sent
 
 
 async def test_no_empty_form_opens_before_the_first_record_is_read(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         await ui.press("P")
-        await ui.until(lambda: "No record has been read yet" in ui.text)
+        await ui.until(lambda: "No record is selected" in ui.text)
 
 
 @pytest.mark.thorough
@@ -112,7 +115,7 @@ async def test_a_read_only_console_opens_no_form(tails: Tails) -> None:
         await give(ui, tails.last, [PAID])
         await ui.press("enter", "P")
         await ui.until(lambda: "read-only." in ui.text)
-        assert "Send again" not in ui.text
+        assert "Resend a record" not in ui.text
 
 
 async def test_the_palette_keeps_its_record_while_newer_ones_arrive(

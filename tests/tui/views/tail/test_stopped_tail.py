@@ -46,7 +46,7 @@ async def test_one_that_was_paused_keeps_its_place_and_goes_on_when_asked(tails:
         view._stop_out_of_sight()
         assert tails.last.is_stopped
         await ui.press("8", "8")
-        assert "Stopped after a minute out of sight" in ui.text
+        assert "Stopped after one minute in the background" in ui.text
         await ui.press("f")
         await ui.until(lambda: tails.count == 2)
         assert tails.last.spec.start == StartOffsets({0: 17})

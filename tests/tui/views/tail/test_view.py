@@ -49,10 +49,8 @@ async def test_a_key_of_a_topic_at_eighty_by_twenty_four(tails: Tails) -> None:
             "  14:00:00.000  4  182,712  c42     <null>",
             "  14:00:00.000  4  182,713  c42     <empty>",
         ]
-        assert ui.lines[-2] == (
-            "38 of 1.2M records: the last 10,000 of each partition, then live  12 to read"
-        )
-        assert ui.keys.startswith("/ search  b from when  f follow  enter open  P resend  8 topics  ? help")
+        assert ui.lines[-2] == ("38 of 1.2M records: last 10,000 per partition, then live  12 to read")
+        assert ui.keys.startswith("/ search  b start at  f follow  enter open  P resend  8 topics  ? help")
 
 
 async def test_title_and_lines_answer_f_in_the_same_frame(tails: Tails) -> None:
@@ -91,7 +89,7 @@ async def test_t_begins_afresh_after_a_search(tails: Tails) -> None:
 async def test_a_search_that_finds_nothing_says_how_to_look_further_back(tails: Tails) -> None:
     async with tail_of(tails, "tail orders c42") as ui:
         await give(ui, tails.last, counts=Counts(seen=12))
-        assert "Nothing matches among 12 records: the last 10,000 of each partition. b looks" in ui.text
+        assert "No matches in 12 records (last 10,000 per partition). Press b to search" in ui.text
 
 
 async def test_a_search_that_finds_nothing_says_what_may_have_been_meant(tails: Tails) -> None:
@@ -125,8 +123,8 @@ async def test_a_reader_stands_still_while_records_come(tails: Tails) -> None:
         before = ui.lines[3:-2]
         await give(ui, tails.last, numbered(40_000, 40_100), first=40_000)
         assert ui.lines[3:-2] == before
-        assert ui.lines[2].endswith("Paused, 40,000 new: f follows")
-        assert ui.lines[-2].startswith("40.1k records: the last 20 of each partition, then live")
+        assert ui.lines[2].endswith("Paused, 40,000 new (f to follow)")
+        assert ui.lines[-2].startswith("40.1k records: last 20 per partition, then live")
         await ui.press("f")
         assert "no 40099;" in ui.text
         assert ui.lines[2].endswith("following")
@@ -195,14 +193,14 @@ async def test_words_of_a_tail_elsewhere_are_explained(tails: Tails) -> None:
         await ui.press("colon")
         await ui.type("from earliest")
         await ui.press("enter")
-        assert ":from is for a tail." in ui.text
+        assert ":from works only on the Records screen." in ui.text
 
 
 async def test_states(tails: Tails) -> None:
     async with tail_of(tails) as ui:
         tail = tails.last
         await give(ui, tail, state=TailState.SAMPLING)
-        assert ui.lines[2].endswith("learning the partitioner")
+        assert ui.lines[2].endswith("detecting the partitioner")
         await give(
             ui,
             tail,
@@ -213,8 +211,8 @@ async def test_states(tails: Tails) -> None:
         assert ui.lines[2].endswith("43% read, 12s left")
         assert "Reading…" in ui.text
         await give(ui, tail, counts=Counts(seen=12, lost=3, held_back=2))
-        assert "Nothing yet. New records appear here." in ui.text
-        assert "3 deleted unread" in ui.text
+        assert "No records yet. New records will appear here." in ui.text
+        assert "3 deleted before being read" in ui.text
         place = PartitionPlace(0, 0, 1, 1, is_read=True, trouble="broker 2 did not answer in 2 s")
         await give(
             ui, tail, places=(place,), notes=("Partitions were added.", "Offsets 3 to 9 were deleted.")

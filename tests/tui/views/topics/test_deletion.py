@@ -103,4 +103,4 @@ def test_what_became_of_it() -> None:
     queued = Outcome(OutcomeState.QUEUED, "It is queued.", notes=("Broker 2 is down.",))
     assert texts(outcome_lines(queued)) == ["It is queued.", "Broker 2 is down."]
     saved = Outcome(OutcomeState.DONE, "Deleted.", saved_to=(Path("/a"), Path("/b")))
-    assert texts(outcome_lines(saved)) == ["Deleted.", "Its definition: /a", "Its definition: /b"]
+    assert texts(outcome_lines(saved)) == ["Deleted.", "Definition saved to /a", "Definition saved to /b"]

@@ -1,0 +1,59 @@
+"""Commands are found by the words that Kafka operators use."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.tui.actions.commands import BY_NAME, COMMANDS
+from ktui.tui.actions.screens import BY_NAME as SCREENS
+from ktui.tui.actions.search import by_synonym, search
+
+FIRST_RESULT = {
+    "groups": ("lag", "consumer lag", "consumers", "cg", "list consumer groups"),
+    "move": ("reassign", "replication factor", "rf", "change the replication factor", "decommission"),
+    "reset-offsets": ("reset offsets", "reset offset", "how do I reset consumer offsets", "rewi"),
+    "partitions": ("isr", "in sync replicas"),
+    "problems": ("urp", "under replicated", "txn"),
+    "brokers": ("disk", "disk usage"),
+    "topics": ("bytes", "topics", "retention"),
+    "edit-config": ("config", "retention.ms", "update settings"),
+    "clusters": ("ctx",),
+    "dlq": ("dlq", "dead letter queue"),
+    "acls": ("acl", "permissions", "permisions"),
+    "may-stop": ("rolling restart", "restart a broker"),
+    "elect": ("leader election",),
+    "delete-records": ("purge", "remove messages"),
+    "export": ("export",),
+    "sort": ("sort",),
+}
+
+
+@pytest.mark.parametrize(("name", "queries"), FIRST_RESULT.items(), ids=FIRST_RESULT)
+def test_the_first_result(name: str, queries: tuple[str, ...]) -> None:
+    assert {query: search(query)[0].command.name for query in queries} == dict.fromkeys(queries, name)
+
+
+def test_every_command_word_finds_its_own_command_first() -> None:
+    first = {word: (search(word)[0].command.name, each.name) for each in COMMANDS for word in each.words}
+    assert {word: names for word, names in first.items() if names[0] != names[1]} == {}
+
+
+def test_scattered_letters_match_nothing() -> None:
+    assert search("dtpc") == []
+    assert search("  ") == []
+
+
+def test_a_change_without_a_plan_is_found_only_by_its_own_name() -> None:
+    assert {each.name for each in COMMANDS if each.skips_plan} == {
+        "restart-connector", "pause-connector", "resume-connector",
+    }  # fmt: skip
+    restart = BY_NAME["restart-connector"]
+    assert search("restart connector")[0].command is restart
+    for query in ("rolling restart", "restart broker", "failed tasks", "restrat"):
+        assert restart not in [each.command for each in search(query)]
+    assert by_synonym("restart connector") is None
+
+
+def test_commands_of_one_screen_say_which_screen() -> None:
+    assert [each.name for each in COMMANDS if each.is_local and each.where is None] == ["unmark"]
+    assert not any(SCREENS[each.where.screen].argument.is_asked_for for each in COMMANDS if each.where)
