@@ -115,7 +115,7 @@ async def test_what_may_be_done_with_a_topic_and_why(rules: Answering) -> None:
         assert ui.line_with("User:alice").split() == ["User:alice", "✓", "✓", "-", "-", "✕", "-", "-", "-"]
         assert ui.line_with("all other principals").split()[3:] == ["✓", "-", "-", "-", "-", "-", "-", "-"]
         await ui.press("enter")
-        assert "What User:alice may do with orders" in ui.text
+        assert "Permissions of User:alice on orders" in ui.text
         assert "✕ Delete           Denied by: Deny User:alice Delete on Topic orders." in ui.text
         assert "✓ Read             Allowed by: Allow User:alice Read on Topic ord*." in ui.text
         assert "Super users bypass ACLs" in ui.text

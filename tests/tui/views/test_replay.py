@@ -102,7 +102,11 @@ async def test_a_moment_is_typed(path: Path) -> None:
         await console.press("colon")
         await console.type("seek 02:14")
         await console.press("enter")
-        await console.until(lambda: "is before the start of the recording" in console.text)
+        await console.until(
+            lambda: any(
+                "is before the start of the recording" in each.message for each in console.app._notifications
+            )
+        )
         await console.press("colon")
         await console.type("seek never")
         await console.press("enter")
