@@ -87,16 +87,18 @@ class AccessVerdict:
             case AccessAnswer.DENIED:
                 told = f"Denied by: {by}."
             case AccessAnswer.NOT_ALLOWED:
-                told = "Not allowed: there are rules about it, and none allows this."
+                told = "Not allowed: the resource has ACLs, and none of them allows this operation."
             case AccessAnswer.NO_RULE:
-                told = "No rule is about it: allow.everyone.if.no.acl.found decides (false unless set)."
+                told = (
+                    "No ACL covers this resource, so allow.everyone.if.no.acl.found decides (default: false)."
+                )
             case AccessAnswer.UNKNOWN:
                 told = (
                     f"Depends on: {by}. CIDR ranges apply to IP addresses on Kafka 4.4 or later, "
                     "and ktui could not verify both for this client and every broker."
                 )
         hosts = "; ".join(entry.text for entry in self.elsewhere)
-        return f"{told} Not from everywhere: {hosts}." if hosts else told
+        return f"{told} The result differs for some hosts: {hosts}." if hosts else told
 
 
 def may(

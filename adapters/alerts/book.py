@@ -224,7 +224,7 @@ class AlertBook:
         if now - before < HEAL_S:
             self._amber_from[sighting.cause] = min(before, now)
             return []
-        news = self._resolve(cause, cause.entries[-1:], before, "downgraded to amber")
+        news = self._resolve(cause, cause.entries[-1:], before, "downgraded to a warning")
         return news if cause.entries else [*news, self._fire(cause, sighting, before)]
 
     def _fire(self, cause: _Cause, sighting: Sighting, starts_at: float) -> Alert:

@@ -115,7 +115,7 @@ def sightings(picture: ClusterPicture, annotate: Annotate) -> Iterator[Sighting]
 
 def blind(reason: str) -> Sighting:
     """Nothing of the cluster can be seen, and the list does not say why."""
-    words = {"summary": "ktui watch cannot see the cluster", "description": reason}
+    words = {"summary": "ktui watch cannot reach the cluster", "description": reason}
     return Sighting(BLIND, BLIND, BLIND, Severity.RED, BLIND_HOLD_S, words)
 
 
@@ -131,7 +131,7 @@ def partly_blind(picture: ClusterPicture) -> Iterator[Sighting]:
             is_explained = bool(picture.problems.of(Kind.CLUSTER_UNREACHABLE, *_EXPLAINS_GAP.get(part, ())))
             key = f"{BLIND}:{part}"
             words = {
-                "summary": f"ktui watch cannot see all {part}",
+                "summary": f"ktui watch has incomplete data for {part}",
                 "description": _why_not_seen(part, picture),
             }
             yield Sighting(

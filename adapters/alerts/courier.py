@@ -169,6 +169,8 @@ class Courier:
         if failure != self._failure:
             name = self.receiver.name
             self._say(
-                f"{name} takes no alerts: {failure}; they wait" if failure else f"{name} takes alerts again"
+                f"{name} is not accepting alerts: {failure}; they are queued"
+                if failure
+                else f"{name} is accepting alerts again"
             )
         self._failure = failure

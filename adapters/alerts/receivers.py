@@ -65,9 +65,9 @@ class WebReceiver(Receiver):
 
     def __init__(self, address: Secret, what: str) -> None:
         text = address.reveal().strip()
-        wrong = f"{what}: give an address such as http://alertmanager:9093{ALERTMANAGER_PATH}"
+        wrong = f"{what}: expected a URL such as http://alertmanager:9093{ALERTMANAGER_PATH}"
         if not (text.isascii() and text.isprintable()) or " " in text:
-            raise ConfigError(f"{wrong}, in ASCII and without blanks")
+            raise ConfigError(f"{wrong}, in ASCII and without spaces")
         self._login = parse_web_address(text, wrong).login
         self._tries = LoginTries()
         parts = urlsplit(text)
@@ -102,7 +102,8 @@ class WebReceiver(Receiver):
             cause = error.reason if isinstance(error, urllib.error.URLError) else error
             if isinstance(cause, ssl.SSLCertVerificationError):
                 told = (
-                    f"its certificate is not trusted ({cause.verify_message}); name its CA in SSL_CERT_FILE"
+                    f"its certificate is not trusted ({cause.verify_message}); set SSL_CERT_FILE to its CA "
+                    "certificate"
                 )
                 raise NotDelivered(told) from None
             raise NotDelivered(reason_of(cause)) from None
@@ -110,7 +111,7 @@ class WebReceiver(Receiver):
 
 
 def _answered(code: int) -> str:
-    return f"it answered {code} {http.client.responses.get(code, '')}".strip()
+    return f"it returned HTTP {code} {http.client.responses.get(code, '')}".strip()
 
 
 class CommandReceiver(Receiver):
@@ -120,12 +121,12 @@ class CommandReceiver(Receiver):
         try:
             self._words = shlex.split(command)
         except ValueError:
-            raise ConfigError(f"{what}: a quote in the command is not closed") from None
+            raise ConfigError(f"{what}: the command has an unclosed quote") from None
         if not self._words:
-            raise ConfigError(f"{what}: it is empty; name a program")
+            raise ConfigError(f"{what}: the command is empty; specify a program")
         if shutil.which(self._words[0]) is None:
             raise ConfigError(
-                f"{what}: {self._words[0]} is not a program here; it is started without a shell"
+                f"{what}: program {self._words[0]} was not found (the command runs without a shell)"
             )
         super().__init__(f"command {self._words[0]}", command)
 
@@ -146,6 +147,6 @@ class CommandReceiver(Receiver):
             except subprocess.TimeoutExpired:
                 with contextlib.suppress(OSError):
                     os.killpg(process.pid, signal.SIGKILL)
-                raise NotDelivered(f"it did not end within {COMMAND_S:g} s") from None
+                raise NotDelivered(f"it did not finish within {COMMAND_S:g} s") from None
         if process.returncode != 0:
-            raise AlertRefused(f"it ended with {process.returncode}")
+            raise AlertRefused(f"it exited with status {process.returncode}")

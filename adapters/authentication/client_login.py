@@ -57,7 +57,10 @@ def login_of(properties: PropertyValues) -> PasswordLogin | OAuthLogin | AwsLogi
     mechanism = _mechanism(properties)
     has_id = properties.text(_CLIENT_ID) is not None or properties.text(_ASSERTION) is not None
     if properties.text(_JAAS) is None and not (mechanism is Mechanism.OAUTHBEARER and has_id):
-        reason = f"missing; {mechanism} needs it. The lines of a JAAS file (as KAFKA_OPTS names one) go there"
+        reason = (
+            f"required for {mechanism}. Copy the login module entry from your JAAS file (the one named in "
+            "KAFKA_OPTS) into this property"
+        )
         raise properties.bad(_JAAS, reason)
     options = _options(properties, mechanism, _MODULES[mechanism])
     if mechanism is Mechanism.OAUTHBEARER:
@@ -80,7 +83,7 @@ def _mechanism(properties: PropertyValues) -> Mechanism:
     if named is None:
         raise properties.bad(
             _MECHANISM,
-            f"missing (Java then takes GSSAPI); one of {', '.join(Mechanism)}",
+            f"not set (Java clients default to GSSAPI); set it to one of {', '.join(Mechanism)}",
         )
     return properties.one_of(_MECHANISM, Mechanism, Mechanism.PLAIN)
 
@@ -94,7 +97,9 @@ def _options(properties: PropertyValues, mechanism: str, wanted: str) -> Mapping
     except ConfigError as error:
         raise properties.bad(_JAAS, str(error)) from None
     if module.short_name != wanted:
-        reason = f"{module.short_name} does not go with sasl.mechanism {mechanism}; it takes {wanted}"
+        reason = (
+            f"{module.short_name} cannot be used with sasl.mechanism {mechanism}, which requires {wanted}"
+        )
         raise properties.bad(_JAAS, reason)
     return module.options
 
@@ -108,11 +113,13 @@ def _needed(properties: PropertyValues, options: Mapping[str, str], option: str)
 
 def _kerberos(properties: PropertyValues, options: Mapping[str, str]) -> KerberosLogin:
     if find_spec("gssapi") is None:
-        reason = "GSSAPI needs a Kerberos library and another package: install 'kafka-ktui[kerberos]'"
+        reason = (
+            "GSSAPI requires a Kerberos library and an optional dependency; install 'kafka-ktui[kerberos]'"
+        )
         raise properties.bad(_MECHANISM, reason)
     service = properties.text(_SERVICE) or options.get("serviceName")
     if not service:
-        raise properties.bad(_SERVICE, "missing; mostly it is kafka")
+        raise properties.bad(_SERVICE, "required for GSSAPI; the value is usually kafka")
     return KerberosLogin(
         service,
         keytab=_needed(properties, options, "keyTab") if options.get("useKeyTab") == "true" else None,
@@ -124,10 +131,13 @@ def _kerberos(properties: PropertyValues, options: Mapping[str, str]) -> Kerbero
 def _aws(properties: PropertyValues, key: str, options: Mapping[str, str]) -> AwsLogin:
     """An identity of AWS's IAM, as its library for Java reads it."""
     if find_spec(_AWS_PACKAGE) is None:
-        raise properties.bad(key, "logins by AWS IAM need another package: install 'kafka-ktui[msk-iam]'")
+        raise properties.bad(
+            key, "AWS IAM authentication requires an optional dependency; install 'kafka-ktui[msk-iam]'"
+        )
     if "awsRoleExternalId" in options or "awsRoleAccessKeyId" in options:
         raise properties.bad(
-            _JAAS, "roles with an external id or keys of their own are not supported; name a profile"
+            _JAAS,
+            "roles with an external ID or their own access keys are not supported; use an AWS profile instead",
         )
     return AwsLogin(
         options.get("awsProfileName"), options.get("awsRoleArn"), options.get("awsRoleSessionName")
@@ -138,10 +148,10 @@ def _oauth(properties: PropertyValues, options: Mapping[str, str]) -> OAuthLogin
     url = properties.text(_TOKEN_URL)
     if url is None:
         _refuse_other_oauth(properties, options)
-        raise properties.bad(_TOKEN_URL, "missing; OAUTHBEARER gets its tokens there")
+        raise properties.bad(_TOKEN_URL, "required for OAUTHBEARER; set it to the URL of the token endpoint")
     scheme = urllib.parse.urlsplit(url).scheme
     if scheme not in ("https", "http", "file"):
-        raise properties.bad(_TOKEN_URL, "not an https, http or file URL")
+        raise properties.bad(_TOKEN_URL, "must be an https, http or file URL")
     client_id = properties.text(_CLIENT_ID) or options.get("clientId", "")
     secret = properties.text(_CLIENT_SECRET) or options.get("clientSecret", "")
     assertion = properties.text(_ASSERTION)
@@ -172,9 +182,11 @@ def _refuse_other_oauth(properties: PropertyValues, options: Mapping[str, str]) 
     for key, known in ((_HANDLER, (_OWN_HANDLER,)), (_RETRIEVER, _RETRIEVERS)):
         name = _short(properties.text(key))
         if name and name not in known:
-            raise properties.bad(key, f"{name} is not supported; write {known[-1]}, or leave it out")
+            raise properties.bad(key, f"{name} is not supported; use {known[-1]} or remove the property")
     if properties.text(_SIGNING) and not properties.text(_ASSERTION):
-        raise properties.bad(_SIGNING, f"assertions are not signed here; name a signed one with {_ASSERTION}")
+        raise properties.bad(
+            _SIGNING, f"ktui cannot sign assertions; provide a signed assertion with {_ASSERTION}"
+        )
     if any(name.startswith("unsecuredLogin") for name in options):
         raise properties.bad(_JAAS, "unsecured tokens (unsecuredLogin…) are not supported")
 

@@ -33,7 +33,7 @@ def _checks_host_name(properties: PropertyValues) -> bool:
         return False
     algorithm = properties.text(_HOST_CHECK) or "https"
     if algorithm.lower() != "https":
-        raise properties.bad(_HOST_CHECK, f"{algorithm!r} is neither https nor empty")
+        raise properties.bad(_HOST_CHECK, f"must be https or empty, not {algorithm!r}")
     return True
 
 
@@ -51,7 +51,7 @@ def _identity(properties: PropertyValues) -> Secret | None:
         return Secret(store) if store is not None else None
     if chain is None or key is None:
         missing, given = (_CHAIN, _KEY) if chain is None else (_KEY, _CHAIN)
-        raise properties.bad(missing, f"missing; it goes with {given}")
+        raise properties.bad(missing, f"required when {given} is set")
     own_key = normal_pem(key, properties.where(_KEY))
     return Secret(own_key + checked_pem(chain, properties.where(_CHAIN), StorePurpose.TRUST))
 

@@ -121,7 +121,7 @@ class ClusterLogins:
         except asyncio.CancelledError:
             # Some directories let a wrong password wait for longer than anybody here does.
             if may_be_wrong() and not self._accepted_by:
-                reason = "no answer to the login in time"
+                reason = "authentication timed out"
                 self._refused(address, LoginRefused(str(address), ConnectStep.SASL, reason))
             raise
         finally:

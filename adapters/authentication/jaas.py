@@ -43,11 +43,11 @@ def parse_jaas(text: str) -> LoginModule:
     tokens = _tokens(text)
     if len(tokens) < 2 or tokens[1][1].lower() not in _FLAGS:
         if text.startswith(("'", '"')):
-            raise ConfigError("leave out the quotes around it")
-        raise ConfigError('a login module and "required" are expected first')
+            raise ConfigError("remove the quotes around the value")
+        raise ConfigError('the value must start with a login module name, followed by "required"')
     (_, name), _, *rest = tokens
     if not rest or rest[-1] != ("sign", ";"):
-        raise ConfigError('";" is missing at the end')
+        raise ConfigError('the value must end with ";"')
     if ("sign", ";") in rest[:-1]:
         raise ConfigError("only one login module can be used")
     options: dict[str, str] = {}
@@ -66,7 +66,7 @@ def _tokens(text: str) -> list[tuple[str, str]]:
     while position < len(text):
         match = _TOKEN.match(text, position)
         if match is None:
-            raise ConfigError("a quote is not closed")
+            raise ConfigError("a closing quote is missing")
         position = match.end()
         kind = match.lastgroup
         if kind in ("double", "single"):

@@ -29,7 +29,7 @@ class KerberosSteps:
         outcome = await daemon_thread.start(lambda: self._after(answer), "Kerberos")
         if isinstance(outcome, Exception):
             cause = _CAUSE.search(str(outcome))
-            reason = f"no Kerberos ticket: {cause['cause'] if cause else outcome}"
+            reason = f"cannot get a Kerberos ticket: {cause['cause'] if cause else outcome}"
             raise TokenRefused(reason) if self._has_key and _REFUSED.search(reason) else NoToken(reason)
         return outcome
 

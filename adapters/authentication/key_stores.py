@@ -64,16 +64,14 @@ def checked_pem(text: str, what: str, role: StorePurpose, *, path: str = "FILE")
             how = _OTHER_FORMS[label].format(
                 path=_for_shell(path), pem=_for_shell(f"{Path(path).stem}-plain.pem")
             )
-            raise ConfigError(f"{what}: BEGIN {label} is not read here; convert it ({how})")
+            raise ConfigError(f"{what}: BEGIN {label} blocks are not supported; convert the file ({how})")
     normal = normal_pem(text, what)
     has_certificate = not _CERTIFICATES.isdisjoint(labels)
     has_key = any(label.endswith("PRIVATE KEY") for label in labels)
     if not has_certificate:
-        raise ConfigError(f"{what}: there is no certificate in it, only {', '.join(dict.fromkeys(labels))}")
+        raise ConfigError(f"{what}: no certificate found, only {', '.join(dict.fromkeys(labels))}")
     if role is StorePurpose.IDENTITY and not has_key:
-        raise ConfigError(
-            f"{what}: there is a certificate in it, but not its private key; one PEM file must hold both"
-        )
+        raise ConfigError(f"{what}: found a certificate but no private key; the PEM file must contain both")
     return normal
 
 
@@ -86,7 +84,7 @@ def normal_pem(text: str, what: str) -> str:
     """PEM blocks with lines as OpenSSL wants them: in a properties file they are often written in one line."""
     blocks = [_wrapped(label, body) for label, body in _BLOCK.findall(text)]
     if not blocks:
-        raise ConfigError(f"{what}: there is no PEM block (-----BEGIN …-----) in it")
+        raise ConfigError(f"{what}: no PEM block (-----BEGIN …-----) found")
     return "".join(blocks)
 
 
@@ -143,17 +141,15 @@ def advice_for(kind: StoreKind, path: str, given_type: str | None, *, has_key: b
         case StoreKind.EMPTY:
             return "is empty"
         case StoreKind.TEXT:
-            return "holds no PEM block: the line -----BEGIN …----- is missing"
+            return "contains no PEM block: the -----BEGIN …----- line is missing"
         case StoreKind.CERTIFICATE:
-            return "is a certificate in DER form, without its private key; one PEM file must hold both"
+            return "is a DER certificate without a private key; use a PEM file that contains both"
         case StoreKind.KEY:
             how = f"openssl pkey -inform DER -in {source} -out {pem}"
-            return (
-                f"is a private key in DER form; convert it ({how}) and add its certificate to the .pem file"
-            )
+            return f"is a DER private key; convert it ({how}) and append its certificate to the .pem file"
         case StoreKind.PKCS7:
             how = f"openssl pkcs7 -inform DER -print_certs -in {source} -out {pem}"
-            return f"is a PKCS7 file; convert it ({how}) and name the .pem file"
+            return f"is a PKCS7 file; convert it ({how}) and use the .pem file instead"
         case _:
             return _conversion(kind, path, given_type, pem, has_key=has_key)
 
@@ -165,5 +161,5 @@ def _conversion(kind: StoreKind, path: str, given_type: str | None, pem: str, *,
     to_pkcs12 = f"keytool -importkeystore -srckeystore {source} -destkeystore {pkcs12} -deststoretype PKCS12"
     to_pem = f"openssl pkcs12 {'' if has_key else '-nokeys '}-in {pkcs12} -out {pem}"
     steps = to_pem if kind is StoreKind.PKCS12 else f"{to_pkcs12}; {to_pem}"
-    how = f"convert it ({steps}) and name the .pem file with type PEM"
-    return f"is a {name} store, which is not read here; {how}; if openssl says unsupported, add -legacy"
+    how = f"Convert it ({steps}) and use the .pem file with store type PEM"
+    return f'is a {name} store, which is not supported. {how}. If openssl reports "unsupported", add -legacy'

@@ -43,7 +43,7 @@ class LoginRereading:
         if self._under_way is reading:
             self._under_way = None
         if isinstance(now, Exception):  # it may just be being written
-            log.info("the login cannot be read again: %s", now)
+            log.info("cannot reload the credentials: %s", now)
             return None
         if _is_same(before, now):
             return None

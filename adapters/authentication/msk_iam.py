@@ -30,7 +30,9 @@ def signed(login: AwsLogin, host: str) -> FetchedToken:
             made = MSKAuthTokenProvider.generate_auth_token(region)
     except (AttributeError, ValueError):
         # What the signer makes of having nothing to sign with.
-        raise NoToken("no token from AWS: no credentials were found where AWS's own tools look") from None
+        raise NoToken(
+            "cannot get a token from AWS: no credentials found in the standard AWS locations"
+        ) from None
     token, expires_at_ms = made
     return Secret(token), expires_at_ms / 1000 - time.time()
 
@@ -39,5 +41,7 @@ def region_of(host: str) -> str:
     match = _REGION.search(host)
     region = match[1] if match else next(filter(None, map(os.environ.get, _VARIABLES)), None)
     if region is None:
-        raise NoToken(f"no token from AWS: {host} does not tell its region; set AWS_REGION")
+        raise NoToken(
+            f"cannot get a token from AWS: the host name {host} does not include a region; set AWS_REGION"
+        )
     return region

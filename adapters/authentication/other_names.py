@@ -56,7 +56,7 @@ def with_java_names(entries: Mapping[str, PropertyEntry], what: str) -> Mapping[
         None,
     )
     if stray is not None and _PROTOCOL not in found:
-        raise bad(stray, f"names are read without a prefix, a line each: {_PROTOCOL}=…")
+        raise bad(stray, f"property names must have no prefix, with one property per line: {_PROTOCOL}=…")
     java = dict(found)
     for name, entry in found.items():
         if name in FILES:
@@ -84,7 +84,7 @@ def join_login(entries: dict[str, PropertyEntry], bad: Callable[[str, str], Conf
         if not entries.get(_PROTOCOL, PropertyEntry("", 0)).value.upper().startswith("SASL"):
             return
         missing, given = _NAME_AND_PASSWORD if user is None else reversed(_NAME_AND_PASSWORD)
-        raise bad(given, f"{missing} is missing, which goes with it")
+        raise bad(given, f"{missing} must also be set")
     mechanism = entries.get("sasl.mechanism", PropertyEntry("PLAIN", user.line))
     entries.setdefault("sasl.mechanism", mechanism)
     module = _MODULES.get(mechanism.value.upper(), "scram.ScramLoginModule")

@@ -25,7 +25,7 @@ class PropertyValues:
         if entry is None or not trimmed(entry.value):
             return None
         if "${" in entry.value and "config.providers" in self._entries:
-            raise self.bad(key, "config providers (${…}) are not read; write the value itself")
+            raise self.bad(key, "config providers (${…}) are not supported; use the literal value")
         return plain_value(entry, self.where(key))
 
     def is_empty(self, key: str) -> bool:
@@ -36,7 +36,7 @@ class PropertyValues:
     def flag(self, key: str) -> bool:
         value = (self.text(key) or "false").lower()
         if value not in ("true", "false"):
-            raise self.bad(key, f"{value!r} is neither true nor false")
+            raise self.bad(key, f"must be true or false, not {value!r}")
         return value == "true"
 
     def one_of(self, key: str, choices: type[E], default: E) -> E:

@@ -30,9 +30,7 @@ def context_of(settings: TlsSettings) -> ssl.SSLContext:
         try:
             context.load_verify_locations(cadata=settings.trusted)
         except (ssl.SSLError, ValueError) as error:
-            raise ConfigError(
-                f"{settings.source}: the trusted certificates cannot be read: {error}"
-            ) from None
+            raise ConfigError(f"{settings.source}: cannot read the CA certificates: {error}") from None
     if settings.identity is not None:
         _load_identity(context, settings, settings.identity)
     return context
@@ -58,19 +56,19 @@ def _load_identity(context: ssl.SSLContext, settings: TlsSettings, identity: Sec
             context.load_cert_chain(path, password=lambda: password)
         except ssl.SSLError as error:
             reason = _identity_reason(error, settings.key_password_name, password)
-            raise ConfigError(f"{settings.source}: the client certificate cannot be used: {reason}") from None
+            raise ConfigError(f"{settings.source}: cannot use the client certificate: {reason}") from None
         except (OSError, ValueError) as error:
-            raise ConfigError(f"{settings.source}: the client certificate cannot be used: {error}") from None
+            raise ConfigError(f"{settings.source}: cannot use the client certificate: {error}") from None
 
 
 def _identity_reason(error: ssl.SSLError, setting: str, password: str) -> str:
     match error.reason:
         case "KEY_VALUES_MISMATCH":
-            return "the private key does not belong to the certificate"
+            return "the private key does not match the certificate"
         case None | "BAD_DECRYPT" | "BAD_PASSWORD_READ" | "NO_START_LINE" | "PEM_LIB":
             if password:
-                return f"{setting} does not open the private key, or the file is damaged"
-            return f"the private key needs {setting}, or the file is damaged"
+                return f"{setting} does not decrypt the private key, or the file is corrupt"
+            return f"the private key requires {setting}, or the file is corrupt"
         case reason:
             return reason.replace("_", " ").lower()
 

@@ -38,14 +38,14 @@ def granted(
         try:
             text = read_text(urllib.request.url2pathname(url.path), largest=_LARGEST_ANSWER)
         except ConfigError as error:
-            raise NoToken(f"no token from {where}: {error}") from None
+            raise NoToken(f"cannot get a token from {where}: {error}") from None
         return Secret(text.strip()), 0.0
     tls = web_context_of(trust()) if trust is not None and url.scheme == "https" else None
     answer = _post(_request(login), where, opener(via, NoRedirects, tls=tls))
     # Java takes the other name, too.
     token, lifetime = answer.get("access_token") or answer.get("id_token"), answer.get("expires_in", 0)
     if not isinstance(token, str) or not token:
-        raise NoToken(f"no token from {where}: the answer holds no access_token")
+        raise NoToken(f"cannot get a token from {where}: the response has no access_token")
     return Secret(token), _seconds(lifetime)
 
 
@@ -90,16 +90,18 @@ def _post(
             answer = json.loads(response.read(_LARGEST_ANSWER))
     except urllib.error.HTTPError as error:
         error.close()
-        said = f"no token from {where}: HTTP {error.code} {error.reason}"
+        said = f"cannot get a token from {where}: HTTP {error.code} {error.reason}"
         if error.code in _REDIRECTS:
-            raise NoToken(f"{said}; the client's secret does not follow to another address") from None
+            raise NoToken(
+                f"{said}; ktui does not follow redirects, which could expose the client secret"
+            ) from None
         raise (TokenRefused if error.code in _REFUSALS else NoToken)(said) from None
     except urllib.error.URLError as error:
-        raise NoToken(f"no token from {where}: {error.reason}") from None
+        raise NoToken(f"cannot get a token from {where}: {error.reason}") from None
     except (OSError, http.client.HTTPException) as error:
-        raise NoToken(f"no token from {where}: {error}") from None
+        raise NoToken(f"cannot get a token from {where}: {error}") from None
     except ValueError:
-        raise NoToken(f"no token from {where}: the answer is not JSON") from None
+        raise NoToken(f"cannot get a token from {where}: the response is not JSON") from None
     if not isinstance(answer, dict):
-        raise NoToken(f"no token from {where}: the answer is not a JSON object")
+        raise NoToken(f"cannot get a token from {where}: the response is not a JSON object")
     return answer

@@ -94,7 +94,9 @@ class TokenSource:
         return time.monotonic() <= steady and time.time() <= wall
 
     def _named(self, error: Exception) -> NoToken:
-        return error if isinstance(error, NoToken) else NoToken(f"no token from {self.where}: {error}")
+        return (
+            error if isinstance(error, NoToken) else NoToken(f"cannot get a token from {self.where}: {error}")
+        )
 
     @property
     def extensions(self) -> tuple[tuple[str, str], ...]:

@@ -30,7 +30,7 @@ def parse_addresses(text: str, what: str) -> tuple[Address, ...]:
     """`h:p,[v6]:p` to addresses; ConfigError names the part that is wrong and `what` it belongs to."""
     parts = separate(text)
     if not parts:
-        raise ConfigError(f"{what}: no address given; write HOST:PORT")
+        raise ConfigError(f"{what}: no address given; expected HOST:PORT")
     return tuple(_parse_one(part, what) for part in parts)
 
 
@@ -56,11 +56,11 @@ def separate(text: str) -> list[str]:
 
 def _parse_one(part: str, what: str) -> Address:
     if _QUOTES.intersection(part):
-        raise ConfigError(f"{what}: {part}: leave out the quotes; write HOST:PORT")
+        raise ConfigError(f"{what}: {part}: remove the quotes; expected HOST:PORT")
     bare = part.split("://", 1)[-1]
     host, colon, port = bare.rpartition(":")
     if not colon or not host:
-        raise ConfigError(f"{what}: {part!r} has no port; write HOST:PORT")
+        raise ConfigError(f"{what}: {part!r} has no port; expected HOST:PORT")
     if not port.isascii() or not port.isdigit() or not 0 < int(port) < 65536:
         raise ConfigError(f"{what}: {part!r}: the port must be a number from 1 to 65535")
     if host.startswith("[") and host.endswith("]"):
@@ -68,5 +68,5 @@ def _parse_one(part: str, what: str) -> Address:
     elif ":" in host:
         raise ConfigError(f"{what}: {part!r}: write an IPv6 address as [ADDRESS]:PORT")
     if not _HOST.fullmatch(host):
-        raise ConfigError(f"{what}: {part!r}: {host!r} is not the name of a host; write HOST:PORT")
+        raise ConfigError(f"{what}: {part!r}: {host!r} is not a valid host name; expected HOST:PORT")
     return Address(host, int(port))

@@ -42,7 +42,7 @@ class ConnectFailed(AdapterError):
     @property
     def is_silent(self) -> bool:
         """Whether the time was over, at whatever step."""
-        return self.reason.startswith("no answer within")
+        return self.reason.startswith("no response within")
 
 
 class WayFailed(ConnectFailed):
@@ -72,8 +72,8 @@ class AdvertisedNameFailed(ConnectFailed):
         super().__init__(failure.address, failure.step, failure.reason)
         self.broker = broker
         what = failure.reason if failure.step is ConnectStep.NAME else f"cannot be reached: {failure.reason}"
-        name = f"the advertised name {failure.address} of broker {broker}"
-        self.args = (f"bootstrap {bootstrap} answered, but {name} {what}",)
+        name = f"broker {broker}'s advertised address {failure.address}"
+        self.args = (f"bootstrap server {bootstrap} responded, but {name} {what}",)
 
 
 class NobodyReached(ConnectFailed):
@@ -87,7 +87,7 @@ class NobodyReached(ConnectFailed):
         shown = told[:4]
         if len(told) > len(shown):
             shown.append(f"and {len(told) - len(shown)} more")
-        self.args = ("no address can be reached: " + "; ".join(shown),)
+        self.args = ("cannot connect to any address: " + "; ".join(shown),)
 
 
 class NoResponseError(AdapterError):
@@ -161,7 +161,7 @@ class ClusterMismatch(ConnectFailed, WrongCluster):
         """`is_expected`: the user named the id. `broker`: the broker that advertises the address."""
         self.found, self.wanted, self.is_expected, self.broker = found, wanted, is_expected, broker
         clusters = f"belongs to cluster {found}, not {wanted}"
-        clusters += " as --expect-cluster-id says" if is_expected else ""
+        clusters += " as required by --expect-cluster-id" if is_expected else ""
         advertised = "" if broker is None else f" (advertised by broker {broker})"
         super().__init__(address, ConnectStep.PROTOCOL, clusters + advertised)
         self.args = (f"{address}{advertised} {clusters}",)

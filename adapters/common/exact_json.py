@@ -58,7 +58,7 @@ def each_once(pairs: list[tuple[str, object]]) -> dict[str, object]:
     fields = dict(pairs)
     if len(fields) < len(pairs):
         ((twice, _),) = Counter(name for name, _ in pairs).most_common(1)
-        raise FieldTwice(f"the field {json.dumps(twice)} is there twice")
+        raise FieldTwice(f"the field {json.dumps(twice)} appears twice")
     return fields
 
 
@@ -102,4 +102,4 @@ def _is_same_number(given: float, original: float) -> bool:
 
 
 def _no_constant(name: str) -> NoReturn:
-    raise ValueError(f"{name} is not JSON")
+    raise ValueError(f"{name} is not valid JSON")

@@ -105,7 +105,7 @@ def _logical_lines(text: str) -> Iterator[tuple[int, str]]:
 def _unescaped(text: str, what: str, line: int) -> str:
     def replacement(match: re.Match[str]) -> str:
         if match["bad"]:
-            raise ConfigError(f"{what}: line {line}: \\u is not followed by four hexadecimal digits")
+            raise ConfigError(f"{what}: line {line}: \\u must be followed by four hexadecimal digits")
         if match["code"]:
             return chr(int(match["code"], 16))
         return _LETTERS.get(match["character"], match["character"])

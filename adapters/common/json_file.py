@@ -26,13 +26,13 @@ def json_in(text: str, path: str | Path, *, numbers_as_text: bool = False) -> ob
         document: object = json.loads(text, object_pairs_hook=_object, **kinds)
     except json.JSONDecodeError as error:
         place = f"line {error.lineno}, column {error.colno}"
-        raise ConfigError(f"{path} is not JSON: {place}: {_lower(error.msg)}.") from None
+        raise ConfigError(f"{path} is not valid JSON: {place}: {_lower(error.msg)}.") from None
     except _NamedTwice as error:
         raise ConfigError(f"{path}: {error}.") from None
     except RecursionError:
         raise ConfigError(f"{path} cannot be read: its lists or objects are nested too deeply.") from None
     except ValueError:
-        raise ConfigError(f"{path} holds a number with too many digits.") from None
+        raise ConfigError(f"{path} contains a number with too many digits.") from None
     return document
 
 
@@ -44,7 +44,7 @@ def _object(pairs: list[tuple[str, object]]) -> dict[str, object]:
     found = dict(pairs)
     if len(found) < len(pairs):
         ((twice, _),) = Counter(name for name, _ in pairs).most_common(1)
-        raise _NamedTwice(f'"{twice}" stands twice in {json.dumps(found, ensure_ascii=False)[:_SHOWN]}')
+        raise _NamedTwice(f'"{twice}" appears twice in {json.dumps(found, ensure_ascii=False)[:_SHOWN]}')
     return found
 
 

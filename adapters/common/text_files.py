@@ -40,9 +40,9 @@ def read_data(path: str | Path, *, largest: int = _LARGEST) -> bytes:
     except OSError as error:
         raise ConfigError(f"{path} cannot be read: {(error.strerror or str(error)).lower()}") from None
     except (ValueError, RuntimeError):
-        raise ConfigError(f"{str(path)!r}: not a file name") from None
+        raise ConfigError(f"{str(path)!r} is not a valid file name") from None
     if len(data) > largest:
-        raise ConfigError(f"{path} is larger than {_size(largest)}, the limit for such a file")
+        raise ConfigError(f"{path} exceeds the size limit of {_size(largest)}")
     return data
 
 
@@ -55,10 +55,10 @@ def text_of(data: bytes, what: str, *, otherwise: str | None = None) -> str:
         text = data.decode("utf-16" if data.startswith(_UTF_16_MARKS) else "utf-8-sig")
     except UnicodeDecodeError as error:
         if error.encoding.startswith("utf-16"):
-            raise ConfigError(f"{what} is damaged, or is not text; {_ADVICE}") from None
+            raise ConfigError(f"{what} is corrupt or is not a text file; {_ADVICE}") from None
         if otherwise is None:
             line = data.count(b"\n", 0, error.start) + 1
-            raise ConfigError(f"{what}: line {line}: not UTF-8; {_ADVICE}") from None
+            raise ConfigError(f"{what}: line {line}: invalid UTF-8; {_ADVICE}") from None
         text = data.decode(otherwise)
     if "\0" in text:
         raise ConfigError(
@@ -79,13 +79,13 @@ def commented_json(text: str) -> Any:
     return json.loads(without_comments(text))
 
 
-def quote_complaint(text: str, advice: str = 'type " in its place') -> str | None:
+def quote_complaint(text: str, advice: str = 'replace it with "') -> str | None:
     """What is wrong where a text that should stand in plain quotes has others; None: nothing."""
     found = _TYPOGRAPHIC.search(text)
     if found is None:
         return None
     quote = found[0].encode("latin-1").decode("cp1252") if found[0] < "\xa0" else found[0]
-    return f"{quote} is a quote of a word processor; {advice}"
+    return f"{quote} is a typographic quote; {advice}"
 
 
 def is_utf_16(beginning: bytes) -> bool:

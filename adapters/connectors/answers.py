@@ -94,25 +94,31 @@ def refusal(url: str, code: int, body: bytes) -> AdapterError:
     words = _words(body)
     match code:
         case 401:
-            text = f"{url} wants a login: write http://NAME:PASSWORD@HOST:PORT, or another name and password."
+            text = (
+                f"{url} requires valid credentials; use http://USER:PASSWORD@HOST:PORT and check the username and "
+                "password."
+            )
             return AuthorizationError(code, "UNAUTHORIZED", text)
         case 403:
-            return AuthorizationError(code, "FORBIDDEN", f"{url} does not permit it{words}")
+            return AuthorizationError(code, "FORBIDDEN", f"{url} denied the request{words}")
         case 404:
-            return RequestError(code, "NOT_FOUND", f"{url} does not know it{words}")
+            return RequestError(code, "NOT_FOUND", f"{url} could not find the resource{words}")
         case 409 if b"already exists" in body:
-            return RequestError(code, "ALREADY_EXISTS", f"{url} has it already{words}")
+            return RequestError(code, "ALREADY_EXISTS", f"{url} reports that it already exists{words}")
         case 409 | 500 if code == 409 or b"rebalance is expected" in body:
-            text = f"The workers of {url} are rebalancing; try again in some seconds."
+            text = f"The workers at {url} are rebalancing; try again in a few seconds."
             return RequestError(code, REBALANCING, text)
         case 500 if b"Request timed out" in body:
-            return ConnectionBroke(f"{url} did not answer in time: its workers may be rebalancing")
+            return ConnectionBroke(f"{url} timed out; its workers may be rebalancing")
         case 500 if b"forward" in body:
-            text = f"{url} cannot reach the worker that leads, which has to decide it; try again when another one leads"
+            text = (
+                f"{url} cannot reach the leader worker, which handles this request; try again after a new leader "
+                "is elected"
+            )
             return ConnectionBroke(text + words)
         case _ if 300 <= code < 400:
-            return ProtocolError(f"{url} sends one to another address (HTTP {code}): give that one.")
-    return RequestError(code, f"HTTP_{code}", f"{url} says HTTP {code}{words}")
+            return ProtocolError(f"{url} redirects to another URL (HTTP {code}); use that URL instead.")
+    return RequestError(code, f"HTTP_{code}", f"{url} returned HTTP {code}{words}")
 
 
 def _words(body: bytes) -> str:

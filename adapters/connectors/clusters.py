@@ -74,12 +74,12 @@ async def worker_with(
     if len(having) == 1 or (having and await _are_one_cluster(having)):
         for worker, said in answers:
             if isinstance(said, AdapterError) and not _is_absent(said):
-                tells(f"whether {worker.url} has another connector {name} is not known: {said}")
+                tells(f"cannot check whether {worker.url} also has a connector named {name}: {said}")
         return having[0]
     if having:
         urls = " and at ".join(worker.url for worker in having)
         raise RequestError(
-            0, "NOT_ONE", f"There is a connector {name} at {urls}: name one with --kafka-connect."
+            0, "NOT_ONE", f"Connector {name} exists at {urls}. Choose one with --kafka-connect."
         )
     for _, said in answers:
         if isinstance(said, AdapterError) and not _is_absent(said):
@@ -96,7 +96,9 @@ async def _are_one_cluster(workers: Sequence[Worker]) -> bool:
 def only_one(workers: Sequence[Worker]) -> Worker:
     """For what is in no cluster yet. ConfigError where there are several."""
     if len(workers) > 1:
-        raise ConfigError(f"Which cluster is it for? Name one with --kafka-connect: {_either(workers)}.")
+        raise ConfigError(
+            f"Several Connect clusters are configured. Choose one with --kafka-connect: {_either(workers)}."
+        )
     return workers[0]
 
 
@@ -142,7 +144,9 @@ async def _answers(
             answers.append((worker, task.result()))
         else:
             task.cancel()
-            late = NoResponseError(f"{worker.url} did not answer within {LATE_S:g} s after another one")
+            late = NoResponseError(
+                f"{worker.url} did not respond within {LATE_S:g} s of the first worker's response"
+            )
             answers.append((worker, late))
     return answers
 

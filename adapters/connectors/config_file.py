@@ -25,7 +25,7 @@ def read_config(path: str | Path) -> Values:
     """The whole of a connector, without its name, which the command gives. ConfigError says what is wrong."""
     values = read_settings(path)
     if "connector.class" not in values:
-        raise ConfigError(f"{path} does not say which connector it is for: connector.class is missing.")
+        raise ConfigError(f"{path} does not specify connector.class.")
     return values
 
 
@@ -50,14 +50,18 @@ def read_settings(path: str | Path) -> Values:
     else:
         found = {name: entry.value for name, entry in read_properties(path).items()}
     if found.keys() >= {"apiVersion", "spec"}:
-        raise ConfigError(f"{path} is YAML for Kubernetes: write its class and config as JSON or properties.")
+        raise ConfigError(
+            f"{path} is a Kubernetes YAML manifest. Provide its class and config as JSON or properties."
+        )
     return {name: Secret(value) for name, value in found.items() if name != "name"}
 
 
 def _is_json(path: str | Path) -> bool:
     text = read_text(path, otherwise="latin-1")
     if _BEFORE_JSON.match(text):
-        raise ConfigError(f"{path} is JSON with a comment or a fence before it: take out all before the {{.")
+        raise ConfigError(
+            f"{path} has a comment or a code fence before the JSON. Remove everything before the first {{."
+        )
     return text.lstrip().startswith(("{", "["))
 
 
@@ -67,11 +71,11 @@ def settings_of_json(text: str, path: str | Path) -> dict[str, str]:
     inner = document.get("config") if isinstance(document, dict) else None
     settings = inner if isinstance(inner, dict) else document
     if not isinstance(settings, dict):
-        raise ConfigError(f"{path} holds no JSON object with the settings of a connector.")
+        raise ConfigError(f"{path} does not contain a JSON object with a connector config.")
     found = {}
     for name, value in settings.items():
         if isinstance(value, dict | list):
-            raise ConfigError(f"{path}: {name} must be a text, a number, true or false.")
+            raise ConfigError(f"{path}: {name} must be a string, a number, true or false.")
         if value is not None:
             found[name] = value if isinstance(value, str) else json.dumps(value)
     return found

@@ -51,7 +51,7 @@ class Configuration:
             was_hidden = name in self.values and str(shown[name]) != self.values[name].reveal()
             if not is_same and (is_hidden or (was_hidden and MASK in text)):
                 raise ConfigError(
-                    f"{name} holds ***, which stands for a value that is not known: write it out."
+                    f"{name} contains ***, a placeholder for a hidden value. Replace it with the real value."
                 )
             values[name] = self.values[name] if is_same else value
         return values

@@ -24,8 +24,8 @@ WANTED: Final = _WORST_FIRST.index(PAUSED)
 """From this place on it does what it was told to do."""
 SINK: Final = "sink"
 NO_ADDRESS: Final = (
-    "no worker of Kafka Connect is named: give --kafka-connect http://HOST:8083, "
-    'or kafka_connect = "…" in the profile'
+    'no Connect worker is configured; pass --kafka-connect http://HOST:8083, or set kafka_connect = "…" in '
+    "the profile"
 )
 
 
@@ -114,7 +114,7 @@ class Connector:
             return None
         one = len(self.gone) == 1
         who = f"{'worker' if one else 'workers'} {', '.join(self.gone)} {'is' if one else 'are'}"
-        return f"its {who} gone, and no other has taken over yet"
+        return f"its {who} gone, and no other worker has taken over yet"
 
     @property
     def worst_since(self) -> float | None:

@@ -72,10 +72,12 @@ def read_offsets(path: str | Path) -> tuple[SourceOffset, ...]:
         found = ()
     if not found:
         raise ConfigError(
-            f'{path} holds no offsets: {{"offsets": [{{"partition": {{…}}, "offset": {{…}}}}]}}.'
+            f'{path} contains no offsets. Expected {{"offsets": [{{"partition": {{…}}, "offset": {{…}}}}]}}.'
         )
     if _HIDDEN in json.dumps(document):
-        raise ConfigError(f"{path} holds ***, which stands for a login that is not known: write it out.")
+        raise ConfigError(
+            f"{path} contains ***, a placeholder for hidden credentials. Replace it with the real value."
+        )
     return found
 
 
@@ -91,11 +93,11 @@ def parse_offsets(typed: Iterable[str]) -> Sequence[SourceOffset]:
     for text in typed:
         match = _TYPED.fullmatch(text)
         if match is None:
-            raise ConfigError(f"{text!r} is not an offset: write TOPIC:PARTITION=OFFSET.")
+            raise ConfigError(f"{text!r} is not a valid offset. Expected TOPIC:PARTITION=OFFSET.")
         partition = {_TOPIC: match[1], _PARTITION: int(match[2])}
         one = SourceOffset(partition, {_OFFSET: int(match[3])})
         if one.place in found:
-            raise ConfigError(f"{one.where} gets two offsets: give one --offset for it.")
+            raise ConfigError(f"{one.where} has two offsets. Pass only one --offset for it.")
         found[one.place] = one
     return tuple(found.values())
 

@@ -84,7 +84,7 @@ class ConnectorWatch:
         except AdapterError as error:
             reason = str(error)
         except Exception as error:
-            log.exception("asking for connectors failed")
+            log.exception("failed to list connectors")
             reason = f"unexpected {type(error).__name__}; see the log"
         since = self._view.since if self._view.reason is not None else time.time()
         return replace(self._view, reason=reason, since=since)

@@ -128,7 +128,7 @@ class Worker:
         asked = start(work, f"ask {self.url}")
         await asyncio.wait([asked], timeout=self._timeout_s)
         if not asked.done():
-            raise ConnectionBroke(f"{self.url} did not answer within {self._timeout_s:g} s")
+            raise ConnectionBroke(f"{self.url} did not respond within {self._timeout_s:g} s")
         outcome = asked.result()
         if isinstance(outcome, Exception):
             raise outcome
@@ -159,11 +159,11 @@ class Worker:
         except RequestError as refused:
             needed = _SINCE.get((method, action))
             if needed is not None and _is_no_such_path(refused):
-                text = f"{self.url} cannot do this: Kafka Connect {needed} or later is needed."
+                text = f"{self.url} does not support this operation, which requires Kafka Connect {needed} or later."
                 raise RequestError(refused.code, "TOO_OLD", text) from None
             if not _NOT_IN_PATHS.intersection(name) or not _OF_WEB_SERVER.search(str(refused)):
                 raise
-            text = f"{self.url} takes no / % or \\ in an address: {name} can only be seen in its list."
+            text = f"{self.url} rejects /, % and \\ in URLs, so {name} can be listed but not inspected or changed."
             raise RequestError(BAD_REQUEST, NOT_IN_PATH, text) from None
 
     def _all(self) -> tuple[Connector, ...]:
@@ -174,7 +174,9 @@ class Worker:
                 raise
             return self._each()
         if isinstance(told, list):
-            raise ProtocolError(f"{self.url} tells only names: Kafka Connect 2.3 or later is needed.")
+            raise ProtocolError(
+                f"{self.url} returns only connector names. Kafka Connect 2.3 or later is required."
+            )
         return self._read(lambda: self._listing.read(told.values()))
 
     def _each(self) -> tuple[Connector, ...]:
@@ -233,7 +235,8 @@ class Worker:
             if NO_SUCH_CLASS in str(refused):
                 return (
                     Setting(
-                        _CLASS, complaint=f"the worker has none of this class; it has {self._classes()}."
+                        _CLASS,
+                        complaint=f"this class is not installed on the worker. Installed classes: {self._classes()}.",
                     ),
                 )
             raise RequestError(refused.code, refused.name, without_secrets(str(refused), shown)) from None
@@ -251,7 +254,7 @@ class Worker:
         try:
             return make()
         except (LookupError, TypeError, ValueError, AttributeError):
-            raise ProtocolError(f"{self.url} does not answer as a worker of Kafka Connect does.") from None
+            raise ProtocolError(f"{self.url} does not look like a Connect worker.") from None
 
     def _passwords(self, kind: str) -> frozenset[str] | None:
         """What connectors of this class declare as such; None: it cannot be asked now."""
@@ -311,12 +314,14 @@ class Rest:
             with error:
                 raise refusal(self.url, error.code, error.read()) from None
         except urllib.error.URLError as error:
-            raise NoResponseError(f"No worker answers at {self.url}: {reason_of(error.reason)}.") from None
+            raise NoResponseError(
+                f"Cannot connect to the Connect worker at {self.url}: {reason_of(error.reason)}."
+            ) from None
         except (OSError, UnicodeError, http.client.HTTPException) as error:
-            raise ConnectionBroke(f"{self.url} did not answer: {reason_of(error)}.") from None
+            raise ConnectionBroke(f"{self.url} did not respond: {reason_of(error)}.") from None
         try:
             return json.loads(body) if body else None
         except (ValueError, RecursionError):
             raise ProtocolError(
-                f"{self.url} does not answer as a worker of Kafka Connect does: no JSON."
+                f"{self.url} does not look like a Connect worker: the response is not JSON."
             ) from None

@@ -17,89 +17,103 @@ from ktui.adapters.common.errors import (
 )
 
 _BY_STEP: Final = {
-    ConnectStep.NAME: "check the name, or the name server of this machine",
-    ConnectStep.CONNECT: "check the port, the firewall, and that the broker runs",
-    ConnectStep.TLS: "check security.protocol and the trusted certificates (ssl.truststore.*, PEM)",
-    ConnectStep.PROTOCOL: "check that this is a Kafka listener, and security.protocol",
-    ConnectStep.SASL: "check sasl.mechanism, the name and the password",
-    ConnectStep.PERMISSION: "ask for the right that is named",
+    ConnectStep.NAME: "check the host name and this machine's DNS settings",
+    ConnectStep.CONNECT: "check the port and the firewall, and that the broker is running",
+    ConnectStep.TLS: "check security.protocol and the CA certificates (ssl.truststore.*, PEM)",
+    ConnectStep.PROTOCOL: "check security.protocol, and that this port is a Kafka listener",
+    ConnectStep.SASL: "check sasl.mechanism, the username and the password",
+    ConnectStep.PERMISSION: "ask an administrator for this permission",
 }
 _OF_ROUTES: Final = (
     (
         "Host key verification failed",
-        "connect there once with ssh itself, which asks whether you know the host",
+        "connect once with ssh to verify and accept the host key",
     ),
     (
         "Permission denied (",
-        "start ktui anew: ssh asks for passwords only before the first screen, or by SSH_ASKPASS",
+        "restart ktui or set SSH_ASKPASS, because ssh can prompt for a password only at startup",
     ),
-    ("no ssh connection to", "reach the same host with ssh itself"),
-    ("no answer through", "check that what --via names is there"),
-    ("the ssh connection to", "wait a moment: ktui connects again by itself"),
-    ("cannot be started", "install it, or another way with --via"),
-    ("ended with", "check what --via names, and that it reaches this address"),
-    ("ended by", "check what --via names"),
-    ("no plain name of a host", "have advertised.listeners of this broker mended"),
-    ("the proxy", "check what --via names, and that the proxy may connect there"),
+    ("cannot open an SSH connection to", "check that you can connect to this host with ssh"),
+    ("no response through", "check that the --via host or proxy is reachable"),
+    ("the SSH connection to", "ktui will reconnect automatically"),
+    ("cannot be started", "install it, or choose another route with --via"),
+    ("exited with status", "check the --via command, and that it can reach this address"),
+    ("was killed by signal", "check the --via command"),
+    ("is not a valid host name, so", "fix advertised.listeners on this broker"),
+    ("the proxy", "check the --via proxy, and that it is allowed to connect to this address"),
 )
 """Where the hop before the server failed."""
 _ADVERTISED: Final = (
-    "where only the cluster's own network reaches it, go through a host there: --via ssh:HOST"
+    "if this address is only reachable inside the cluster's network, connect through a host there with --via "
+    "ssh:HOST"
 )
 _BY_WORDS: Final = (
     *_OF_ROUTES,
-    ("belongs to cluster", "check what listens at this address, any port forward, and advertised.listeners"),
-    ("its address is not known", "check the id, and that this broker runs"),
-    ("not valid before", "set the clock of this machine, or ask for a certificate that is valid by now"),
-    ("the client certificate", "renew it, or have its authority trusted by the brokers (ssl.keystore.*)"),
-    ("client certificate", "name one with ssl.keystore.* (PEM), or another listener"),
-    ("has expired", "have the server's certificate renewed, or set the clock of this machine"),
-    ("not yet valid", "set the clock of this machine"),
-    ("is not valid for", "use a name that the certificate was made for"),
-    ("certificate is refused", "trust the authority of the server's certificate (ssl.truststore.*, PEM)"),
-    ("speaks TLS", "SSL or SASL_SSL as security.protocol"),
     (
-        "does not speak TLS",
-        "a TLS port; PLAINTEXT or SASL_PLAINTEXT as security.protocol would connect unencrypted",
+        "belongs to cluster",
+        "check advertised.listeners, any port forwarding, and which server listens at this address",
     ),
-    ("is not offered there", "one of those that are offered as sasl.mechanism"),
-    ("takes no login", "SSL or PLAINTEXT as security.protocol, or another port"),
-    ("a login is wanted", "SASL_SSL or SASL_PLAINTEXT as security.protocol, with sasl.mechanism and a login"),
-    ("no token", "check the token's endpoint, the client's id and its secret"),
-    ("token", "check that the token is of the issuer that the brokers trust"),
+    ("its address is unknown", "check the broker ID, and that the broker is running"),
+    ("not valid before", "check this machine's clock, or use a certificate that is already valid"),
+    (
+        "the client certificate",
+        "renew the certificate (ssl.keystore.*), or add its CA to the brokers' truststore",
+    ),
+    ("client certificate", "set a client certificate with ssl.keystore.* (PEM), or use another listener"),
+    ("has expired", "renew the server's certificate, or check this machine's clock"),
+    ("not yet valid", "check this machine's clock"),
+    ("is not valid for", "connect with a host name that the certificate covers"),
+    ("certificate was rejected", "add the server's CA certificate to the truststore (ssl.truststore.*, PEM)"),
+    ("uses TLS", "set security.protocol to SSL or SASL_SSL"),
+    (
+        "does not use TLS",
+        "use a TLS port, or set security.protocol to PLAINTEXT or SASL_PLAINTEXT to connect without "
+        "encryption",
+    ),
+    ("is not enabled on this listener", "set sasl.mechanism to one of the enabled mechanisms"),
+    ("does not use SASL", "set security.protocol to SSL or PLAINTEXT, or use another port"),
+    (
+        "may require authentication",
+        "set security.protocol to SASL_SSL or SASL_PLAINTEXT, with sasl.mechanism and credentials",
+    ),
+    ("cannot get a token", "check the token endpoint, the client ID and the client secret"),
+    ("token", "check that the token comes from an issuer that the brokers trust"),
 )
 """Pairs of words in a reason and what helps then; the first match counts."""
 
 
 _ZOOKEEPER_BY_STEP: Final = {
     ConnectStep.NAME: _BY_STEP[ConnectStep.NAME],
-    ConnectStep.CONNECT: "check the port, the firewall, and that ZooKeeper runs",
-    ConnectStep.TLS: "check zookeeper.ssl.* in the file of --zk-config",
-    ConnectStep.PROTOCOL: "check the port, and that most servers of the ensemble run",
-    ConnectStep.SASL: "check zookeeper.sasl.jaas.config in the file of --zk-config",
-    ConnectStep.PERMISSION: "a login that may read it: zookeeper.auth or zookeeper.sasl.jaas.config, by --zk-config",
+    ConnectStep.CONNECT: "check the port and the firewall, and that ZooKeeper is running",
+    ConnectStep.TLS: "check zookeeper.ssl.* in the --zk-config file",
+    ConnectStep.PROTOCOL: "check the port, and that a majority of the ZooKeeper servers are running",
+    ConnectStep.SASL: "check zookeeper.sasl.jaas.config in the --zk-config file",
+    ConnectStep.PERMISSION: (
+        "set zookeeper.auth or zookeeper.sasl.jaas.config in the --zk-config file to credentials with read access"
+    ),
 }
 _ZOOKEEPER_BY_WORDS: Final = (
     *_OF_ROUTES,
-    ("chroot", "the folder that brokers have at the end of zookeeper.connect"),
-    ("client certificate", "name one with zookeeper.ssl.keystore.location (PEM), by --zk-config"),
+    ("chroot", "use the chroot path from the end of the brokers' zookeeper.connect"),
+    ("client certificate", "set zookeeper.ssl.keystore.location (PEM) in the --zk-config file"),
     (
-        "certificate is refused",
-        "trust its authority with zookeeper.ssl.truststore.location (PEM), by --zk-config",
+        "certificate was rejected",
+        "add its CA certificate to zookeeper.ssl.truststore.location (PEM) in the --zk-config file",
     ),
     (
-        "wants TLS",
-        "check that most servers run; for their secureClientPort, zookeeper.ssl.client.enable=true",
+        "requires TLS",
+        "check that a majority of the servers are running; for a secureClientPort, set "
+        "zookeeper.ssl.client.enable=true",
     ),
     (
-        "does not speak TLS",
-        "the servers' secureClientPort; zookeeper.ssl.client.enable=false would connect unencrypted",
+        "does not use TLS",
+        "use the secureClientPort, or set zookeeper.ssl.client.enable=false to connect without encryption",
     ),
 )
 
 
 def advice(step: ConnectStep, reason: str, *, is_advertised: bool = False) -> str:
-    """The end of a sentence that begins with "try:", for a connection to a broker.
+    """Return what to do about a failed connection to a broker, as a clause that follows the error.
 
     `is_advertised`: the address is what the cluster says of itself.
     """
@@ -116,14 +130,14 @@ def zookeeper_advice(error: ZooKeeperFailed) -> str:
 def with_advice(error: AdapterError) -> str:
     """The error's sentence, and for a connection that failed what to try."""
     if isinstance(error, ZooKeeperFailed):
-        return f"ZooKeeper {error}; try: {zookeeper_advice(error)}"
+        return f"ZooKeeper {error}; {zookeeper_advice(error)}"
     if isinstance(error, ConnectFailed):
         is_advertised = isinstance(error, AdvertisedNameFailed)
-        return f"{error}; try: {advice(error.step, error.reason, is_advertised=is_advertised)}"
+        return f"{error}; {advice(error.step, error.reason, is_advertised=is_advertised)}"
     if isinstance(error, RequestError) and error.name == "MISMATCHED_ENDPOINT_TYPE":
-        return f"{error}; try: a broker's address with -b, a controller's with --bootstrap-controller"
+        return f"{error}; use -b for a broker's address and --bootstrap-controller for a controller's"
     helps = _by_words(str(error)) if isinstance(error, NoResponseError | WrongCluster) else None
-    return f"{str(error).rstrip('.')}; try: {helps}" if helps else str(error)
+    return f"{str(error).rstrip('.')}; {helps}" if helps else str(error)
 
 
 def _by_words(reason: str, known: Sequence[tuple[str, str]] = _BY_WORDS) -> str | None:

@@ -47,7 +47,9 @@ def reach(target: ConnectionConfig, pool: BrokerPool | None = None) -> BrokerLoo
     """No network is touched; ConfigError for files and values that cannot be used."""
     pool = pool or verified_pool(target)
     if target.zookeeper is None and not target.bootstrap_servers:
-        raise ConfigError("no brokers given: controllers do not tell where the brokers are; add -b HOST:PORT")
+        raise ConfigError(
+            "no bootstrap server given, and controllers do not report broker addresses; add -b HOST:PORT"
+        )
     entry = None if target.zookeeper is None else ZooKeeperEntry(target, str(pool.security.protocol))
     if entry is not None:
         pool.guard.read_registrations = entry.registrations

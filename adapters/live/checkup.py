@@ -189,7 +189,7 @@ async def reach(
         done = tuple(step for step in _IN_ORDER[:before] if _applies(step, security))
         reason = failure.reason
         if isinstance(failure, LoginHeldBack) and failure.address != str(address):
-            reason += f" (said by {failure.address}, and not tried here: accounts are locked after a few)"
+            reason += f" (reported by {failure.address}; not retried here, to avoid locking the account)"
         return Reached(what, address, done, failure.step, reason, perf_counter() - began)
     finally:
         await pool.close()

@@ -185,7 +185,7 @@ class Cluster(Generic[Maker]):
         """Retry everything now, even a login that was refused."""
         # Only its own: one process may ask many clusters, and their refused logins stay held back.
         urls = filter(None, (self.target.schema_registry, *self.target.metrics_urls.values()))
-        own = parse_web_addresses(urls, "not an http or https address")
+        own = parse_web_addresses(urls, "must be an http or https URL")
         login_turns.wish_all((*self.target.connect, *own))
         for pool in {self.pool, self.controllers}:
             pool.retry_now()

@@ -19,7 +19,7 @@ from ktui.frozen import frozen
 
 _STAGGER_S: Final = 0.25
 _BEYOND_CONNECT: Final = (ConnectStep.TLS, ConnectStep.PROTOCOL)
-_NOT_TLS: Final = "does not speak TLS"
+_NOT_TLS: Final = "does not use TLS"
 
 
 @frozen
@@ -76,7 +76,9 @@ async def _by_zookeeper(text: str, tls: TlsSettings, via: Route | None, timeout_
         if found.brokers:
             entrance = await _at_brokers(found.brokers, tls, via, timeout_s)
             return DetectedSecurity(found.brokers, entrance.has_tls, entrance.mechanisms, str(ensemble))
-    raise ConnectFailed(str(ensemble), ConnectStep.CONNECT, "ZooKeeper answers, but no broker is registered")
+    raise ConnectFailed(
+        str(ensemble), ConnectStep.CONNECT, "ZooKeeper is responding, but no broker is registered"
+    )
 
 
 async def _at_brokers(

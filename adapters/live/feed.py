@@ -165,7 +165,7 @@ class Feed:
         except asyncio.CancelledError:
             pass
         except Exception:
-            log.exception("the feed ended")
+            log.exception("cluster updates have stopped")
         finally:
             self._is_ready.set()
 

@@ -82,7 +82,7 @@ class OpenCluster:
             self._pictures.flush()  # a question that hangs holds back what others brought
             self._raise_if_hopeless()
             if not self._pictures.snapshot().brokers_loaded:
-                silence = NoResponseError(f"no complete answer within {self.target.timeout_s:g} s")
+                silence = NoResponseError(f"no complete response within {self.target.timeout_s:g} s")
                 raise self._cluster.poll.last_error() or silence from None
             is_late = True
         finally:
@@ -136,9 +136,9 @@ class OpenCluster:
         if self._cluster.poll.state.log.is_pending:
             waiting["metadata log", "controllers"] = ""
         told = {(fault.what, fault.where) for fault in snapshot.faults}
-        over = f"time ran out after {self.target.timeout_s:g} s"
+        over = f"timed out after {self.target.timeout_s:g} s"
         late = [
-            Fault(*place, f"{over}{left}; --timeout gives it longer", time.time())
+            Fault(*place, f"{over}{left}; increase --timeout", time.time())
             for place, left in waiting.items()
             if place not in told
         ]
@@ -174,7 +174,7 @@ class OpenCluster:
         except TimeoutError:
             self._raise_if_hopeless()
             if not self._pictures.snapshot().brokers_loaded:
-                silence = NoResponseError(f"no answer within {self.target.timeout_s:g} s")
+                silence = NoResponseError(f"no response within {self.target.timeout_s:g} s")
                 raise self._cluster.poll.last_error() or silence from None
         return self._pictures.snapshot()
 
@@ -238,7 +238,7 @@ def with_topics(snapshot: ClusterSnapshot) -> ClusterSnapshot:
     if snapshot.is_loaded:
         return snapshot
     reasons = [f": {fault.reason}" for fault in snapshot.faults if fault.what == TOPICS]
-    raise NoResponseError("the topics are not known" + "".join(reasons[:1]))
+    raise NoResponseError("the topics could not be read" + "".join(reasons[:1]))
 
 
 def _picture_maker(changed: asyncio.Event) -> SnapshotMaker:

@@ -193,7 +193,7 @@ class PictureMaker(SnapshotMaker):
         if made.cancelled():
             return
         if isinstance(outcome := made.result(), Exception):
-            log.error("no picture could be made", exc_info=outcome)
+            log.error("failed to build the cluster state", exc_info=outcome)
             outcome = self.picture, False
         afterwards, self._afterwards = self._afterwards, []
         try:
@@ -222,13 +222,13 @@ class PictureMaker(SnapshotMaker):
             else:
                 reducer.settle()
         except Exception:
-            log.exception("what the sources told could not be taken in")
+            log.exception("failed to apply metadata updates")
             is_whole = False
         snapshot, timeline = reducer.snapshot, reducer.timeline.view
         try:
             problems = self.problems.look(snapshot, news.groups, news.connectors, now=news.seen_at)
         except Exception:
-            log.exception("what is wrong could not be judged")
+            log.exception("failed to check for problems")
             problems = before.problems.outdated()
         picture = ClusterPicture(snapshot, news.rates, news.groups, timeline, news.connectors, problems)
         return before if picture.is_same(before) else prepared(picture), is_whole

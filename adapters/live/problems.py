@@ -125,7 +125,7 @@ def _not_known(snapshot: ClusterSnapshot) -> Sequence[str]:
     if snapshot.controller is None and not snapshot.has_no_controller:
         gaps.append("controller")
     if snapshot.is_partial:
-        gaps.append("what took too long")
+        gaps.append("data that timed out")
     return tuple(dict.fromkeys(gaps))
 
 

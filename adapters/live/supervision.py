@@ -48,7 +48,7 @@ async def _keep_running(
         started = time.monotonic()
         try:
             await run()
-            reason = "ended without a reason"
+            reason = "stopped unexpectedly"
         except AdapterError as error:
             reason = str(error)
             log.warning("%s: %s", name, reason)

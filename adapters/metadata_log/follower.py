@@ -73,7 +73,7 @@ class LogFollower:
         else:
             events = await in_steps(image.since(before, stamp))
         if gap is not None:
-            reason = f"{gap}: what happened from offset {told:,} to {self._tail.applied:,} is not known"
+            reason = f"{gap}; changes from offset {told:,} to {self._tail.applied:,} are unknown"
             events.insert(0, Gap(stamp, reason))
         self.image, self.must_load = image, False
         sink([*events, *self._leader(stamp)])
@@ -83,11 +83,11 @@ class LogFollower:
         assert self.image is not None
         fetched = await self._fetch(self._tail, WAIT_S)
         if fetched.snapshot is not None:
-            await self.load(sink, gap="the log was cut off before us while we did not read it")
+            await self.load(sink, gap="the log was truncated before ktui could read it")
             return
         if fetched.diverging is not None:
             if not self._tail.diverge(fetched.diverging.end_offset, fetched.diverging.epoch):
-                await self.load(sink, gap="the controllers' log is another one than before")
+                await self.load(sink, gap="the controllers' metadata log has been replaced")
             return
         sink(self._leader(self._stamp()))
         for batch in self._committed(self._tail, fetched):
@@ -269,7 +269,7 @@ async def load_snapshot(
         while True:
             part = await arriving
             if part.position != position or (not part.records and position < part.size):
-                raise ProtocolError("FetchSnapshot: the answer does not go on where it was asked to")
+                raise ProtocolError("FetchSnapshot: the response does not start at the requested position")
             position += len(part.records)
             if position < part.size:
                 arriving = asyncio.ensure_future(fetch(position))
@@ -282,7 +282,7 @@ async def load_snapshot(
     finally:
         arriving.cancel()
     if pending or last is None or not last.is_control:
-        raise ProtocolError("FetchSnapshot: the snapshot has no end")
+        raise ProtocolError("FetchSnapshot: the snapshot is truncated")
     return position
 
 

@@ -24,7 +24,7 @@ T = TypeVar("T")
 
 ANSWER_S: Final = 1.5
 """Beyond the wait that a question carries itself."""
-NO_LEADER: Final = "the controllers have no leader now"
+NO_LEADER: Final = "the controller quorum has no leader"
 
 
 class Leading:
@@ -122,4 +122,4 @@ def _worst(failures: list[AdapterError]) -> AdapterError:
         return reached[-1]
     if len(unreached) == 1:
         return unreached[0]
-    return NobodyReached(unreached) if unreached else NoResponseError("no controller is known")
+    return NobodyReached(unreached) if unreached else NoResponseError("no controller address is known")

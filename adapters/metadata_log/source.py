@@ -35,7 +35,7 @@ MOST_PAUSE_S: Final = 10.0
 REFUSED_PAUSE_S: Final = 30.0
 FREEZE_S: Final = 1.0
 """After a load; what it made is then not looked through for garbage any more."""
-IN_ZOOKEEPER: Final = "the cluster keeps its metadata in ZooKeeper"
+IN_ZOOKEEPER: Final = "the cluster stores its metadata in ZooKeeper"
 
 
 class _Unreadable(NotSupported):
@@ -117,7 +117,7 @@ class MetadataLogSource:
             self._sink([SourceState(self._stamp(), RECORDS, WHAT, doubt)])
         if not state.is_exact:
             self._follower.must_load = True
-            raise _Unreadable(f"it holds records that this ktui cannot read ({doubt})")
+            raise _Unreadable(f"it contains records that this version of ktui cannot read ({doubt})")
 
     def _note_success(self) -> None:
         self._pause_s = PAUSE_S
@@ -142,7 +142,7 @@ class MetadataLogSource:
         """Brokers are asked from now on."""
         if reason != self._fault:
             self._fault = reason
-            told = f"{reason}; brokers are asked instead"
+            told = f"{reason}; polling the brokers instead"
             self._sink([SourceState(self._stamp(), WHAT, WHERE, told, blocks=True)])
         self._poll_state.log.put(LogState.STALE)
 
@@ -184,4 +184,4 @@ def doubt_of(state: ClusterState) -> str | None:
     ]
     if state.malformed:
         parts.append(f"{state.malformed:,} malformed")
-    return f"not known to this ktui: {', '.join(parts)}" if parts else None
+    return f"unsupported records: {', '.join(parts)}" if parts else None

@@ -24,7 +24,7 @@ from ktui.adapters.metrics.topics import write_brokers, write_topics
 
 MOST_PARTITIONS: Final = 10_000
 """Of the topics, or of all groups together; above it a page has sums."""
-SUMS_ONLY: Final = Family("ktui_sums_only", "1 if samples are of topics, and not of each partition.")
+SUMS_ONLY: Final = Family("ktui_sums_only", "1 if metrics are reported per topic instead of per partition.")
 GROUP_PARTITIONS_PER_S: Final = 2_000
 """Where all groups together have more than 10,000 partitions, they are read less often."""
 LEAST_PAUSE_S: Final = 1.0

@@ -14,24 +14,32 @@ from ktui.adapters.groups.model import MOVING_STATES, GroupDetail, GroupPart, Gr
 from ktui.adapters.groups.view import GroupsView
 from ktui.adapters.metrics.text import Family, PageWriter, Subject, labels
 
-MEMBERS: Final = Family("kafka_consumergroup_members", "Members of a group.")
-OFFSET: Final = Family("kafka_consumergroup_current_offset", "Committed offset; -1: none yet.")
-LAG: Final = Family("kafka_consumergroup_lag", "End less the committed offset; -1: none is committed yet.")
-OFFSET_SUM: Final = Family("kafka_consumergroup_current_offset_sum", "Committed offsets of a topic together.")
-LAG_SUM: Final = Family("kafka_consumergroup_lag_sum", "Lag of a topic's partitions together.")
+MEMBERS: Final = Family("kafka_consumergroup_members", "Number of members in the consumer group.")
+OFFSET: Final = Family("kafka_consumergroup_current_offset", "Committed offset, or -1 if there is none.")
+LAG: Final = Family(
+    "kafka_consumergroup_lag", "End offset minus committed offset, or -1 if no offset is committed."
+)
+OFFSET_SUM: Final = Family(
+    "kafka_consumergroup_current_offset_sum", "Sum of the committed offsets of the topic's partitions."
+)
+LAG_SUM: Final = Family("kafka_consumergroup_lag_sum", "Total consumer lag across the topic's partitions.")
 
 _named = partial(Family, names_cluster=True)
 _GROUP: Final = "kafka_consumergroup_group"
 GROUP_OFFSET: Final = _named(f"{_GROUP}_offset", "Committed offset.")
-GROUP_LAG: Final = _named(f"{_GROUP}_lag", "End less the committed offset.")
-SECONDS: Final = _named(f"{_GROUP}_lag_seconds", "Age of the first record that is not read.", max)
-LOST: Final = _named(f"{_GROUP}_messages_lost", "Records that were deleted before they were read.")
-MARGIN: Final = _named(f"{_GROUP}_retention_margin", "Committed offset less the first that is kept.", min)
-RATIO: Final = _named(f"{_GROUP}_lag_retention_ratio", "Lag in percent of the records that are kept.", max)
-TOPIC_LAG: Final = _named(f"{_GROUP}_topic_sum_lag", "Lag of a topic's partitions together.")
-SUM_LAG: Final = _named(f"{_GROUP}_sum_lag", "Lag of all partitions together.")
-MOST_LAG: Final = _named(f"{_GROUP}_max_lag", "Largest lag of a partition.", max)
-MOST_SECONDS: Final = _named(f"{_GROUP}_max_lag_seconds", "Age of the oldest record that is not read.", max)
+GROUP_LAG: Final = _named(f"{_GROUP}_lag", "End offset minus committed offset.")
+SECONDS: Final = _named(f"{_GROUP}_lag_seconds", "Age of the first unconsumed record.", max)
+LOST: Final = _named(
+    f"{_GROUP}_messages_lost", "Number of records that were deleted before they were consumed."
+)
+MARGIN: Final = _named(f"{_GROUP}_retention_margin", "Committed offset minus log start offset.", min)
+RATIO: Final = _named(
+    f"{_GROUP}_lag_retention_ratio", "Consumer lag as a percentage of the retained records.", max
+)
+TOPIC_LAG: Final = _named(f"{_GROUP}_topic_sum_lag", "Total consumer lag across the topic's partitions.")
+SUM_LAG: Final = _named(f"{_GROUP}_sum_lag", "Total consumer lag across all partitions.")
+MOST_LAG: Final = _named(f"{_GROUP}_max_lag", "Maximum consumer lag of any partition.", max)
+MOST_SECONDS: Final = _named(f"{_GROUP}_max_lag_seconds", "Age of the oldest unconsumed record.", max)
 
 _NONE_YET: Final = -1
 _NOBODY: Final = labels(member_host="unknown", consumer_id="unknown", client_id="unknown")

@@ -49,7 +49,7 @@ class MetricsServer(socketserver.ThreadingTCPServer):
         except (OSError, TypeError) as error:
             reason = (getattr(error, "strerror", None) or str(error)).lower()
             raise ConfigError(
-                f"nothing can listen at {address}: {reason}; --listen names another place"
+                f"cannot listen on {address}: {reason}; choose another address with --listen"
             ) from None
 
     def server_bind(self) -> None:
@@ -71,7 +71,7 @@ class MetricsServer(socketserver.ThreadingTCPServer):
 
     def handle_error(self, request: Any, client_address: Any) -> None:
         if not isinstance(sys.exception(), OSError):
-            log.exception("a request for metrics failed")
+            log.exception("a metrics request failed")
 
 
 class _Handler(BaseHTTPRequestHandler):
@@ -91,7 +91,7 @@ class _Handler(BaseHTTPRequestHandler):
             self._send(HTTPStatus.OK, answer([pages[name]()]))
         else:
             paths = [PATH, *(f"{PATH}/{quote(name, safe=':', errors='replace')}" for name in pages)]
-            listing = "ktui watch has:\n" + "".join(f"{one}\n" for one in paths)
+            listing = "ktui watch serves:\n" + "".join(f"{one}\n" for one in paths)
             self._send(HTTPStatus.NOT_FOUND if path else HTTPStatus.OK, [pack(listing.encode())])
 
     do_HEAD = do_GET

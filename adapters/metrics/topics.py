@@ -12,24 +12,30 @@ from ktui.adapters.common.addresses import Address
 from ktui.adapters.groups.ends import LeaderRanges
 from ktui.adapters.metrics.text import Family, PageWriter, Subject, labels
 
-BROKERS: Final = Family("kafka_brokers", "Brokers that are up.")
+BROKERS: Final = Family("kafka_brokers", "Number of brokers that are up.")
 BROKER: Final = Family("kafka_broker_info", "1 for each broker that is up.")
-DISK_SIZE: Final = Family("ktui_log_directory_size_bytes", "Size of the volume of a log directory.")
-DISK_FREE: Final = Family("ktui_log_directory_free_bytes", "Free bytes on the volume of a log directory.")
-TOPIC_SIZE: Final = Family("ktui_topic_size_bytes", "Bytes of a topic on its leaders.")
-PARTITIONS: Final = Family("kafka_topic_partitions", "Partitions of a topic.")
-END: Final = Family("kafka_topic_partition_current_offset", "Offset of the next record.")
-START: Final = Family("kafka_topic_partition_oldest_offset", "First offset that is kept.")
-LEADER: Final = Family("kafka_topic_partition_leader", "Id of the leader; -1: there is none.", fold=None)
-REPLICAS: Final = Family("kafka_topic_partition_replicas", "Replicas.", fold=min)
-IN_SYNC: Final = Family("kafka_topic_partition_in_sync_replica", "Replicas in sync.", fold=min)
-PREFERRED: Final = Family(
-    "kafka_topic_partition_leader_is_preferred", "1 if the first replica leads.", fold=min
+DISK_SIZE: Final = Family("ktui_log_directory_size_bytes", "Total bytes on the log directory's volume.")
+DISK_FREE: Final = Family("ktui_log_directory_free_bytes", "Free bytes on the log directory's volume.")
+TOPIC_SIZE: Final = Family("ktui_topic_size_bytes", "Size of the topic's leader replicas in bytes.")
+PARTITIONS: Final = Family("kafka_topic_partitions", "Number of partitions in the topic.")
+END: Final = Family("kafka_topic_partition_current_offset", "End offset of the partition.")
+START: Final = Family("kafka_topic_partition_oldest_offset", "Log start offset of the partition.")
+LEADER: Final = Family(
+    "kafka_topic_partition_leader", "Broker ID of the leader, or -1 if there is none.", fold=None
 )
-SHORT: Final = Family("kafka_topic_partition_under_replicated_partition", "1 if a replica is not in sync.")
+REPLICAS: Final = Family("kafka_topic_partition_replicas", "Replicas.", fold=min)
+IN_SYNC: Final = Family("kafka_topic_partition_in_sync_replica", "Number of in-sync replicas.", fold=min)
+PREFERRED: Final = Family(
+    "kafka_topic_partition_leader_is_preferred", "1 if the leader is the preferred replica.", fold=min
+)
+SHORT: Final = Family(
+    "kafka_topic_partition_under_replicated_partition", "1 if the partition is under-replicated."
+)
 OFFLINE: Final = Family("ktui_partition_offline", "1 if the partition has no leader.")
-UNDER_MIN: Final = Family("kafka_cluster_partition_underminisr", "1 if below min.insync.replicas.")
-AT_MIN: Final = Family("kafka_cluster_partition_atminisr", "1 if exactly at min.insync.replicas.")
+UNDER_MIN: Final = Family(
+    "kafka_cluster_partition_underminisr", "1 if the ISR is smaller than min.insync.replicas."
+)
+AT_MIN: Final = Family("kafka_cluster_partition_atminisr", "1 if the ISR size equals min.insync.replicas.")
 LATEST: Final = Family("kafka_partition_latest_offset", END.help, names_cluster=True)
 EARLIEST: Final = Family("kafka_partition_earliest_offset", START.help, names_cluster=True)
 

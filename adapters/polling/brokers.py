@@ -153,13 +153,13 @@ class BrokersPoller(Poller):
     async def _describe(self, link: Link) -> ClusterDescription:
         answer = await describe_cluster(link)
         if not answer.brokers and self.state.mode is not Mode.KRAFT:
-            raise NoResponseError("the broker that was asked is only starting")  # KAFKA-7924
+            raise NoResponseError("the broker is still starting")  # KAFKA-7924
         return answer
 
     def _check(self, cluster_id: str | None) -> None:
         expected = self.state.target.expect_cluster_id
         if expected is not None and cluster_id != expected:
-            raise WrongCluster(f"this is cluster {cluster_id}, not {expected} as --expect-cluster-id says")
+            raise WrongCluster(f"this is cluster {cluster_id}, but --expect-cluster-id requires {expected}")
 
     def _tell(self, answer: ClusterDescription) -> None:
         brokers = {b.id: self._broker(b) for b in answer.brokers}

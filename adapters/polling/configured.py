@@ -26,7 +26,7 @@ class Configured(NamedTuple):
 
 async def configured_controllers(state: PollState) -> Configured:
     """Raises why no broker tells of any."""
-    error: AdapterError = NoResponseError("no broker tells where the controllers are")
+    error: AdapterError = NoResponseError("no broker reports the controllers' addresses")
     for broker in _brokers(state):
         link = state.pool.link(broker, Lane.BULK, timeout_s=QUICK_S)
         try:

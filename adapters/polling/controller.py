@@ -53,7 +53,7 @@ _FINAL: Final = (AuthorizationError, NotSupported)
 """Refusals that asking again does not change."""
 _ADDRESS_FAULT: Final = "controller address"
 NO_LEADER: Final = "no quorum leader"
-NOBODY: Final = "no broker or controller answers"
+NOBODY: Final = "no broker or controller is responding"
 ControllerNode = int | Address
 
 
@@ -110,7 +110,7 @@ class ControllerPoller(Poller):
     async def ask(self) -> None:
         await self.state.is_oriented.wait()
         if self.state.mode is Mode.UNKNOWN:
-            reason = "the brokers do not tell what kind of cluster this is"
+            reason = "the brokers do not report whether the cluster uses KRaft or ZooKeeper"
             self._conclude(ControllerChanged(self.state.stamp(), None, reason))
         elif self.state.mode is Mode.ZOOKEEPER and not self.state.target.bootstrap_controllers:
             await self._ask_metadata()
@@ -128,7 +128,9 @@ class ControllerPoller(Poller):
         self.state.is_controller_told.set()
         stamp = self.state.stamp()
         if controller_id is None:
-            self._tell(ControllerChanged(stamp, None, "no controller: the brokers name none", is_absent=True))
+            self._tell(
+                ControllerChanged(stamp, None, "no controller: the brokers report none", is_absent=True)
+            )
         else:
             self._tell(ControllerChanged(stamp, Controller(controller_id, None, "metadata")))
 
@@ -142,9 +144,7 @@ class ControllerPoller(Poller):
             return
         for address, found in zip(named, await asyncio.gather(*map(self._cluster_of, named)), strict=True):
             if found not in (None, expected):
-                sentence = (
-                    f"this controller is of cluster {found}, not {expected}: check --bootstrap-controller"
-                )
+                sentence = f"this controller belongs to cluster {found}, not {expected}; check --bootstrap-controller"
                 self.foreign[address] = sentence
                 self.state.failed("controllers", str(address), sentence)
             elif found == expected and address in self.foreign:
@@ -258,7 +258,7 @@ class ControllerPoller(Poller):
     def _take(self, answer: QuorumResponse, node: ControllerNode) -> None:
         last = self._last if self._last_of == self.state.cluster_id else None
         if last is not None and answer.quorum.leader_epoch < last.quorum.leader_epoch:
-            raise RequestError(74, "FENCED_LEADER_EPOCH", "told of a leader of the past")
+            raise RequestError(74, "FENCED_LEADER_EPOCH", "reported an outdated leader epoch")
         self._last, self._last_of, self._favourite = answer, self.state.cluster_id, node
         self.state.has_no_quorum = False
         self._on_quorum(answer)

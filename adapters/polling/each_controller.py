@@ -131,7 +131,7 @@ class EachControllerPoller(Poller):
 
     async def _ask_one(self, controller: int | None, address: Address | None) -> AskedController:
         if address is None:
-            return AskedController(controller, None, None, reason="its address is not known")
+            return AskedController(controller, None, None, reason="its address is unknown")
         place = str(address)
         try:
             leader = await known_leader(self._link(address), cluster_id=self.state.expected_cluster_id)

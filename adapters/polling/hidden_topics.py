@@ -29,7 +29,7 @@ NAMES_AT_ONCE: Final = 2_000
 _NO_TOPIC: Final = "__cluster_metadata"
 """It has a directory, but Metadata never lists it."""
 _RIGHT: Final = "needs Describe on Topic"
-_MAYBE_MORE: Final = "needs Describe on Cluster to tell whether there are more topics"
+_MAYBE_MORE: Final = "needs Describe on Cluster to check for hidden topics"
 
 
 async def unlisted_names(on_disks: Iterable[Collection[str]], listed: Collection[str]) -> set[str]:
@@ -55,8 +55,8 @@ async def sort_missing(link: Callable[[], Link], names: Collection[str]) -> Miss
 def hidden_count(hidden: int, *, is_any: bool) -> str:
     """Name the missing permission and the number of hidden topics. `is_any`: some topic is visible."""
     noun = "topic" if hidden == 1 else "topics"
-    more = f"{hidden:,} more {noun}" if is_any else f"the {hidden:,} {noun} that there are"
-    return f"{_RIGHT} of {more}"
+    more = f"{hidden:,} more {noun}" if is_any else f"{hidden:,} hidden {noun}"
+    return f"{_RIGHT} for {more}"
 
 
 class HiddenTopics:
@@ -165,6 +165,6 @@ class HiddenTopics:
         elif gap is not None:
             self._state.failed(*where, gap)
         elif hidden is None:
-            self._state.failed(*where, _MAYBE_MORE if is_any else f"{_RIGHT}, if there is any")
+            self._state.failed(*where, _MAYBE_MORE if is_any else f"{_RIGHT}, if the cluster has any topics")
         else:
             self._state.works(*where)

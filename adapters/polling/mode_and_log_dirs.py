@@ -80,7 +80,7 @@ class MovesPoller(Poller):
             return self.state.any_broker(Lane.FORWARD)
         await self.state.is_controller_told.wait()
         if self.state.controller_id is None:
-            raise NoResponseError("no controller to ask")
+            raise NoResponseError("no controller is available")
         return self.state.pool.link(self.state.controller_id, Lane.FORWARD, timeout_s=QUICK_S)
 
 

@@ -27,8 +27,8 @@ RATES: Final = {
 ANSWER_S: Final = 10.0
 """What is asked of disks at the same time may take a busy broker seconds."""
 LEFT: Final = (
-    "replicas that come back are copied slowly: a throttle is on and nothing is being moved; "
-    "ktui partition reassignments --clear-throttle takes it off"
+    "recovering replicas will catch up slowly: a replication throttle is set, but no reassignment is in "
+    "progress; remove it with ktui partition reassignments --clear-throttle"
 )
 
 

@@ -133,7 +133,7 @@ async def _describe(
     try:
         response = await describe_producers(link, partitions)
     except NotSupported:
-        raise NotSupported("Brokers before Kafka 2.8 do not tell who writes to a topic.") from None
+        raise NotSupported("Listing a topic's producers requires Kafka 2.8 or later.") from None
     return {key: one if isinstance(one, RequestError) else (link, one) for key, one in response.items()}
 
 

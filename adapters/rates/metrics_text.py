@@ -132,7 +132,7 @@ def parse_jolokia(text: str) -> Counters:
     """From the answer to that request; ValueError when it is none."""
     answers = json.loads(text)
     if not isinstance(answers, list) or not all(isinstance(answer, dict) for answer in answers):
-        raise ValueError("not an answer of Jolokia")
+        raise ValueError("not a Jolokia response")
     found = _Found()
     for answer in answers:
         request = answer.get("request")

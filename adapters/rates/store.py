@@ -198,7 +198,7 @@ class RateStore:
             for limit, tier in zip(self._limits, self._tiers, strict=True)
         )
         room = self._memory_bytes // 1_000_000
-        return f"{len(self.topics)} topics have moved, too many for {room} MB of history; kept are {kept}"
+        return f"{len(self.topics)} active topics do not fit in {room} MB of history; keeping {kept}"
 
     def view(self, at: float, clock: float, *, own: OwnTraffic | None, active_period_s: float) -> RatesView:
         """What is known now, for any thread."""

@@ -138,7 +138,7 @@ def read_opening(at: float, payload: bytes) -> Opening:
         shown.take(document.get("shown", {}), blobs)
         return Opening(at, str(document["name"]), str(document["program"]), memory, rates, pulse, shown)
     except (TypeError, KeyError, AttributeError) as error:
-        raise ProtocolError(f"the state of a recording cannot be read: {error}") from error
+        raise ProtocolError(f"cannot read the recorded cluster state: {error}") from error
 
 
 class StepsWriter:
@@ -191,7 +191,7 @@ def read_steps(payload: bytes) -> Iterator[Step]:
             elif kind == "pulse":
                 yield HealthRecorded(float(at), from_plain(written, SourceHealth))
     except (TypeError, ValueError, AttributeError) as error:
-        raise ProtocolError(f"the steps of a recording cannot be read: {error}") from error
+        raise ProtocolError(f"cannot read the recorded updates: {error}") from error
 
 
 __getattr__ = old_names_of(__name__)

@@ -95,7 +95,7 @@ def read_topics(written: Any, blobs: Sequence[bytes]) -> tuple[TopicState, ...]:
     tables = native(Tables(written["counts"], written["sets"], blobs[written["columns"]]))
     names, ids = written["names"], blobs[written["ids"]]
     if len(names) != len(tables) or len(ids) != ID_BYTES * len(names):
-        raise ProtocolError("topics and their tables do not fit together")
+        raise ProtocolError("the topics do not match their partition tables")
     without_id, internal, deleting = (set(written[key]) for key in ("without_id", "internal", "deleting"))
     moving = {place: tuple(indexes) for place, indexes in written["moving"]}
     return tuple(
@@ -138,7 +138,7 @@ def read_sizes(written: Any, blobs: Sequence[bytes]) -> dict[str, dict[int, int]
     first = written["blobs"]
     indexes, values = from_little_endian("i", blobs[first]), from_little_endian("q", blobs[first + 1])
     if not len(indexes) == len(values) == sum(written["counts"]):
-        raise ProtocolError("sizes and their partitions do not fit together")
+        raise ProtocolError("the sizes do not match their partitions")
     sizes, start = {}, 0
     for name, count in zip(written["names"], written["counts"], strict=True):
         sizes[name] = dict(zip(indexes[start : start + count], values[start : start + count], strict=True))

@@ -75,15 +75,16 @@ def check_file_header(head: bytes, name: str) -> None:
     if not head:
         raise ConfigError(f"{name} is empty: nothing was recorded")
     if not head.startswith(MAGIC[: len(head)]):
-        raise ConfigError(f"{name} is not a recording of ktui")
+        raise ConfigError(f"{name} is not a ktui recording")
     if len(head) < FILE_HEADER_BYTES:
-        raise ConfigError(f"{name} ends within its header: nothing was recorded")
+        raise ConfigError(f"{name} has an incomplete header: nothing was recorded")
     _, version, _ = _FILE.unpack_from(head)
     if _CRC.unpack_from(head, _FILE.size)[0] != zlib.crc32(head[: _FILE.size]):
-        raise ConfigError(f"{name} begins like a recording of ktui, but its header is damaged")
+        raise ConfigError(f"{name} looks like a ktui recording, but its header is corrupt")
     if version != VERSION:
         raise ConfigError(
-            f"{name} has format {version}; this ktui reads format {VERSION}: play it with the one that made it"
+            f"{name} uses format {version}, but this version of ktui reads format {VERSION}; replay it with "
+            "the version that recorded it"
         )
 
 

@@ -56,7 +56,7 @@ def map_file(path: Path) -> Buffer:
     try:
         if path.is_dir():
             how = f"ktui replay --metadata-log {shlex.quote(str(path))}"
-            raise ConfigError(f"{path} is a folder: to play a metadata log, {how}")
+            raise ConfigError(f"{path} is a directory; to replay a metadata log, run {how}")
         with path.open("rb") as file:
             if not path.is_file():
                 raise ConfigError(f"{path} is not a file")
@@ -71,7 +71,7 @@ def find(buffer: Buffer, name: str) -> ChapterIndex:
     check_file_header(buffer[:FILE_HEADER_BYTES], name)
     last = _whole_frame_before(buffer, len(buffer))
     if last is None:
-        raise ConfigError(f"{name} is a recording of ktui, but nothing of it can be read")
+        raise ConfigError(f"{name} is a ktui recording, but contains no readable data")
     offset, header = last
     end, ends_at = offset + FRAME_HEADER_BYTES + header.size, header.at
     chapters: list[Chapter] = []
@@ -82,7 +82,7 @@ def find(buffer: Buffer, name: str) -> ChapterIndex:
             chapters.append(Chapter(offset, header.at, header.begins_anew))
         found = _state_before(buffer, offset, header)
     if not chapters:
-        raise ConfigError(f"{name} is a recording of ktui, but no beginning of a chapter in it can be read")
+        raise ConfigError(f"{name} is a ktui recording, but contains no readable snapshot to start from")
     return ChapterIndex(tuple(reversed(chapters)), end, ends_at, len(buffer))
 
 

@@ -85,7 +85,7 @@ def find_files(folder: Path) -> MetadataFiles:
         Checkpoint(path, int(match[1]), int(match[2])) for path, match in found if match and int(match[1])
     )
     if not segments and not checkpoints:
-        raise ConfigError(f"{folder} holds no metadata log: neither a segment nor a checkpoint is in it")
+        raise ConfigError(f"{folder} contains no metadata log: no segment or checkpoint was found")
     return MetadataFiles(place, segments, checkpoints, _cluster_id(place.parent / "meta.properties"))
 
 
@@ -122,7 +122,7 @@ def batches_from(data: bytes, offset: int) -> Iterator[LogBatch]:
         batch, position = batch_at(data, position)
         if batch is None:
             if position < len(data):
-                raise Damaged(position, "its last batch is cut off")
+                raise Damaged(position, "its last batch is truncated")
             return
         if batch.last_offset >= offset:
             yield batch

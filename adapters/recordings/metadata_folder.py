@@ -56,8 +56,8 @@ class MetadataFolder:
         self._starts = self._found(self._files)
         if not self._starts:
             raise ConfigError(
-                f"{folder}: the log begins at offset {self._files.segments[0].base_offset:,}, and there is no "
-                "checkpoint to begin with"
+                f"{folder}: the log starts at offset {self._files.segments[0].base_offset:,}, and there is no "
+                "checkpoint for the earlier records"
             )
         self._moments = [start.at for start in self._starts]
 
@@ -169,8 +169,8 @@ class MetadataFolder:
 
     def _broken(self, offset: int, at: float, why: str) -> Lost:
         when = datetime.fromtimestamp(at, UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
-        self._lost[offset] = f"broken at offset {offset:,}, after {when}: {why}"
-        return Lost(at, f"the metadata log is broken at offset {offset:,}: what followed {when} is lost")
+        self._lost[offset] = f"corrupt at offset {offset:,}, after {when}: {why}"
+        return Lost(at, f"the metadata log is corrupt at offset {offset:,}; changes after {when} are lost")
 
 
 def _load(image: MetadataImage, checkpoint: Checkpoint) -> None:
@@ -179,7 +179,7 @@ def _load(image: MetadataImage, checkpoint: Checkpoint) -> None:
     for last in batches_from(read_file(checkpoint.path), 0):
         at_once(image.loading(last))
     if last is None or not last.is_control:
-        raise Damaged(0, "the checkpoint has no end")
+        raise Damaged(0, "the checkpoint is truncated")
 
 
 def _made_at(checkpoint: Checkpoint) -> float | None:

@@ -230,7 +230,7 @@ class Player:
         while self._next is not None and not isinstance(self._next, Opening):
             self._take()
         if self._next is None:
-            raise ProtocolError(self.tape.damage or f"{self.tape.name}: nothing of it can be read")
+            raise ProtocolError(self.tape.damage or f"{self.tape.name} contains no readable data")
         self._take(is_first=True)
         self.at, self._known = self._last_at, None
 
@@ -338,7 +338,7 @@ def troubles(snapshot: ClusterSnapshot) -> frozenset[str]:
         if broker.state in (BrokerState.MISSING, BrokerState.FENCED)
     }
     if snapshot.controller is None and snapshot.brokers_loaded:
-        found.add("no controller" if snapshot.has_no_controller else "controller not known")
+        found.add("no controller" if snapshot.has_no_controller else "controller unknown")
     return frozenset(found)
 
 

@@ -188,7 +188,7 @@ def _moments(frames: Sequence[Frame], blobs: Blobs) -> Any:
 def _read_moments(written: Any, blobs: Sequence[bytes]) -> tuple[Frame, ...]:
     sizes, moments, values = written[0], _get(written[1], blobs, "d"), _get(written[2], blobs)
     if len(moments) != 2 * len(sizes) or len(values) != sum(sizes):
-        raise ProtocolError("moments of rates and their values do not fit together")
+        raise ProtocolError("the rate timestamps do not match their values")
     frames, start = [], 0
     for number, size in enumerate(sizes):
         frames.append(Frame(moments[2 * number], moments[2 * number + 1], values[start : start + size]))
@@ -235,7 +235,7 @@ def _read_changes(state: RatesState, moments: Moments[Any], written: Any, blobs:
     slots_changed = from_little_endian("i", blobs[written["blobs"]])
     values, shown = _get(written["values"], blobs), _get(written["shown"], blobs)
     if slots_changed and not 0 <= min(slots_changed) <= max(slots_changed) < written["size"]:
-        raise ProtocolError("a rate belongs to nothing")
+        raise ProtocolError("a rate has no topic or broker")
     changed = zip(slots_changed, values, shown, strict=True)
     moments.push(state.at, state.clock, written["size"], changed, state.room)
 

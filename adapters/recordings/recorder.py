@@ -154,7 +154,7 @@ class Recorder:
         earlier = self._file.cluster_id
         if earlier is not None and cluster_id is not None and cluster_id != earlier:
             raise WrongCluster(
-                f"{self._file.path} is a recording of cluster {earlier}, this is {cluster_id}: name another file"
+                f"{self._file.path} is a recording of cluster {earlier}, not {cluster_id}; use another file"
             )
 
     def _write(self, now: float) -> None:

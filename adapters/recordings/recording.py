@@ -31,7 +31,7 @@ class Recording:
         """Sentences by where in the file they belong to."""
         if self.index.end < self.index.size:
             cut = self.index.size - self.index.end
-            self._lost[self.index.end] = f"{cut} bytes at its end are cut short or no frame"
+            self._lost[self.index.end] = f"the last {cut} bytes are truncated or invalid"
         self._name: str | None = None
 
     @property
@@ -40,7 +40,7 @@ class Recording:
         if self._name is None:
             opening = next((s for s in self.steps(self.begins_at) if isinstance(s, Opening)), None)
             if opening is None:
-                raise ConfigError(f"{self._path}: no state in it can be read")
+                raise ConfigError(f"{self._path} contains no readable cluster state")
             self._name = opening.name
         return self._name
 
@@ -130,7 +130,7 @@ class Recording:
             header = frame_header(self._buffer, place)
             payload = payload_of(self._buffer, place, header) if header is not None else None
             if header is None or payload is None or header.kind is not FrameKind.STEPS:
-                yield self._broken(place, at, "a frame is damaged")
+                yield self._broken(place, at, "a frame is corrupt")
                 return True
             try:
                 raw = stream.decompress(payload, MOST_RAW_BYTES)
@@ -146,10 +146,10 @@ class Recording:
         header = frame_header(self._buffer, chapter.offset)
         payload = None if header is None else payload_of(self._buffer, chapter.offset, header)
         if payload is None:
-            raise ProtocolError("its bytes are damaged")
+            raise ProtocolError("its data is corrupt")
         return read_opening(chapter.at, zlib.decompressobj().decompress(payload, most))
 
     def _broken(self, place: int, at: float, why: str) -> Broken:
         when = datetime.fromtimestamp(at, UTC).isoformat(timespec="seconds").replace("+00:00", "Z")
-        self._lost[place] = f"damaged at byte {place}, after {when}: {why}"
-        return Broken(at, f"the recording is damaged at byte {place}: what followed {when} is lost")
+        self._lost[place] = f"corrupt at byte {place}, after {when}: {why}"
+        return Broken(at, f"the recording is corrupt at byte {place}; changes after {when} are lost")

@@ -119,7 +119,7 @@ class ReplayFeed:
     def submit(self, work: Callable[[Cluster], Awaitable[T]]) -> Future[T]:
         """Nothing can be asked of a recording."""
         failed: Future[T] = Future()
-        failed.set_exception(NoResponseError("this is a replay: what was not recorded cannot be asked for"))
+        failed.set_exception(NoResponseError("not available in a replay, because this data was not recorded"))
         return failed
 
     # The player
@@ -149,11 +149,11 @@ class ReplayFeed:
 
     def step(self) -> None:
         """To the next change, and pause there."""
-        self._orders.put(lambda: self._find(self._player.step, "No change follows."))
+        self._orders.put(lambda: self._find(self._player.step, "There are no later changes."))
 
     def step_back(self) -> None:
         """To the change before, and pause there."""
-        self._orders.put(lambda: self._find(self._player.step_back, "No change is before this."))
+        self._orders.put(lambda: self._find(self._player.step_back, "There are no earlier changes."))
 
     def next_problem(self) -> None:
         """To the next moment at which something is wrong that was not, and pause there."""
@@ -179,7 +179,7 @@ class ReplayFeed:
                 self._publish()
         except Exception:
             log.exception("the replay ended")
-            self._say("The replay has failed; the log has the details.")
+            self._say("The replay failed; see the log for details.")
 
     def _obey(self) -> bool:
         """Do what was asked for; without anything to play, wait for it. False: leave."""
@@ -206,7 +206,7 @@ class ReplayFeed:
         if now.is_searching:
             found = self._player.look_for_problem()
             if found is not None:
-                self._stand(found, "No other problem follows.")
+                self._stand(found, "There are no more problems.")
             return
         if self._player.lacks_past:  # the moment is on the screen already, and no other jump waits
             self._player.recall()
@@ -222,7 +222,7 @@ class ReplayFeed:
     def _end(self) -> None:
         if self._loops:
             self._player.seek(self._starts_at)
-            self._say("It begins again.")
+            self._say("The replay has restarted.")
         else:
             self._tell(is_running=False)
 

@@ -68,7 +68,7 @@ class Session:
                         raise error
                     await asyncio.sleep(LOOK_S)
         except TimeoutError:
-            silence = NoResponseError(f"no answer within {self._cluster.target.timeout_s:g} s")
+            silence = NoResponseError(f"no response within {self._cluster.target.timeout_s:g} s")
             raise self._cluster.poll.last_error() or silence from None
 
     async def record(self, on_second: Callable[[], None], *, until: float | None = None) -> None:

@@ -45,7 +45,7 @@ def native(tables: Tables) -> list[bytes]:
     """Tables of this process; ProtocolError when the parts do not fit."""
     total = sum(tables.counts)
     if len(tables.columns) != total * _INT * len(Column) or min(tables.counts, default=0) < 0:
-        raise ProtocolError("the columns of a table do not have the length they should have")
+        raise ProtocolError("a table has columns of the wrong length")
     numbers = [number_of(members) for members in tables.sets]
     columns: list[array[int]] = []
     for which in Column:
@@ -59,7 +59,7 @@ def native(tables: Tables) -> list[bytes]:
 
 def _numbered(places: array[int], numbers: Sequence[int]) -> array[int]:
     if places and not (min(places) >= 0 and max(places) < len(numbers)):
-        raise ProtocolError("a table names a replica set that is not there")
+        raise ProtocolError("a table refers to a missing replica set")
     return array("i", map(numbers.__getitem__, places))
 
 
@@ -84,7 +84,7 @@ def from_little_endian(typecode: str, data: bytes) -> array[Any]:
     try:
         values.frombytes(data)
     except ValueError as error:
-        raise ProtocolError(f"an array is cut: {error}") from error
+        raise ProtocolError(f"an array is truncated: {error}") from error
     if sys.byteorder == "big":
         values.byteswap()
     return values

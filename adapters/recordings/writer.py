@@ -106,7 +106,7 @@ class RecordingFile:
             self.cluster_id = recording.cluster_id()
         except ConfigError as error:
             self._file.close()
-            raise ConfigError(f"{error}: it is left as it is, name another file") from error
+            raise ConfigError(f"{error}; the file was not modified, so use another one") from error
         # Of the recording no more is kept: it would hold the bytes of the file when they have been dropped.
         self.earlier = recording.index
         self._chapters = [chapter.offset for chapter in self.earlier.chapters]

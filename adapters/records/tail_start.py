@@ -93,8 +93,10 @@ def parse_start(text: str, now_ms: int, zone: tzinfo | None = UTC) -> Start:
     try:
         at_ms = read_moment(text, now_ms, zone)
     except NotAMoment as error:
-        others = ""
-        if error.advice.startswith(ADVICE):
-            others = "give earliest, latest, -N (N records back) or +OFFSET, or "
-        raise ValueError(f"{text!r} is not a place to start: {others}{error.advice}") from None
+        advice = error.advice
+        if advice.startswith(ADVICE):
+            advice = advice.replace(
+                "expected", "expected earliest, latest, -N (N records back), +OFFSET, or", 1
+            )
+        raise ValueError(f"{text!r} is not a valid start position: {advice}") from None
     return Since(at_ms, written(at_ms, zone))

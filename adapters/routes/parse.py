@@ -35,7 +35,7 @@ def parse_via(text: str) -> Route:
 
 def _proxy(scheme: str, text: str) -> Route:
     if scheme not in _PROXIES:
-        raise ConfigError(f"--via: {scheme}:// is not known; there are socks5:// and http://")
+        raise ConfigError(f"--via: {scheme}:// is not supported; use socks5:// or http://")
     kind, usual_port = _PROXIES[scheme]
     try:
         parts = urllib.parse.urlsplit(text)
@@ -43,12 +43,12 @@ def _proxy(scheme: str, text: str) -> Route:
     except ValueError:
         host = None
     if not host or parts.path.strip("/") or parts.query or parts.fragment:
-        raise ConfigError(f"--via: write {scheme}://HOST:PORT or {scheme}://USER:PASSWORD@HOST:PORT")
+        raise ConfigError(f"--via: expected {scheme}://HOST:PORT or {scheme}://USER:PASSWORD@HOST:PORT")
     login = None
     if parts.username is not None:
         user, password = (urllib.parse.unquote(part or "") for part in (parts.username, parts.password))
         if max(len(user.encode()), len(password.encode())) > _LONGEST_SOCKS_LOGIN:
-            raise ConfigError("--via: name or password is too long")
+            raise ConfigError("--via: the username or password is too long")
         login = ProxyLogin(user, Secret(password))
     place = Address(host, port)
     return kind(f"{scheme}://{'***@' if login else ''}{place}", place, login)

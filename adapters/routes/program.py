@@ -29,7 +29,8 @@ class ProgramRoute(Route):
             raise ConfigError(f"--via: {str(error).lower()} in the command") from None
         if not all(any(part in word for word in self._words[1:]) for part in (HOST, PORT)):
             raise ConfigError(
-                "--via: write ssh:HOST, socks5://HOST:PORT, http://HOST:PORT, or a command with {host} and {port}"
+                "--via: expected ssh:HOST, socks5://HOST:PORT, http://HOST:PORT, or a command that contains "
+                "{host} and {port}"
             )
         super().__init__(Path(self._words[0]).name, masked(command))
         self._ends: dict[Address, str] = {}
@@ -47,8 +48,8 @@ class ProgramRoute(Route):
         if code == 0:  # the server closed: what that means is for those to say who speak with it
             self._ends.pop(address, None)
             return
-        how = f"by signal {-code}" if code < 0 else f"with {code}"
-        self._ends[address] = f"{self.label} ended {how}" + (f": {said}" if said else "")
+        how = f"was killed by signal {-code}" if code < 0 else f"exited with status {code}"
+        self._ends[address] = f"{self.label} {how}" + (f": {said}" if said else "")
 
     def why_ended(self, address: Address) -> str | None:
         return self._ends.get(address)

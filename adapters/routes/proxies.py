@@ -19,14 +19,14 @@ from ktui.frozen import frozen
 _NO_LOGIN: Final = 0
 _BY_PASSWORD: Final = 2
 _SOCKS_REASONS: Final = {
-    1: "it failed there",
-    2: "its rules do not allow it",
-    3: "the network cannot be reached from there",
-    4: "the host cannot be reached from there, or its name does not resolve there",
+    1: "general proxy failure",
+    2: "connection not allowed by the proxy's rules",
+    3: "network unreachable",
+    4: "host unreachable, or its name does not resolve",
     5: "connection refused",
-    6: "no answer in time",
-    7: "it does not know CONNECT",
-    8: "it does not take this kind of address",
+    6: "timed out",
+    7: "CONNECT is not supported",
+    8: "address type not supported",
 }
 _LONGEST_ANSWER: Final = 16_384
 
@@ -64,7 +64,7 @@ class Proxy(Route):
         try:
             sock = socket.create_connection((self._place.host, self._place.port), timeout_s)
         except (OSError, UnicodeError) as error:
-            raise HopFailed(f"the proxy {self._place} cannot be reached: {_words(error)}") from None
+            raise HopFailed(f"cannot connect to the proxy {self._place}: {_words(error)}") from None
         try:
             keep_alive(sock)
             without_delay(sock)
@@ -74,7 +74,7 @@ class Proxy(Route):
             raise
         except OSError as error:
             sock.close()
-            raise HopFailed(f"the proxy {self._place} does not answer: {_words(error)}") from None
+            raise HopFailed(f"the proxy {self._place} did not respond: {_words(error)}") from None
         sock.settimeout(None)
         return sock
 
@@ -86,7 +86,7 @@ class Proxy(Route):
         return HopFailed(f"the proxy {self._place} cannot reach {address}: {reason}")
 
     def _refuses_login(self) -> HopFailed | NotLetIn:
-        how = "refuses the name and password" if self._login else "wants a name and password"
+        how = "rejected the username and password" if self._login else "requires a username and password"
         told = partial(HopFailed, f"the proxy {self._place} {how} (--via SCHEME://USER:PASSWORD@HOST:PORT)")
         return told() if self._login is None else NotLetIn(told)
 
@@ -95,7 +95,7 @@ class Proxy(Route):
         while len(data) < size:
             piece = sock.recv(size - len(data))
             if not piece:
-                raise HopFailed(f"the proxy {self._place} closed the connection without an answer")
+                raise HopFailed(f"the proxy {self._place} closed the connection without responding")
             data += piece
         return data
 
@@ -108,7 +108,7 @@ class SocksProxy(Proxy):
         sock.sendall(bytes([5, len(methods)]) + methods)
         version, method = self._exactly(sock, 2)
         if version != 5:
-            raise HopFailed(f"what answers at {self._place} is not a SOCKS5 proxy")
+            raise HopFailed(f"the server at {self._place} is not a SOCKS5 proxy")
         if method == _BY_PASSWORD and self._login is not None:
             self._log_in(sock, self._login)
         elif method != _NO_LOGIN:
@@ -152,7 +152,7 @@ class HttpProxy(Proxy):
                 break
         protocol, _, status = answer.split(b"\r\n", 1)[0].decode("latin-1").partition(" ")
         if not protocol.startswith("HTTP/") or not status[:3].isdecimal():
-            raise HopFailed(f"what answers at {self._place} is not an HTTP proxy")
+            raise HopFailed(f"the server at {self._place} is not an HTTP proxy")
         if status.startswith("407"):
             raise self._refuses_login()
         if not status.startswith("2"):
@@ -164,7 +164,7 @@ def _words(error: Exception) -> str:
     if isinstance(error, ConnectionRefusedError):
         return "connection refused"
     if isinstance(error, TimeoutError):
-        return "no answer in time"
+        return "timed out"
     if isinstance(error, socket.gaierror | UnicodeError):
         return "its name does not resolve"
     return getattr(error, "strerror", None) or str(error) or type(error).__name__

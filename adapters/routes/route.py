@@ -37,7 +37,7 @@ class Route(ABC):
         """
         if len(address.host) > _LONGEST_HOST or not _PLAIN_HOST.fullmatch(address.host):
             raise HopFailed(
-                f"{address.host!r} is not a plain name of a host: nothing was sent to {self.label}"
+                f"{address.host!r} is not a valid host name, so it was not passed to {self.label}"
             )
         return self._open(address, timeout_s)
 

@@ -43,7 +43,7 @@ def ssh_route(text: str) -> SshRoute:
     """Of `ssh:[USER@]HOST[:PORT]`; one for all that say the same, so that nobody logs in twice. ConfigError."""
     found = _DESTINATION.fullmatch(text.removeprefix(PREFIX).removeprefix("//"))
     if found is None:
-        raise ConfigError("--via: write ssh:HOST, ssh:USER@HOST or ssh:USER@HOST:PORT")
+        raise ConfigError("--via: expected ssh:HOST, ssh:USER@HOST or ssh:USER@HOST:PORT")
     host = found["name"] or found["v6"]
     port = ("-p", found["port"]) if found["port"] else ()
     return SshRoute(text, host, (*port, found["who"] + host))
@@ -118,7 +118,9 @@ class SshRoute(Route):
         except OSError as error:
             raise HopFailed(f"ssh cannot be started: {error.strerror}") from None
         if not master.is_ready(None if may_ask else _LOGIN_S):
-            raise HopFailed(f"no ssh connection to {self._host}: {master.last_words or 'no answer in time'}")
+            raise HopFailed(
+                f"cannot open an SSH connection to {self._host}: {master.last_words or 'timed out'}"
+            )
         return master
 
     def _open(self, address: Address, timeout_s: float) -> socket.socket:
@@ -128,7 +130,7 @@ class SshRoute(Route):
         except OSError as error:
             if not master.serves():
                 raise HopFailed(self._broke()) from None
-            raise HopFailed(f"ssh does not lead to {address}: {str(error) or 'no answer in time'}") from None
+            raise HopFailed(f"cannot reach {address} through SSH: {str(error) or 'timed out'}") from None
 
     def why_ended(self, address: Address) -> str | None:
         master = self._master
@@ -138,4 +140,4 @@ class SshRoute(Route):
         return refusal and f"{self._host} cannot reach {address}: {refusal}"
 
     def _broke(self) -> str:
-        return f"the ssh connection to {self._host} broke"
+        return f"the SSH connection to {self._host} was lost"

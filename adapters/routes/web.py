@@ -106,9 +106,9 @@ class _Connection(http.client.HTTPConnection):
             pieces.append(piece)
             size += len(piece)
             if size > _LARGEST:
-                raise http.client.HTTPException(f"its answer is larger than {_LARGEST >> 20} MiB")
+                raise http.client.HTTPException(f"the response is larger than {_LARGEST >> 20} MiB")
             if time.monotonic() > until:
-                raise TimeoutError(f"no whole answer within {self.timeout:g} s")
+                raise TimeoutError(f"no complete response within {self.timeout:g} s")
         if answer.length:
             raise http.client.IncompleteRead(b"".join(pieces), answer.length)
         answer.close()

@@ -75,16 +75,16 @@ def reason_of(error: object) -> str:
     """Why there is no answer, in a few words."""
     match error:
         case ssl.SSLCertVerificationError():
-            text = "name its authority in ssl.truststore.location, as for brokers"
-            return f"its certificate is not trusted here ({error.verify_message}); {text}"
+            text = "add its CA certificate to ssl.truststore.location"
+            return f"the server's certificate is not trusted ({error.verify_message}); {text}"
         case ssl.SSLError() if error.reason in _NO_TLS:
-            return "it does not take HTTPS; try http://, which sends credentials unencrypted"
+            return "the server does not support HTTPS; http:// may work, but sends credentials unencrypted"
         case ssl.SSLError():
             return f"HTTPS failed ({(error.reason or str(error)).replace('_', ' ').lower()})"
         case TimeoutError():
             return "timed out"
         case http.client.RemoteDisconnected() | http.client.BadStatusLine():
-            return "it closed the connection, or takes only HTTPS: try https://"
+            return "the server closed the connection; if it requires HTTPS, use https://"
         case OSError() if error.strerror:
             return error.strerror.lower()
     return str(error) or type(error).__name__

@@ -71,7 +71,7 @@ class Sandbox:
         folder = data_dir.expanduser().resolve()
         state = load_state(folder)
         if state is None:
-            raise SandboxError(f"there is no sandbox in {folder}; `ktui sandbox up` makes one")
+            raise SandboxError(f"there is no sandbox in {folder}; create one with `ktui sandbox up`")
         return cls(state.spec(folder), progress)
 
     @property
@@ -153,7 +153,7 @@ class Sandbox:
         with self._alone():
             state = load_state(self._data_dir)
             if state is None or not _can_migrate(state):
-                raise SandboxError(f"{self._data_dir} holds no ZooKeeper cluster that could begin to migrate")
+                raise SandboxError(f"{self._data_dir} has no ZooKeeper cluster to migrate")
             (port,) = claim_ports(self._data_dir, 1, keeps=True)
             state = with_controller(state, cluster_id_of(self._data_dir, state), port)
             save_state(self._data_dir, state)
@@ -169,7 +169,7 @@ class Sandbox:
         self._data_dir.mkdir(parents=True, exist_ok=True)
         with locked(
             self._data_dir / LOCK_FILE,
-            on_wait=lambda: self._progress(f"waiting for another program that works on {self._data_dir}"),
+            on_wait=lambda: self._progress(f"waiting for another process that is using {self._data_dir}"),
         ):
             yield
 
@@ -186,16 +186,17 @@ class Sandbox:
         )
         if replace(there, properties=same.properties, connect_workers=same.connect_workers) != same:
             raise SandboxError(
-                f"{self._data_dir} holds a {there.mode} sandbox of Kafka {state.kafka_version} with "
-                f"{there.brokers} brokers and {there.coordinators} {_coordinators_of(there)}, "
-                f"with security {there.security.value.lower()}: "
-                "name another --data-dir, or `down --delete` it first"
+                f"{self._data_dir} already has a {there.mode} sandbox (Kafka {state.kafka_version}, "
+                f"{there.brokers} brokers, {there.coordinators} {_coordinators_of(there)}, security "
+                f"{there.security.value.lower()}); use another --data-dir, or remove it with `ktui sandbox "
+                "down --delete`"
             )
         if dict(there.properties) == dict(same.properties):
             return state
         if self.status().is_running:
             raise SandboxError(
-                f"the sandbox in {self._data_dir} runs with other properties: take it down first"
+                f"the sandbox in {self._data_dir} is running with different properties; stop it first with "
+                "`ktui sandbox down`"
             )
         return replace(state, properties=dict(same.properties))
 
@@ -236,7 +237,7 @@ class Sandbox:
             except NodeFailed as error:
                 if not (is_new and error.is_port_taken and choice + 1 < _PORT_CHOICES):
                     raise
-                self._progress(f"a port of {error.name} was taken meanwhile; trying others")
+                self._progress(f"a port of {error.name} is already in use; trying other ports")
                 state = None
         self._furnish(started)
         return self.status()

@@ -34,12 +34,12 @@ def check_spec(spec: SandboxSpec) -> None:
     """Refuse what cannot be brought up."""
     for what, count in (("brokers", spec.brokers), ("controllers", spec.coordinators)):
         if not 1 <= count <= MOST_NODES:
-            raise SandboxError(f"a sandbox has 1 to {MOST_NODES} {what}, not {count}")
+            raise SandboxError(f"a sandbox can have 1 to {MOST_NODES} {what}, not {count}")
     if spec.is_combined:
         _check_combined(spec)
     if "," in str(spec.data_dir):
         raise SandboxError(
-            f"Kafka takes a comma for the end of a folder's name: {spec.data_dir} cannot be used"
+            f"cannot use {spec.data_dir}: Kafka treats a comma as a separator between directories"
         )
     version_of(spec)
 
@@ -60,7 +60,7 @@ def _check_combined(spec: SandboxSpec) -> None:
 def check_new(data_dir: Path) -> None:
     """Refuse a folder where a new sandbox would overwrite what somebody else made."""
     if there := [name for name in _FOLDERS if (data_dir / name).exists()]:
-        raise SandboxError(f"{data_dir / there[0]} is of no sandbox: name another --data-dir")
+        raise SandboxError(f"{data_dir / there[0]} does not belong to a sandbox; use another --data-dir")
 
 
 def remove_sandbox(data_dir: Path) -> None:

@@ -109,7 +109,7 @@ def check_properties(given: Mapping[str, str]) -> None:
     """Refuse what the sandbox has to decide itself."""
     for name in given:
         if name in OWNED:
-            raise SandboxError(f"the property {name} is set by the sandbox itself and cannot be given")
+            raise SandboxError(f"the property {name} is managed by the sandbox and cannot be overridden")
 
 
 def _internal_topics(brokers: int) -> dict[str, object]:

@@ -37,7 +37,7 @@ def exact_version(asked: str) -> str:
     for version in VERSIONS:
         if asked in (version, version.rpartition(".")[0]):
             return version
-    raise SandboxError(f"the sandbox has no Kafka {asked}; it has {', '.join(VERSIONS)}")
+    raise SandboxError(f"Kafka {asked} is not available in the sandbox; choose one of {', '.join(VERSIONS)}")
 
 
 def version_of(spec: SandboxSpec) -> str:
@@ -46,12 +46,12 @@ def version_of(spec: SandboxSpec) -> str:
     if spec.mode not in VERSIONS[version]:
         fitting = ", ".join(other for other, modes in VERSIONS.items() if spec.mode in modes)
         raise SandboxError(
-            f"a sandbox of Kafka {version} cannot run with {_NAMES[spec.mode]}; these can: {fitting}"
+            f"the sandbox cannot run Kafka {version} with {_NAMES[spec.mode]}; choose one of {fitting}"
         )
     if spec.security is not Security.PLAINTEXT and _numbers(version) < _SECURED[spec.mode]:
         oldest = ".".join(map(str, _SECURED[spec.mode]))
         raise SandboxError(
-            f"--security needs Kafka {oldest} or newer with {_NAMES[spec.mode]}, and this is {version}"
+            f"--security requires Kafka {oldest} or newer with {_NAMES[spec.mode]}, not {version}"
         )
     return version
 

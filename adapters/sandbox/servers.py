@@ -75,13 +75,13 @@ def wait_until_serving(
         for server in tuple(waiting):
             if _serves(server.node, brokers):
                 waiting.remove(server)
-                progress(f"{server.node.name} serves on {HOST}:{server.node.port}")
+                progress(f"{server.node.name} is listening on {HOST}:{server.node.port}")
             elif processes.life_of(server.node.process) is Life.GONE:
                 waiting[waiting.index(server)] = _after_end(server, data_dir, start_again)
         if waiting and time.monotonic() > until:
             late = waiting[0]
             said = quote(log_file(data_dir, late.node), late.log_start)
-            raise NodeFailed(late.node.name, f"does not serve after {START_TIMEOUT_S:.0f} s", quote=said)
+            raise NodeFailed(late.node.name, f"is still not ready after {START_TIMEOUT_S:.0f} s", quote=said)
         time.sleep(_POLL_S if waiting else 0)
 
 
@@ -91,7 +91,7 @@ def end_all(data_dir: Path, nodes: Sequence[Node], progress: Progress) -> None:
     Controllers without a majority wait seconds for it in vain; their log is made to survive being killed.
     """
     if any(node.process and is_recording(temporary_folder(data_dir, node)) for node in nodes):
-        progress("keeping what was loaded, once: later starts take half the time")
+        progress("caching Java classes (first run only), so that later starts take half the time")
     for role in _STOP_ORDER:
         grace_s = _CONTROLLERS_GRACE_S if role is Role.CONTROLLER else _STOP_GRACE_S
         dedicated = [node for node in nodes if node.role is role and not node.controller_port]
@@ -141,7 +141,7 @@ def _after_end(server: Started, data_dir: Path, start_again: Callable[[Started],
     is_port_taken = "Address already in use" in said or "BindException" in said
     raise NodeFailed(
         server.node.name,
-        "ended while it started",
+        "exited during startup",
         quote=quote(log, server.log_start),
         is_port_taken=is_port_taken,
     )

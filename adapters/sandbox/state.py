@@ -117,7 +117,9 @@ def load_state(data_dir: Path) -> SandboxState | None:
     try:
         return _state_from(raw)
     except (KeyError, TypeError, ValueError) as error:
-        raise SandboxError(f"{path} is not a sandbox's state file, or one of another version") from error
+        raise SandboxError(
+            f"{path} is not a sandbox state file, or was written by another version of ktui"
+        ) from error
 
 
 def save_state(data_dir: Path, state: SandboxState) -> None:

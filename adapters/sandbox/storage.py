@@ -74,7 +74,7 @@ def cluster_id_of(data_dir: Path, state: SandboxState) -> str:
         lines = path.read_text(encoding="ascii").splitlines()
         return next(line.partition("=")[2] for line in lines if line.startswith("cluster.id="))
     except (OSError, StopIteration) as error:
-        raise SandboxError(f"{path} does not name the cluster: did its brokers ever run?") from error
+        raise SandboxError(f"{path} has no cluster ID; its brokers may never have been started") from error
 
 
 def format_migrating_controller(runtime: Runtime, data_dir: Path, state: SandboxState) -> None:
@@ -106,10 +106,10 @@ def _run_format(
             check=False,
         )
     except (OSError, subprocess.TimeoutExpired) as error:
-        raise SandboxError(f"the storage of {node.name} could not be formatted: {error}") from error
+        raise SandboxError(f"cannot format the storage of {node.name}: {error}") from error
     if done.returncode != 0:
         said = (done.stderr or done.stdout).strip()
-        raise SandboxError(f"the storage of {node.name} could not be formatted:\n{said}")
+        raise SandboxError(f"cannot format the storage of {node.name}:\n{said}")
 
 
 def _write_meta(data_dir: Path, state: SandboxState, node: Node) -> None:

@@ -123,7 +123,9 @@ def write_burst(bootstrap_servers: str, brokers: int) -> int:
     try:
         asyncio.run(asyncio.wait_for(once(), 3 * _TIMEOUT_S))
     except (KafkaError, OSError, TimeoutError) as error:
-        raise SandboxError(f"the sandbox serves, but the traffic could not be written: {error}") from error
+        raise SandboxError(
+            f"the sandbox is running, but its sample traffic could not be produced: {error}"
+        ) from error
     return rounds * len(WRITTEN)
 
 

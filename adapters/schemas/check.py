@@ -93,7 +93,7 @@ def _refuse_what_is_no_schema(kind: str, text: str, uses: Sequence[SchemaReferen
     try:
         avro.parsed_schema(Schema(kind, text))
     except avro.FAILURES as error:
-        raise ConfigError(f"the schema cannot be read as AVRO: {error}") from None
+        raise ConfigError(f"the schema is not valid Avro: {error}") from None
 
 
 def _blamed(
@@ -123,13 +123,17 @@ def _avro_reason(registry: SubjectRegistry, rule: str, old: Version, new: Versio
             if how == "missing":
                 return f"{path} is new and has no default"
             return (
-                _changed_type(path, then, now) if how == "type" else f"{how} of {path or 'the enum'} is gone"
+                _changed_type(path, then, now)
+                if how == "type"
+                else f"{how} of {path or 'the enum'} was removed"
             )
         for path, how in forward:
             if how == "missing":
-                return f"{path} is gone and had no default"
+                return f"{path} was removed and had no default"
             return (
-                _changed_type(path, then, now) if how == "type" else f"{how} of {path or 'the enum'} is new"
+                _changed_type(path, then, now)
+                if how == "type"
+                else f"{how} of {path or 'the enum'} was added"
             )
     except (LookupError, TypeError, AttributeError, ValueError, RecursionError, Failed):
         pass  # The registry has read it, and said no: its words follow.
@@ -148,8 +152,8 @@ def _changed_type(path: str, old: Any, new: Any) -> str:
     """`amount was long and is int`"""
     then, now = (dict(avro_fields(schema)).get(path) for schema in (old, new))
     if then is None or now is None or then.type == now.type:
-        return f"{path or 'the whole'} has another type or name"
-    return f"{path} was {then.type} and is {now.type}"
+        return f"{path or 'the schema'} has a different type or name"
+    return f"{path} changed from {then.type} to {now.type}"
 
 
 def _described(verdict: SchemaVerdict) -> str | None:
@@ -171,4 +175,4 @@ def _difference(old: Version, new: Version) -> str | None:
 
 def _as_told(verdict: SchemaVerdict) -> str:
     told = " ".join(next(iter(verdict.reasons), "").split())[:_LONGEST]
-    return told or "the registry does not say why, and no field differs"
+    return told or "the registry gave no reason, and no field has changed"

@@ -35,8 +35,8 @@ class FieldChange:
     def sentence(self) -> str:
         """`amount was long and is int`"""
         if self.old is None or self.new is None:
-            return f"{self.path} is {'new' if self.old is None else 'gone'}"
-        return f"{self.path} was {self.old} and is {self.new}"
+            return f"{self.path} was {'added' if self.old is None else 'removed'}"
+        return f"{self.path} changed from {self.old} to {self.new}"
 
 
 def fields_of(kind: str, text: str) -> dict[str, Field]:
@@ -44,13 +44,13 @@ def fields_of(kind: str, text: str) -> dict[str, Field]:
     try:
         return dict(_fields(kind, text))
     except ImportError:
-        raise ConfigError("Protobuf needs kafka-ktui[registry]") from None
+        raise ConfigError("Protobuf requires kafka-ktui[registry]") from None
     except RecursionError:
         raise ConfigError("the schema is nested too deeply") from None
     except ValueError as error:
-        raise ConfigError(f"the schema cannot be read as {kind}: {error}") from None
+        raise ConfigError(f"the schema is not valid {kind}: {error}") from None
     except (LookupError, TypeError, AttributeError):
-        raise ConfigError(f"this is not a schema of the type {kind}") from None
+        raise ConfigError(f"this is not a valid {kind} schema") from None
 
 
 def version_fields(version: Version) -> dict[str, Field]:

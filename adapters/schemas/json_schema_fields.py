@@ -51,7 +51,7 @@ def type_text(schema: Any) -> str:
         f"{limit} {json.dumps(schema[limit], ensure_ascii=False)}" for limit in _LIMITS if limit in schema
     ]
     if schema.get("additionalProperties") is False:
-        words.append("no other properties")
+        words.append("no additional properties")
     return ", ".join(words)
 
 

@@ -28,7 +28,8 @@ def readable(text: str) -> str:
     except (ImportError, ValueError):
         return text
     head = [
-        "// Made from a descriptor; options, defaults, extensions, services and reserved names are left out.",
+        "// Generated from a descriptor; options, defaults, extensions, services and reserved names are "
+        "omitted.",
         f'syntax = "{file.syntax or "proto2"}";',
         *([f"package {file.package};"] if file.package else []),
         *(f'import "{name}";' for name in file.dependency),

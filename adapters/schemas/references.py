@@ -20,6 +20,6 @@ def read_uses(registry: SubjectRegistry, written: Sequence[str]) -> tuple[Schema
 def _read(registry: SubjectRegistry, text: str) -> SchemaReference:
     found = _WRITTEN.fullmatch(text)
     if found is None:
-        raise ConfigError(f"{text!r} is not a reference: write NAME=SUBJECT or NAME=SUBJECT:VERSION")
+        raise ConfigError(f"{text!r} is not a valid reference; expected NAME=SUBJECT or NAME=SUBJECT:VERSION")
     subject = found["subject"]
     return SchemaReference(found["name"], subject, int(found["number"] or registry.version(subject).number))

@@ -200,7 +200,7 @@ class SubjectRegistry:
                 name, number, answer.get("id"), kind, str(answer["schema"]), _uses_of(answer), beside
             )
         except (LookupError, TypeError, ValueError):
-            raise Failed("the registry's answer holds no schema") from None
+            raise Failed("the registry's response contains no schema") from None
 
     def rule(self, name: str, general_rule: str | None = None) -> str:
         """The one in force."""
@@ -219,16 +219,18 @@ class SubjectRegistry:
         path = "/config" if name is None else f"/config/{quote(name, safe='')}"
         if rule is None and not self.is_apicurio:
             if name is not None and self.beside_rule(name):
-                self._client.ask("the rule", path, sent={"compatibility": None}, method="PUT")
+                self._client.ask("the compatibility level", path, sent={"compatibility": None}, method="PUT")
             else:
-                self._client.ask("the rule", path, method="DELETE")
+                self._client.ask("the compatibility level", path, method="DELETE")
         else:
-            self._client.ask("the rule", path, sent={"compatibility": rule or NO_RULE}, method="PUT")
+            self._client.ask(
+                "the compatibility level", path, sent={"compatibility": rule or NO_RULE}, method="PUT"
+            )
 
     def beside_rule(self, name: str) -> tuple[str, ...]:
         """What else is set for a subject: deleting its rule deletes all of it."""
         try:
-            answer = self._client.ask_object("the rule", f"/config/{quote(name, safe='')}")
+            answer = self._client.ask_object("the compatibility level", f"/config/{quote(name, safe='')}")
         except Absent:
             return ()
         return tuple(sorted(key for key, value in answer.items() if key not in _RULE and value is not None))
@@ -236,7 +238,7 @@ class SubjectRegistry:
     def resets_rules(self) -> bool:
         """Whether it can take the rule of a subject away and leave the rest."""
         try:
-            told = self._client.ask_object("its release", "/v1/metadata/version").get("version")
+            told = self._client.ask_object("the registry's version", "/v1/metadata/version").get("version")
         except (Absent, Declined):
             return False
         release = re.match(r"\d+", str(told))
@@ -261,7 +263,7 @@ class SubjectRegistry:
         what = f"subject {name}" if number is None else str(SubjectVersion(name, number))
         answer = self._client.ask_object(what, path, (("verbose", "true"),), _sent(text, kind, uses, beside))
         if not isinstance(answer.get("is_compatible"), bool):
-            raise Failed("the registry's answer says neither yes nor no")
+            raise Failed("the registry's response does not say whether the schema is compatible")
         return SchemaVerdict(answer["is_compatible"], tuple(map(str, answer.get("messages") or ())))
 
     def find(
@@ -347,7 +349,7 @@ class SubjectRegistry:
         return None if found == NO_RULE and self.is_apicurio else found
 
     def _rule(self, path: str, query: Query = ()) -> str | None:
-        answer = self._client.ask_object("the rule", path, query)
+        answer = self._client.ask_object("the compatibility level", path, query)
         found = answer.get("compatibilityLevel") or answer.get("compatibility")
         return None if found is None else str(found)
 
@@ -394,5 +396,5 @@ def _path(name: str) -> str:
 
 def _list(answer: object) -> list[object]:
     if not isinstance(answer, list):
-        raise Failed("the registry's answer is not a list")
+        raise Failed("the registry's response is not a list")
     return answer

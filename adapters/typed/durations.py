@@ -26,9 +26,9 @@ def duration_ms(text: str) -> int:
     """Milliseconds. ValueError says what to type instead."""
     bare = one_spaced(text)
     if _MONTH.search(bare):
-        raise ValueError("write minutes as 5m, and a month as 30d")
+        raise ValueError("use 5m for five minutes, or 30d for a month")
     if not bare or _PART.sub("", bare):
-        raise ValueError(f"write {EXAMPLES}")
+        raise ValueError(f"expected a duration such as {EXAMPLES}")
     return round(sum(Decimal(count) * _unit_ms(unit) for count, unit in _PART.findall(bare)))
 
 
@@ -37,5 +37,5 @@ def _unit_ms(word: str) -> int:
     unit = word.lower()
     unit = _WORDS.get(unit.removesuffix("s"), unit)
     if unit not in _UNITS_MS:
-        raise ValueError(f"write {EXAMPLES}")
+        raise ValueError(f"expected a duration such as {EXAMPLES}")
     return _UNITS_MS[unit]

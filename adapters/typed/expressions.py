@@ -43,8 +43,8 @@ class TakesTooLong(Exception):
 
     def __init__(self, expression: re.Pattern[str], text: str) -> None:
         super().__init__(
-            f"the regular expression {expression.pattern!r} takes too long in a text of {len(text):,} letters:"
-            " write it with fewer + and *"
+            f"the regular expression {expression.pattern!r} is too slow on a text of {len(text):,} "
+            "characters; use fewer + and * quantifiers"
         )
         self.expression = expression
         self.text = text

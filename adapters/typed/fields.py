@@ -62,7 +62,7 @@ def bytes_a_second(text: str, now: Now) -> int:
     except ValueError:
         size = 0
     if size < 1:
-        raise ValueError("write bytes a second as 20M, 500k or 1000")
+        raise ValueError("expected bytes per second, such as 20M, 500k or 1000")
     return size
 
 
@@ -194,7 +194,7 @@ def value_of(field: Field, text: str | Sequence[str] | bool | None, now: Now) ->
     typed = typed if typed.strip() else field.first
     if not typed:
         if field.is_needed:
-            raise FieldFault(field, "is needed")
+            raise FieldFault(field, "is required")
         return None
     return _read(field, typed, now)
 

@@ -30,7 +30,7 @@ _MOMENT: Final = re.compile(r"\d{4}-\d\d")
 """What dates begin with: as texts they are in the order of time."""
 _NO_WORD: Final = re.compile(r"[=<>~!^*|,;()\[\]{}\"'“”„\u2018\u2019«»]")
 _CONSTANTS: Final[dict[str, Literal]] = {"true": True, "false": False, "null": None, "none": None}
-_EXPECTED: Final = "a number, true, false, null or a text in quotes is expected"
+_EXPECTED: Final = "expected a number, true, false, null or a quoted string"
 
 
 def path_at(text: str, position: int) -> tuple[FieldPath, int]:
@@ -47,7 +47,7 @@ def path_at(text: str, position: int) -> tuple[FieldPath, int]:
     if text[position : position + 1] == "." and not steps:
         return FieldPath(()), position + 1
     if text[position : position + 1] in (".", "[") or not steps:
-        raise ValueError("a field such as .customer or .items[0] is expected; other texts stand in quotes")
+        raise ValueError("expected a field such as .customer or .items[0]; put other text in quotes")
     return FieldPath(tuple(steps)), position
 
 
@@ -74,7 +74,7 @@ def literal_of_word(word: str, *, is_ordered: bool) -> Literal:
     if _FRACTION.fullmatch(word):
         return float(word)
     if _GROUPED.fullmatch(word):
-        raise ValueError("write a number without marks between its digits, as in 1000 or 0.5")
+        raise ValueError("write numbers without digit separators, such as 1000 or 0.5")
     if not word or _NO_WORD.search(word) or (is_ordered and not _MOMENT.match(word)):
         raise ValueError(_EXPECTED)
     return word

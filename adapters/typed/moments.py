@@ -13,7 +13,7 @@ from typing import Final
 
 from ktui.adapters.typed.durations import EXAMPLES, duration_ms, one_spaced
 
-ADVICE: Final = "write a time as 2026-11-23T13:00:00Z, yesterday 13:00, 13:00 or 2h ago"
+ADVICE: Final = "expected a time such as 2026-11-23T13:00:00Z, yesterday 13:00, 13:00 or 2h ago"
 MOST_AHEAD: Final = timedelta(days=366)
 _EPOCH: Final = datetime(1970, 1, 1, tzinfo=UTC)
 _MS: Final = timedelta(milliseconds=1)
@@ -48,7 +48,7 @@ class NotAMoment(ValueError):
     """`advice` says what to type instead; the message begins with what was typed."""
 
     def __init__(self, text: str, advice: str) -> None:
-        super().__init__(f"{text!r} is not a moment: {advice}")
+        super().__init__(f"{text!r} is not a valid time: {advice}")
         self.advice = advice
 
 
@@ -62,7 +62,9 @@ def read_moment(text: str, now_ms: int, zone: tzinfo | None) -> int:
         at_ms = _read(bare, now_ms, zone)
         if not 0 <= at_ms <= now_ms + MOST_AHEAD // _MS:
             shown = written(at_ms, UTC)
-            raise ValueError(f"{shown} is too far from now; give a time after 1970 and at most a year ahead")
+            raise ValueError(
+                f"{shown} is out of range; the time must be after 1970 and at most a year in the future"
+            )
     except OverflowError:
         raise NotAMoment(text, ADVICE) from None
     except ValueError as error:
@@ -82,7 +84,7 @@ def written(at_ms: int, zone: tzinfo | None) -> str:
 
 def remark_of_future(at_ms: int) -> str:
     """Goes behind the sentence of a plan: up to a moment that is still to come are all records that there are."""
-    return " That is in the future." if at_ms > time_now() * 1000 else ""
+    return " That time is in the future." if at_ms > time_now() * 1000 else ""
 
 
 def iso_utc(at_ms: int) -> str:
@@ -125,12 +127,12 @@ def _digits(digits: str) -> int:
         return int(digits)
     if count in _EPOCH_UNITS:
         meant = digits[:_EPOCH_MS_DIGITS].ljust(_EPOCH_MS_DIGITS, "0")
-        raise ValueError(f"write milliseconds, {meant}, not {_EPOCH_UNITS[count]}")
+        raise ValueError(f"use milliseconds ({meant}), not {_EPOCH_UNITS[count]}")
     if count in _STAMP_DIGITS:
         parts = [digits[at : at + 2] for at in range(8, count, 2)]
         day = f"{digits[:4]}-{digits[4:6]}-{digits[6:8]}"
-        raise ValueError(f"write {day}T{':'.join(parts)}, or milliseconds (13 digits)")
-    raise ValueError(f"{ADVICE}; milliseconds since 1970 have 13 digits")
+        raise ValueError(f"use {day}T{':'.join(parts)}, or epoch milliseconds (13 digits)")
+    raise ValueError(f"{ADVICE}; epoch milliseconds have 13 digits")
 
 
 def _calendar(found: re.Match[str], now: datetime, shown: tzinfo | None) -> int:
@@ -153,7 +155,7 @@ def _zone(found: re.Match[str], shown: tzinfo | None) -> tuple[tzinfo | None, st
         digits = found["offset"].replace(":", "")
         away = timedelta(hours=int(digits[1:3]), minutes=int(digits[3:] or 0))
         if away > _FARTHEST_ZONE:
-            raise ValueError("zones reach from -12:00 to +14:00")
+            raise ValueError("the UTC offset must be between -12:00 and +14:00")
         return timezone(-away if digits[0] == "-" else away), ""
     if found["zone"] in ("z", "utc", "gmt"):
         return UTC, ""
@@ -170,7 +172,7 @@ def _clock(text: str | None) -> time:
     try:
         return time(hour, minute, second, int(fraction[:3].ljust(3, "0")) * 1000)
     except ValueError:
-        raise ValueError("there is no such time of day: write 00:00 to 23:59") from None
+        raise ValueError("the time of day must be between 00:00 and 23:59") from None
 
 
 def _day(text: str, today: date) -> date:
@@ -182,7 +184,7 @@ def _day(text: str, today: date) -> date:
         month, day = _MONTHS.index(text[:3]) + 1, int(text[4:])
         return date(today.year - ((month, day) > (today.month, today.day)), month, day)
     except ValueError:
-        raise ValueError("there is no such day: write it as 2026-11-23") from None
+        raise ValueError("no such date; expected a date such as 2026-11-23") from None
 
 
 def _instant(moment: datetime, zone: tzinfo | None, name: str, *, is_day: bool = False) -> int:
@@ -192,22 +194,24 @@ def _instant(moment: datetime, zone: tzinfo | None, name: str, *, is_day: bool =
     if is_day:
         return first
     if first > second:
-        raise ValueError("clocks skipped that time")
+        raise ValueError("that time was skipped by a daylight saving change")
     if name:
         return _named(name, either, (first, second))
     if first < second:
         choice = " or ".join(at.isoformat(timespec="minutes") for at in either)
-        raise ValueError(f"clocks showed that time twice: write {choice}")
+        raise ValueError(f"that time occurred twice because of a daylight saving change; use {choice}")
     return first
 
 
 def _named(name: str, either: Sequence[datetime], instants: Sequence[int]) -> int:
     """The instant at which the zone has this name."""
     if name in ("am", "pm"):
-        raise ValueError("write the hour as 00 to 23")
+        raise ValueError("the hour must be between 00 and 23")
     names = [(at.tzname() or "").lower() for at in either]
     if name not in names:
-        raise ValueError(f"times are in {either[0].tzname()} here: write another zone as +02:00")
+        raise ValueError(
+            f"the local time zone is {either[0].tzname()}; for another zone, use an offset such as +02:00"
+        )
     return instants[names.index(name)]
 
 

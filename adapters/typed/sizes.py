@@ -18,8 +18,8 @@ def size_bytes(text: str) -> int:
     """Bytes. ValueError says what to type instead."""
     found = _SIZE.fullmatch(one_spaced(text))
     if found is None:
-        raise ValueError("write 500M, 2G, 1 GiB or a number of bytes")
+        raise ValueError("expected a size such as 500M, 2G, 1 GiB, or a number of bytes")
     if "." in found[1] and found[2] is None:
-        raise ValueError("write a number of bytes without a point, or with a unit: 500000, 500k")
+        raise ValueError("use a whole number of bytes or add a unit, such as 500000 or 500k")
     step = 1_024 if found[3] else 1_000
     return int(Decimal(found[1]) * step ** _POWER[(found[2] or "").lower()])

@@ -80,7 +80,7 @@ class Dispatch:
         receiver = await self._load(setting)
         del self._unloaded[setting]
         if self.errors.pop(setting, None) is not None:
-            self._say(f"{setting} can be read now; alerts go to {receiver.name}")
+            self._say(f"{setting} is now readable; sending alerts to {receiver.name}")
         self._note_tries()
         if receiver.id not in self._couriers:  # a receiver that is named twice gets each alert once
             courier = self._couriers[receiver.id] = Courier(receiver, self._book, self._keep, self._say)

@@ -10,14 +10,14 @@ from ktui.adapters.problems.book import NOT_LOOKED
 from ktui.adapters.problems.model import Problem
 from ktui.frozen import frozen
 
-UP: Final = Family("ktui_up", "1 if the cluster answers the watcher.")
-LAST_LOOK: Final = Family("ktui_last_look_timestamp_seconds", "When the cluster last answered the watcher.")
-PROBLEM: Final = Family("ktui_problem", "1 for each problem that no other one explains.")
-NOT_KNOWN: Final = Family("ktui_not_known", "1 for each part of the cluster that cannot be seen.")
-FIRING: Final = Family("ktui_alerts_firing", "Alerts that are firing.")
-WAITING: Final = Family("ktui_alerts_waiting", "Alerts that a receiver has not taken yet.")
-UNREADABLE: Final = Family("ktui_receivers_unreadable", "Alert receivers whose address cannot be read.")
-WRITE_FAILS: Final = Family("ktui_write_fails", "1 while the memory or the recording cannot be written.")
+UP: Final = Family("ktui_up", "1 if the cluster is reachable.")
+LAST_LOOK: Final = Family("ktui_last_look_timestamp_seconds", "Time of the last response from the cluster.")
+PROBLEM: Final = Family("ktui_problem", "1 for each problem that is not caused by another problem.")
+NOT_KNOWN: Final = Family("ktui_not_known", "1 for each part of the cluster whose state is unknown.")
+FIRING: Final = Family("ktui_alerts_firing", "Number of firing alerts.")
+WAITING: Final = Family("ktui_alerts_waiting", "Number of alerts that a receiver has not accepted yet.")
+UNREADABLE: Final = Family("ktui_receivers_unreadable", "Number of alert receivers whose URL cannot be read.")
+WRITE_FAILS: Final = Family("ktui_write_fails", "1 while the state file or the recording cannot be written.")
 LAG_UP: Final = Family("kafka_lag_exporter_up", UP.help, names_cluster=True)
 LAG_LAST_LOOK: Final = Family(
     "kafka_lag_exporter_last_update_timestamp_seconds", LAST_LOOK.help, names_cluster=True

@@ -45,14 +45,16 @@ class Memory:
         except OSError as error:
             why = f"{self.folder}: {_reason(error)}"
             raise ConfigError(
-                f"alerts cannot be remembered in {why}; set XDG_STATE_HOME to another folder"
+                f"cannot save the alert state in {why}; set XDG_STATE_HOME to another directory"
             ) from None
         try:
             fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)
         except OSError:
             os.close(lock)
-            other = "end it, or give this one another XDG_STATE_HOME"
-            raise ConfigError(f"another ktui watch watches {self._cluster} already; {other}") from None
+            other = "stop it, or use a different XDG_STATE_HOME for this process"
+            raise ConfigError(
+                f"another ktui watch process is already watching {self._cluster}; {other}"
+            ) from None
         return lock
 
     def read(self, name: str, parse: Callable[[Any], T]) -> T | None:

@@ -27,13 +27,13 @@ class Recording:
         try:
             folder = RecordingFolder(self.path, self._keeping)
         except ConfigError as error:
-            self.failure = f"nothing is recorded: {error}"
+            self.failure = f"recording has stopped: {error}"
             raise
         try:
             await record_into(cluster, folder, self._name, self._take)
         except Exception:
-            self.failure = "nothing is recorded; see the log"
+            self.failure = "recording has stopped; see the log"
             raise
 
     def _take(self, progress: Progress) -> None:
-        self.failure = f"nothing is recorded: {progress.failed}" if progress.failed else None
+        self.failure = f"recording has stopped: {progress.failed}" if progress.failed else None

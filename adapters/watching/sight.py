@@ -90,13 +90,13 @@ class Sight:
         if (shut_out := self.shut_out) is not None or cluster is None:
             return shut_out or NO_ANSWER_YET
         if NEWEST in picture.problems.not_known:
-            return "an error of ktui itself; see its log"
+            return "internal error in ktui; see the log"
         if picture.snapshot.is_unanswered or not picture.snapshot.brokers_loaded:
             error = cluster.poll.last_error()
             return NO_ANSWER_YET if error is None else str(error)
         if (fault := picture.snapshot.listener_fault) is not None:
             return fault.reason
-        return f"no answer for more than {SILENT_S:g} s" if self.silent_s > SILENT_S else None
+        return f"no response for more than {SILENT_S:g} s" if self.silent_s > SILENT_S else None
 
     def wish(self) -> None:
         """Somebody wants the settings to be read, and a refused login to be tried, now."""
@@ -166,7 +166,9 @@ class Sight:
         """A wait that is longer than it was tells of a refusal."""
         wait_s, error = cluster.login_wait_s(), cluster.poll.last_error()
         if wait_s > before_s:
-            self._login.refused(_login_of(cluster), str(error or "it was refused"), wait_s, time.time())
+            self._login.refused(
+                _login_of(cluster), str(error or "authentication failed"), wait_s, time.time()
+            )
         elif not wait_s and error is None and cluster.poll.state.brokers:
             self._login.accepted()
         elif ended_before_login(error):
@@ -180,5 +182,5 @@ def _login_of(cluster: Cluster) -> Secret:
 
 def _with_next_try(reason: str, wait_s: float) -> str:
     if isinf(wait_s):
-        return f"{reason}; the login is tried again when you change it, or after kill -USR1"
-    return f"{reason}; the login is tried again later" if wait_s else reason
+        return f"{reason}; ktui will retry when the credentials change, or after kill -USR1"
+    return f"{reason}; ktui will retry authentication later" if wait_s else reason

@@ -194,9 +194,9 @@ class Watcher:
             [(what, failure is not None) for what, failure in failures.items()],
             len(self.dispatch.errors),
         )
-        self._say_changes("sight", blindness, "the cluster answers")
+        self._say_changes("sight", blindness, "the cluster is responding")
         for what, failure in failures.items():
-            self._say_changes(what, failure, f"the {what} is written again")
+            self._say_changes(what, failure, f"the {what} is writable again")
 
     def _say_changes(self, what: str, trouble: str | None, over: str) -> None:
         """Once when a trouble begins, and once when it ends: its words may change each second."""

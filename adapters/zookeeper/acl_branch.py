@@ -77,10 +77,10 @@ def _resource(path: str) -> str | None:
 def _sentences(data: bytes, path: str, resource: str) -> Iterable[str]:
     rules = object_of(data, path).get("acls")
     if not isinstance(rules, list):
-        raise UnreadableNode(f"{path} has no rules")
+        raise UnreadableNode(f"{path} contains no ACLs")
     for rule in rules:
         if not isinstance(rule, dict):
-            raise UnreadableNode(f"{path} has a rule that is none")
+            raise UnreadableNode(f"{path} contains an invalid ACL")
         yield (
             f"{_of(rule, 'principal')} {_word(_of(rule, 'permissionType'))} {_word(_of(rule, 'operation'))}"
             f" on {resource} from {_of(rule, 'host')}"

@@ -125,5 +125,5 @@ class BranchFollower:
 
     def _reason(self) -> str | None:
         if self._hidden:
-            return f"changes are not seen: an ACL of ZooKeeper hides {', '.join(self._hidden)}"
+            return f"changes cannot be tracked because a ZooKeeper ACL hides {', '.join(self._hidden)}"
         return listed(self._unreadable, "nodes")

@@ -93,7 +93,7 @@ async def _connected(session: ZkSession) -> None:
 async def _read(session: ZkSession, ensemble: Ensemble, protocol: str) -> FoundCluster:
     ids = await session.children(BROKER_IDS)
     if ids is None:
-        reason = f"no Kafka cluster is here ({BROKER_IDS} does not exist); is the chroot right?"
+        reason = f"no Kafka cluster found ({BROKER_IDS} does not exist); check the chroot"
         raise ZooKeeperFailed(str(ensemble), ConnectStep.PROTOCOL, reason)
     node, controller = await session.get(CLUSTER_ID), await session.get(CONTROLLER)
     wanted = sorted(int(broker) for broker in ids if broker.isdecimal())

@@ -73,20 +73,20 @@ def object_of(data: bytes, path: str) -> dict[str, Any]:
         if end != len(text):  # there is space around it, or something else
             value = json.loads(text)
     except (ValueError, RecursionError) as error:
-        raise UnreadableNode(f"{path} holds no JSON") from error
+        raise UnreadableNode(f"{path} does not contain valid JSON") from error
     if not isinstance(value, dict):
-        raise UnreadableNode(f"{path} holds no JSON object")
+        raise UnreadableNode(f"{path} does not contain a JSON object")
     return value
 
 
 def integer(value: object, path: str, key: str) -> int:
     """A number that may be written as text, as old versions do."""
     if isinstance(value, bool) or not isinstance(value, int | str):
-        raise UnreadableNode(f"{path} has no number as its {key}")
+        raise UnreadableNode(f"{path}: {key} is not a number")
     try:
         return int(value)
     except ValueError as error:
-        raise UnreadableNode(f"{path} has no number as its {key}") from error
+        raise UnreadableNode(f"{path}: {key} is not a number") from error
 
 
 def cluster_id_of(data: bytes) -> str:

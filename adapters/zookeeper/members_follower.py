@@ -112,7 +112,10 @@ class MembersFollower:
     async def _read_brokers(self, session: ZkSession) -> str | None:
         names = await session.children(BROKER_IDS, watch=True)
         if names is None:
-            return f"{BROKER_IDS} does not exist: no Kafka cluster is here{await _where_one_is(session)}"
+            return (
+                f"{BROKER_IDS} does not exist, so no Kafka cluster is registered "
+                f"here{await _where_one_is(session)}"
+            )
         ids = sorted(int(name) for name in names if name.isdecimal())
         nodes = nodes_of(await session.read_many([f"{BROKER_IDS}/{broker}" for broker in ids]))
         held, unreadable = self._nodes or {}, dict[str, str]()
@@ -170,7 +173,7 @@ class MembersFollower:
         node, epoch = self._held
         if node is None:
             event = ControllerChanged(
-                stamp(), None, f"no broker holds {CONTROLLER} in ZooKeeper", is_absent=True
+                stamp(), None, f"no broker holds the {CONTROLLER} znode in ZooKeeper", is_absent=True
             )
         else:
             since, _ = self._controller_stamp
@@ -235,13 +238,16 @@ class MembersFollower:
         return node is not None and node.is_kraft and self._nodes == {}
 
     def _judge_authority(self) -> None:
-        reason = "a KRaft controller has taken over and no broker is registered here: this ZooKeeper may be out of date"
+        reason = (
+            "a KRaft controller has taken over and no broker is registered in ZooKeeper, so its data may be out "
+            "of date"
+        )
         self._report.fault("authority", reason if self._is_left_behind() else None, blocks=True)
 
 
 def _registration(broker: int, node: ZNode) -> BrokerNode:
     if node.error:
-        raise UnreadableNode(f"{BROKER_IDS}/{broker}: not readable (ZooKeeper's error {node.error})")
+        raise UnreadableNode(f"cannot read {BROKER_IDS}/{broker} (ZooKeeper error {node.error})")
     return broker_of(broker, node.data, node.czxid, node.written_at)
 
 
@@ -268,4 +274,4 @@ async def _where_one_is(session: ZkSession) -> str:
         return ""
     nodes = nodes_of(await session.read_many([f"/{folder}{BROKER_IDS}" for folder in folders]))
     found = [f"/{folder}" for folder, node in zip(folders, nodes, strict=True) if not node.error]
-    return f"; there is one under the chroot {' or '.join(found[:3])}" if found else ""
+    return f"; found one under the chroot {' or '.join(found[:3])}" if found else ""

@@ -120,7 +120,7 @@ class ZooKeeperSource:
         while not self._is_doubted.is_set():
             await self._one_session()
             await asyncio.sleep(AGAIN_S)
-        raise NoResponseError("something that it told was lost: all of it is read again")
+        raise NoResponseError("some ZooKeeper updates were lost, so all metadata is being reloaded")
 
     def look_at(self, topics: Collection[str]) -> None:
         """These are read every period, however long a round of all topics takes."""
@@ -160,12 +160,15 @@ class ZooKeeperSource:
         expected, found = self._expected_cluster_id(), self._topics and self._topics.cluster_id
         if None in (expected, found) or found == expected:
             return None
-        return f"this ZooKeeper is of cluster {found}, not {expected}: check its address ({self._ensemble}) and chroot"
+        return (
+            f"this ZooKeeper belongs to cluster {found}, not {expected}; check its address ({self._ensemble}) and "
+            "chroot"
+        )
 
     async def registrations(self) -> Registrations:
         """Read from ZooKeeper now, to prove that it responds. Raises AdapterError if it does not."""
         if self._session is None:
-            raise NoResponseError("there is no ZooKeeper session")
+            raise NoResponseError("no ZooKeeper session")
         # The first connection may still be on its way past a dead server of the ensemble.
         if self._has_read and (reason := self._connection_reason(self._session)) is not None:
             raise NoResponseError(reason)
@@ -282,7 +285,7 @@ class ZooKeeperSource:
         self._report.fault("answers", None)
         if self._was_lost:
             self._was_lost = False
-            self._report.tell(Gap(stamp(), "the ZooKeeper session expired; all was read again"))
+            self._report.tell(Gap(stamp(), "the ZooKeeper session expired, and all metadata was reloaded"))
 
     def _judge(self, session: ZkSession) -> None:
         """The faults as they are now; each blocks: whatever this source told is stale meanwhile."""
@@ -298,7 +301,7 @@ class ZooKeeperSource:
             return None
         failure = None if session.failure is None else str(session.failure)
         if self._has_read:
-            return f"{ZOOKEEPER_IS_SILENT}its values are stale" + (f" ({failure})" if failure else "")
+            return f"{ZOOKEEPER_IS_SILENT}its data is stale" + (f" ({failure})" if failure else "")
         if failure is None and is_silent:
             return str(session.under_way())
         return failure
@@ -307,5 +310,5 @@ class ZooKeeperSource:
         wrong = self.wrong_cluster()
         if wrong is not None or not self._must_reread:
             return wrong
-        what = "the session with ZooKeeper expired" if self._was_lost else "ZooKeeper answers again"
-        return f"{what}; its values are stale until all is read again"
+        what = "the ZooKeeper session expired" if self._was_lost else "ZooKeeper is responding again"
+        return f"{what}; its data is stale until it has been reloaded"

@@ -99,7 +99,7 @@ def test_a_server_that_is_away_for_a_while(far: Far, report: Report) -> None:
     with Terminal(ktui(*far.words), env=far.env, columns=120, rows=40) as console:
         console.wait_for("● OK")
         far.gate.end()
-        told_s = console.wait_for("no ssh connection to 127.0.0.1: Connection refused")
+        told_s = console.wait_for("cannot open an SSH connection to 127.0.0.1: Connection refused")
         time.sleep(AWAY_S)
         far.gate.start()
         whole_s = console.wait_for("● OK")

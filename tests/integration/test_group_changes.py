@@ -159,7 +159,7 @@ def test_a_group_is_deleted(group: Group) -> None:
         (["reset", "nobody", "--to-earliest"], 1, "There is no group nobody"),
         (["delete", "nobody", "--confirm", "nobody"], 1, "There is no group nobody"),
         (["reset", "G"], 2, "Specify exactly one of --skip-record"),
-        (["reset", "G", "--to-time", "soon"], 2, "--to-time: write a time as"),
+        (["reset", "G", "--to-time", "soon"], 2, "--to-time: expected a time such as"),
         (["reset", "G", "--to-latest", "--execute", "--read-only"], 3, "Read-only"),
         (["delete", "G", "--confirm", "G", "--expect-cluster-id", "other"], 3, "other"),
     ],

@@ -74,7 +74,7 @@ def test_with_a_key_table_and_with_tickets(centre: Centre, kerberized: Secured) 
     keytab = centre.keytab_of(ADMIN)
     by_tickets = config(kerberized, "useTicketCache=true", "tickets")
     said = kerberized.refused(2, "SASL", by_tickets, "status")
-    assert "no Kerberos ticket" in said
+    assert "cannot get a Kerberos ticket" in said
     options = f'useKeyTab=true keyTab="{keytab}" principal="{ADMIN}@{REALM}"'
     does_it_all(kerberized, "SASL", config(kerberized, options, "table"), "by-key-table")
     centre.get_ticket(ADMIN, keytab)

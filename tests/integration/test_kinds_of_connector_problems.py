@@ -114,7 +114,7 @@ def test_a_worker_is_gone_and_its_connectors_are_said_to_run(
     two.fault(Fault.KILL, "connect-2")
     rows = console.wait("its worker is killed", *still, *(f"amber {key}" for key in lost))
     assert {(one.next, one.reason) for one in rows.values()} == {
-        (Act.WAIT, f"its worker {gone} is gone, and no other has taken over yet")
+        (Act.WAIT, f"its worker {gone} is gone, and no other worker has taken over yet")
     }
     rows = console.wait("it does not come back", *still, *(f"red {key}" for key in lost))
     assert {one.next for one in rows.values()} == {Act.START}

@@ -79,7 +79,7 @@ def assert_restored(terminal: Terminal) -> None:
 @pytest.mark.parametrize(
     ("stranger", "sentence"),
     [
-        (strangers.black_hole, "no answer within"),
+        (strangers.black_hole, "no response within"),
         (strangers.web_server, "HTTP"),
         (strangers.tls_server, "TLS"),
     ],

@@ -92,7 +92,7 @@ def test_what_was_made_is_there_after_down_and_up(mode: Mode, folder: Path) -> N
 @pytest.mark.thorough
 @pytest.mark.parametrize(("mode", "said"), [
     pytest.param(Mode.KRAFT, "num.io.threads", marks=pytest.mark.kraft),
-    pytest.param(Mode.ZOOKEEPER, "broker-1 ended while it started", marks=pytest.mark.zookeeper),
+    pytest.param(Mode.ZOOKEEPER, "broker-1 exited during startup", marks=pytest.mark.zookeeper),
 ])  # fmt: skip
 def test_a_node_that_cannot_start_is_quoted_and_nothing_is_left(mode: Mode, said: str, folder: Path) -> None:
     sandbox = small(mode, folder, **{"num.io.threads": "0"})

@@ -227,13 +227,13 @@ async def test_no_client_certificate(node: Node) -> None:
 
 async def test_an_unknown_authority(node: Node) -> None:
     error = await refusal(node.pool("SSL", "security.protocol=SSL"))
-    assert (error.step, error.reason[:35]) == (ConnectStep.TLS, "the server's certificate is refused")
+    assert (error.step, error.reason[:35]) == (ConnectStep.TLS, "the server's certificate was rejected")
 
 
 async def test_tls_spoken_to_a_plaintext_listener(node: Node) -> None:
     error = await refusal(node.pool("PLAINTEXT", f"security.protocol=SSL\n{TRUST}"))
     assert error.step is ConnectStep.TLS
-    assert "does not speak TLS" in error.reason
+    assert "does not use TLS" in error.reason
 
 
 async def test_plaintext_spoken_to_a_tls_listener(node: Node) -> None:
@@ -244,11 +244,11 @@ async def test_plaintext_spoken_to_a_tls_listener(node: Node) -> None:
 async def test_login_at_a_listener_without(node: Node) -> None:
     error = await refusal(node.pool("PLAINTEXT", ALICE))
     assert error.step is ConnectStep.SASL
-    assert error.reason == "this listener takes no login, but security.protocol is SASL_PLAINTEXT"
+    assert error.reason == "this listener does not use SASL, but security.protocol is SASL_PLAINTEXT"
 
 
 async def test_no_login_at_a_listener_that_wants_one(node: Node) -> None:
     pool = node.pool("SASL_PLAINTEXT", "")
-    with pytest.raises(ConnectionBroke, match="perhaps a login is wanted"):
+    with pytest.raises(ConnectionBroke, match="perhaps may require authentication"):
         await ask(pool)
     await pool.close()

@@ -117,9 +117,9 @@ def test_tokens_by_client_credentials(secured: Secured, tokens: Callable[[str], 
     assert "TOPIC" in secured.done("SASL", tokens("secret-of-me"), "topic", "list")
     assert TokenEndpoint.given >= 1
     told = secured.refused(2, "SASL", tokens("wrong-secret"), "topic", "list")
-    assert "SASL: no token from http://127.0.0.1" in told
+    assert "SASL: cannot get a token from http://127.0.0.1" in told
     assert "HTTP 401" in told
-    assert "try: check the token's endpoint" in told
+    assert "check the token endpoint" in told
     assert "wrong-secret" not in told
 
 
@@ -139,17 +139,17 @@ class Failure:
 def failures() -> dict[str, Failure]:
     wrong = (('password\\="', 'password\\="wrong-'),)
     return {
-        "expired": Failure("EXPIRED", "tls", ("TLS", "certificate has expired", "try: have the server's")),
-        "host-name": Failure("MISNAMED", "tls", ("TLS", "is not valid for", "try: use a name")),
+        "expired": Failure("EXPIRED", "tls", ("TLS", "certificate has expired", "renew the server's")),
+        "host-name": Failure("MISNAMED", "tls", ("TLS", "is not valid for", "connect with a host name")),
         "authority": Failure(
             "TLS",
             "tls",
-            ("TLS", "certificate is refused", "try: trust the authority"),
+            ("TLS", "certificate was rejected", "add the server's CA certificate"),
             (("ssl.truststore.location", "unused"),),
         ),
-        "no-client-certificate": Failure("MTLS", "tls", ("TLS", "client certificate", "try: name one")),
+        "no-client-certificate": Failure("MTLS", "tls", ("TLS", "client certificate", "set a client certificate")),
         "client-expired": Failure(
-            "MTLS", "mtls", ("TLS", "which expired on 20", "try: renew it"), (("client.pem", "client-expired.pem"),)
+            "MTLS", "mtls", ("TLS", "which expired on 20", "renew the"), (("client.pem", "client-expired.pem"),)
         ),
         "plain-password": Failure("SASL", "plain", ("SASL", "Authentication failed", "the password"), wrong),
         "scram-256-password": Failure(
@@ -158,18 +158,18 @@ def failures() -> dict[str, Failure]:
         "scram-512-password": Failure(
             "SASL", "scram-sha-512", ("SASL", "Authentication failed", "the password"), wrong
         ),
-        "token-gone": Failure("SASL", "oauthbearer", ("SASL", "no token from file:"), (("admin.jwt", "no.jwt"),)),
+        "token-gone": Failure("SASL", "oauthbearer", ("SASL", "token from file:"), (("admin.jwt", "no.jwt"),)),
         "mechanism": Failure(
             "SCRAM",
             "plain",
-            ("SASL", "PLAIN is not offered there; offered: SCRAM-SHA-512", "try: one of those"),
+            ("SASL", "PLAIN is not enabled on this listener (enabled: SCRAM-SHA-512)", "one of the enabled mechanisms"),
             ((SASL_TLS, "security.protocol=SASL_PLAINTEXT"),),
         ),
-        "plaintext-to-tls": Failure("TLS", None, ("TLS", "the port speaks TLS", "try: SSL")),
-        "tls-to-plaintext": Failure(PLAINTEXT, "tls", ("TLS", "does not speak TLS", "try: a TLS port")),
-        "login-to-tls": Failure("TLS", "plain", ("SASL", "this listener takes no login", "try: SSL")),
-        "no-login": Failure("SASL", "tls", ("SASL", "perhaps a login is wanted", "try: SASL_SSL")),
-        "no-login-no-tls": Failure("SCRAM", None, ("SASL", "perhaps a login is wanted", "try: SASL_SSL")),
+        "plaintext-to-tls": Failure("TLS", None, ("TLS", "the port uses TLS", "protocol to SSL")),
+        "tls-to-plaintext": Failure(PLAINTEXT, "tls", ("TLS", "does not use TLS", "use a TLS port")),
+        "login-to-tls": Failure("TLS", "plain", ("SASL", "this listener does not use SASL", "protocol to SSL")),
+        "no-login": Failure("SASL", "tls", ("SASL", "may require authentication", "to SASL_SSL")),
+        "no-login-no-tls": Failure("SCRAM", None, ("SASL", "may require authentication", "to SASL_SSL")),
     }  # fmt: skip
 
 

@@ -127,7 +127,7 @@ def test_who_writes_is_told_or_why_not(real: Real, topic: str) -> None:
     told = real.ktui("topic", "producers", topic, "--json")
     if str(real.cluster.status().kafka_version).startswith("2.4"):
         assert (told.returncode, told.stderr) == (
-            1, "ktui: Brokers before Kafka 2.8 do not tell who writes to a topic.\n"
+            1, "ktui: Listing a topic's producers requires Kafka 2.8 or later.\n"
         )  # fmt: skip
     else:
         assert len(json.loads(told.stdout)["producers"]) == 1
@@ -155,7 +155,7 @@ def test_an_access_rule_holds_until_it_is_deleted(real: Real, topic: str) -> Non
 def test_a_quota_holds_until_it_is_deleted(real: Real) -> None:
     words = ("quota", "set", "--user", "ann", "--producer-rate", "20M")
     if real.cluster.status().kafka_version == "2.4.1":
-        assert "Kafka does from 2.6 on" in real.refused(1, *words)
+        assert "requires Kafka 2.6 or later" in real.refused(1, *words)
         return
     real.done(*words)
     assert "producer rate 20 MB/s" in real.done("quota", "list")

@@ -218,7 +218,7 @@ def test_a_gate_that_is_away_for_a_while(by_ssh: Far) -> None:
     with by_ssh.console() as console:
         console.wait_for("● OK")
         by_ssh.gate.end()
-        console.wait_for("no ssh connection to 127.0.0.1: Connection refused")
+        console.wait_for("cannot open an SSH connection to 127.0.0.1: Connection refused")
         by_ssh.gate.start()
         console.wait_for("● OK")
         children = psutil.Process(console.pid).children(recursive=True)

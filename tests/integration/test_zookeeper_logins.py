@@ -163,17 +163,17 @@ async def test_who_logs_in_reads_what_is_hidden(server: Server, config: str, *, 
     ids=["nobody", "wrong digest", "a name that the server does not know, whom it lets in as nobody"],
 )
 async def test_what_is_hidden_is_named(server: Server, config: str) -> None:
-    found = await told(server, config, wants="hidden by an ACL")
+    found = await told(server, config, wants="hidden by a ZooKeeper ACL")
     assert any("/brokers/" in reason for reason in found.faults.values())
     assert not found.tables
 
 
 async def test_a_login_that_is_refused_says_so(server: Server) -> None:
-    found = await told(server, LOGIN.replace(PASSWORD, "mistaken"), wants="the login is refused")
+    found = await told(server, LOGIN.replace(PASSWORD, "mistaken"), wants="authentication failed")
     assert all("mistaken" not in reason for reason in found.faults.values())
 
 
 async def test_tls_without_a_certificate_and_tls_on_the_plain_port(server: Server) -> None:
     alone = "".join(line for line in TLS.splitlines(keepends=True) if "keystore" not in line)
     await told(server, alone, tls=True, wants="client certificate")
-    await told(server, TLS, wants="perhaps the port does not speak TLS")
+    await told(server, TLS, wants="perhaps the port does not use TLS")

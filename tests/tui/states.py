@@ -247,7 +247,7 @@ def zookeeper_lost() -> State:
     faults = (
         Fault(
             *NO_ZOOKEEPER,
-            "ZooKeeper does not answer; its values are stale (10.0.0.21:2181: connect: connection refused)",
+            "ZooKeeper does not answer; its data is stale (10.0.0.21:2181: connect: connection refused)",
             NOW - 33,
             blocks=True,
         ),

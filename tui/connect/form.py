@@ -42,7 +42,7 @@ _ABOUT_FILES: Final = (
     ("has expired", None),
     ("not yet valid", None),
     ("is not valid for", None),
-    ("certificate is refused", AUTHORITY),
+    ("certificate was rejected", AUTHORITY),
     ("client certificate", CERTIFICATE),
 )
 """What a reason says, and the field that helps; the first that fits counts."""
@@ -196,4 +196,4 @@ async def _refused(target: ConnectionConfig) -> FormOutcome | None:
     done = ", ".join(f"{step} ok" for step in failed.steps)
     how_far = f"{done}, then " if done else ""
     sentence = f"{failed.address}: {how_far}{failed.failed} failed: {reason}"
-    return FormOutcome(False, f"{safe(sentence)}. Try: {advice(failed.failed, reason)}.")
+    return FormOutcome(False, f"{safe(sentence)}; {advice(failed.failed, reason)}.")

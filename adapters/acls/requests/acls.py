@@ -22,7 +22,7 @@ _PERMISSIONS: Final[Mapping[int, str]] = {2: Permission.DENY, 3: Permission.ALLO
 _OPERATIONS: Final[Mapping[int, str]] = {2: ALL, **dict(enumerate(AclOperation, 3))}
 _READS: Final = "Describe on Cluster"
 _CHANGES: Final = "Alter on Cluster"
-NO_AUTHORIZER: Final = "no authorizer is configured: everybody may do everything"
+NO_AUTHORIZER: Final = "no authorizer is configured, so every principal has full access"
 
 
 async def describe_acls(link: Link, kind: ResourceKind | None = None) -> tuple[AclEntry, ...]:
@@ -121,5 +121,5 @@ def _word(words: Mapping[int, str], code: int, what: str) -> str:
 def _code(words: Mapping[int, str], word: str) -> int:
     code = next((code for code, known in words.items() if known == word), None)
     if code is None:
-        raise ConfigError(f"{word!r} is not known here, so no such rule can be made or deleted.")
+        raise ConfigError(f"{word!r} is not recognized, so this ACL cannot be created or deleted.")
     return code

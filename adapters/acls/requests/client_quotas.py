@@ -50,13 +50,13 @@ async def alter_quota(
         link, ApiKey.ALTER_CLIENT_QUOTAS, {"entries": [entry], "validate_only": validate_only}
     )
     if not answer.entries:
-        raise ProtocolError(f"{ApiKey.ALTER_CLIENT_QUOTAS.title}: the answer says nothing of the quota")
+        raise ProtocolError(f"{ApiKey.ALTER_CLIENT_QUOTAS.title}: the response does not include the quota")
     return ChangeResult.by(answer.entries[0])
 
 
 async def _exchange(link: Link, api: ApiKey, values: Fields) -> Any:
     if not await supports(link, api):
-        raise NotSupported(f"the server does not know {api.title}; Kafka does from 2.6 on")
+        raise NotSupported(f"the server does not support {api.title}, which requires Kafka 2.6 or later")
     return await exchange(link, api, values)
 
 

@@ -26,7 +26,7 @@ _MECHANISMS: Final = {1: SHA_256, 2: SHA_512}
 _CODES: Final = {name: code for code, name in _MECHANISMS.items()}
 _DIGESTS: Final = {SHA_256: "sha256", SHA_512: "sha512"}
 _SALT_BYTES: Final = 20
-_SINCE: Final = "Kafka tells of SCRAM users and changes them from 2.7 on, with KRaft from 3.5 on"
+_SINCE: Final = "managing SCRAM users requires Kafka 2.7 or later (3.5 or later with KRaft)"
 
 
 async def describe_scram_users(link: Link, names: Sequence[str] = ()) -> tuple[ScramUser, ...]:
@@ -97,7 +97,7 @@ async def _alter(link: Link, user: str, request: Mapping[str, object]) -> Change
     for one in answer.results:
         if one.user == user:
             return ChangeResult.by(one)
-    raise ProtocolError(f"{ApiKey.ALTER_USER_SCRAM_CREDENTIALS.title}: the answer says nothing of {user}")
+    raise ProtocolError(f"{ApiKey.ALTER_USER_SCRAM_CREDENTIALS.title}: the response does not include {user}")
 
 
 async def _exchange(link: Link, api: ApiKey, request: Mapping[str, object]) -> Any:

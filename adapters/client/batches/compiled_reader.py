@@ -76,7 +76,7 @@ def _unpacked(batch: RecordBatch, packed: memoryview) -> bytes:
     try:
         return decompress(batch.codec, packed)
     except ProtocolError as error:
-        raise ProtocolError(f"the batch at offset {batch.base_offset} was passed over: {error}") from error
+        raise ProtocolError(f"the batch at offset {batch.base_offset} was skipped: {error}") from error
 
 
 def _assert_fits(packed: memoryview, batch: RecordBatch) -> None:
@@ -84,7 +84,7 @@ def _assert_fits(packed: memoryview, batch: RecordBatch) -> None:
     try:
         decompress(batch.codec, packed)
     except TooLarge as error:
-        raise ProtocolError(f"the batch at offset {batch.base_offset} was passed over: {error}") from error
+        raise ProtocolError(f"the batch at offset {batch.base_offset} was skipped: {error}") from error
     except (ProtocolError, NotSupported):
         return  # The reader says what is wrong with it.
 

@@ -22,11 +22,11 @@ def inflated(frame: memoryview) -> bytes:
     """The messages in it. ProtocolError, TooLarge."""
     data = bytearray(frame)
     if len(data) <= _FLAGS_AT:
-        raise ProtocolError("a frame of lz4 is cut off")
+        raise ProtocolError("an LZ4 frame is truncated")
     flags = data[_FLAGS_AT]
     end = _FLAGS_AT + 2 + 8 * bool(flags & _HAS_SIZE) + 4 * bool(flags & _HAS_DICTIONARY)
     if len(data) <= end:
-        raise ProtocolError("a frame of lz4 is cut off")
+        raise ProtocolError("an LZ4 frame is truncated")
     data[end] = xxh32(data[_FLAGS_AT:end]) >> 8 & 0xFF
     return decompress(LZ4, memoryview(data))
 

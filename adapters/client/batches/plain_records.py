@@ -47,7 +47,7 @@ def _records(data: bytes, batch: RecordBatch) -> Iterator[PlainRecord]:
         value, position = _bytes(data, position)
         headers, position = _headers(data, position)
         if position != end:
-            raise ValueError("a record has not the length that it claims")
+            raise ValueError("a record's length does not match its contents")
         at = batch.max_timestamp if batch.has_log_append_time else first_timestamp + timestamp_delta
         kind = int(batch.has_log_append_time)
         yield PlainRecord(batch.base_offset + offset_delta, at, kind, key, value, headers)
@@ -58,7 +58,7 @@ def _records(data: bytes, batch: RecordBatch) -> Iterator[PlainRecord]:
 def _headers(data: bytes, position: int) -> tuple[list[tuple[str, bytes | None]], int]:
     count, position = _varlong(data, position)
     if count < 0:
-        raise ValueError("a number of headers is below zero")
+        raise ValueError("the header count is negative")
     found: list[tuple[str, bytes | None]] = []
     for _ in range(count):
         name, position = _bytes(data, position)
@@ -75,7 +75,7 @@ def _bytes(data: bytes, position: int) -> tuple[bytes | None, int]:
         return None, position
     end = position + length
     if end > len(data):
-        raise ValueError("a field is cut off")
+        raise ValueError("a field is truncated")
     return data[position:end], end
 
 

@@ -46,7 +46,7 @@ class PreferredEndpoints:
             async with asyncio.timeout_at(deadline):
                 await self._locks[lane].acquire()
         except TimeoutError:
-            raise NoResponseError("no broker could be reached in time") from None
+            raise NoResponseError("timed out connecting to the brokers") from None
         try:
             chosen = self._chosen.get(lane)
             if chosen is None:
@@ -70,7 +70,7 @@ class PreferredEndpoints:
     ) -> Endpoint:
         candidates = [each for each in self._candidates() if each.address not in excluded]
         if not candidates:
-            raise ConnectFailed("the cluster", ConnectStep.NAME, "no address is known")
+            raise ConnectFailed("the cluster", ConnectStep.NAME, "no broker address is known")
         attempts = [partial(_connect, each, lane, deadline, is_urgent=is_urgent) for each in candidates]
         try:
             return await first_success(
@@ -109,7 +109,7 @@ def _all_failed(candidates: Sequence[Endpoint], errors: Sequence[Exception]) -> 
     failures = [
         error
         if isinstance(error, ConnectFailed)
-        else ConnectFailed(str(candidate.address), ConnectStep.PROTOCOL, "no answer in time")
+        else ConnectFailed(str(candidate.address), ConnectStep.PROTOCOL, "timed out")
         for candidate, error in zip(candidates, errors, strict=True)
     ]
     return NobodyReached(failures)

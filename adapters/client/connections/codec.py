@@ -110,14 +110,14 @@ async def agreed_version(link: Link, api: ApiKey, *, lowest: int = 0, highest: i
     """The highest version that the node and we know; NotSupported when there is none."""
     offered = (await link.versions()).get(api)
     if offered is None:
-        raise NotSupported(f"the server does not know {api.title}")
+        raise NotSupported(f"the server does not support {api.title}")
     known = _known_versions(api)
     top = known[-1] if highest is None else highest
     common = [v for v in known if max(lowest, offered.lowest) <= v <= min(top, offered.highest)]
     if not common:
         raise NotSupported(
-            f"{api.title}: the server takes versions {offered.lowest} to {offered.highest}, "
-            f"needed is one of {max(lowest, known[0])} to {top}"
+            f"{api.title}: the server supports versions {offered.lowest} to {offered.highest}, but ktui "
+            f"requires {max(lowest, known[0])} to {top}"
         )
     return common[-1]
 
@@ -162,7 +162,7 @@ def _codec_of_kio(api: ApiKey, version: int) -> RequestCodec:
             check_lengths(response, data)
             entity, _ = read(data, 0)
         except (SerialError, ValueError, LookupError, OverflowError, TypeError) as error:
-            raise ProtocolError(f"{api.title}: the answer is not what the protocol says ({error})") from error
+            raise ProtocolError(f"{api.title}: malformed response ({error})") from error
         return entity
 
     return RequestCodec(bool(request.__flexible__), encode, decode)

@@ -140,7 +140,7 @@ class ConnectionOpener:
             async with asyncio.timeout(timeout_s):
                 renewed = await self._rereading.renewed(before)
         except TimeoutError:
-            reason = "the login was refused, and is still being read again"
+            reason = "authentication failed, and the credentials are still being reloaded"
             raise ConnectFailed(str(address), ConnectStep.SASL, reason) from None
         if renewed is not None and self.security is before:
             with suppress(ConfigError):
@@ -164,7 +164,9 @@ class ConnectionOpener:
                 transport.abort()
             if isinstance(error, TimeoutError) and limit.expired():
                 if transport is not None and transport.waits_for_token and self.tokens is not None:
-                    reason = f"no token from {self.tokens.where}: no answer within {timeout_s:.3g} s"
+                    reason = (
+                        f"cannot get a token from {self.tokens.where}: no response within {timeout_s:.3g} s"
+                    )
                     raise ConnectFailed(str(address), ConnectStep.SASL, reason) from None
                 raise self.openings.silence(address, progress.step, timeout_s) from None
             if isinstance(error, FOREIGN):
@@ -242,7 +244,7 @@ class Connection:
         """Close the connection and raise ConnectFailed if no change may be sent over it."""
         if not self.accepts_changes:
             self.abort()
-            reason = "this is a controller whose cluster id cannot be verified, so no change is sent to it"
+            reason = "this controller's cluster ID cannot be verified, so ktui does not send changes to it"
             raise ConnectFailed(str(self.address), ConnectStep.PROTOCOL, reason)
 
     @property
@@ -262,7 +264,7 @@ class Connection:
             if isinstance(cause, StrayBytes | ProtocolError):
                 raise ProtocolError(f"{self.address}: {cause}") from None
             if not isinstance(cause, OSError | EOFError):
-                raise ProtocolError(f"{self.address}: the answer is not what the protocol says") from None
+                raise ProtocolError(f"{self.address}: malformed response") from None
             raise ConnectionBroke(f"{self.address}: {self._transport.closing_reason(cause)}") from None
         timing.note(sent_at, self._transport.came_at)
         return response

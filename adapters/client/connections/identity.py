@@ -86,7 +86,7 @@ class ClusterIdentity:
             async with asyncio.timeout_at(deadline):
                 return await self._read_id(_DirectLink(connection))
         except TimeoutError:
-            reason = f"no answer within {max(left_s, 0):.3g} s"
+            reason = f"no response within {max(left_s, 0):.3g} s"
         except AdapterError as error:
             reason = str(error)
         # Never ConnectionBroke: callers take that to mean that their own request was sent.

@@ -180,7 +180,7 @@ class LaneConnection:
             has_response = True
         except TimeoutError:
             waited = asyncio.get_running_loop().time() - started
-            raise ConnectionBroke(f"{self._address}: no answer within {waited:.3g} s") from None
+            raise ConnectionBroke(f"{self._address}: no response within {waited:.3g} s") from None
         finally:
             self._last_used = asyncio.get_running_loop().time()
             if not has_response and not self._has_abandoned_request:
@@ -239,7 +239,7 @@ class LaneConnection:
         loop = asyncio.get_running_loop()
         left = deadline - loop.time()
         if left <= 0:
-            raise NoResponseError(f"{self._address}: no time left to connect")
+            raise NoResponseError(f"{self._address}: timed out before a connection could be opened")
         try:
             connection = await self._open(self._address, left)
         except ConnectFailed as error:
@@ -286,9 +286,9 @@ def _is_to_be_renewed(connection: Connection) -> bool:
 def _check_version(connection: Connection, call: Call) -> None:
     offered = connection.versions.get(call.api_key)
     if offered is None:
-        raise NotSupported(f"{connection.address}: does not know request {call.api_key}")
+        raise NotSupported(f"{connection.address}: the server does not support API key {call.api_key}")
     if not offered.lowest <= call.version <= offered.highest:
         raise NotSupported(
-            f"{connection.address}: takes request {call.api_key} in versions {offered.lowest} to {offered.highest},"
-            f" not {call.version}"
+            f"{connection.address}: the server supports versions {offered.lowest} to {offered.highest} of API "
+            f"key {call.api_key}, not {call.version}"
         )

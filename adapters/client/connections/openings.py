@@ -41,11 +41,11 @@ class Openings:
 
     def silence(self, address: Address, step: ConnectStep, timeout_s: float) -> ConnectFailed:
         """What it means that the time is up at this step."""
-        reason = f"no answer within {timeout_s:.3g} s"
+        reason = f"no response within {timeout_s:.3g} s"
         if step is ConnectStep.NAME:
-            return ConnectFailed(str(address), step, f"does not resolve ({reason} from the name server)")
+            return ConnectFailed(str(address), step, f"does not resolve ({reason} from the DNS server)")
         if step is ConnectStep.CONNECT and self._via is not None:
-            return WayFailed(str(address), f"no answer through {self._via.label} within {timeout_s:.3g} s")
+            return WayFailed(str(address), f"no response through {self._via.label} within {timeout_s:.3g} s")
         return ConnectFailed(str(address), step, reason)
 
     async def explained(self, address: Address, error: Exception) -> Exception:

@@ -86,7 +86,7 @@ class BrokerPool:
         """A connection of the caller's own to a broker that was learned, beside the lanes. Raises ConnectFailed."""
         address = self.address_of(broker)
         if address is None:
-            raise ConnectFailed(f"broker {broker}", ConnectStep.NAME, "its address is not known")
+            raise ConnectFailed(f"broker {broker}", ConnectStep.NAME, "its address is unknown")
         try:
             connection = await self._open(address, timeout_s)
         except ConnectFailed as failure:
@@ -338,7 +338,7 @@ class NodeLink:
     def _endpoint(self) -> Endpoint:
         address = self.address
         if address is None:
-            raise ConnectFailed(f"broker {self._node}", ConnectStep.NAME, "its address is not known")
+            raise ConnectFailed(f"broker {self._node}", ConnectStep.NAME, "its address is unknown")
         return self._pool.endpoint(address)
 
 

@@ -27,8 +27,8 @@ _EXCERPT = 24
 REFUSED_LOGIN = 58
 """SASL_AUTHENTICATION_FAILED"""
 _TWO_READINGS = (
-    "; name or password has letters beyond ASCII, which Java reads as ISO-8859-1: "
-    "in the properties file write each as \\uXXXX, which is the same for all"
+    "; the username or password contains non-ASCII characters, which Java reads as ISO-8859-1, so escape "
+    "each one as \\uXXXX in the properties file"
 )
 _PRINTABLE = frozenset(string.ascii_letters + string.digits + string.punctuation + " ")
 
@@ -44,15 +44,15 @@ class StrayBytes(Exception):
 def describe(head: bytes) -> str:
     """What seems to speak, from its first bytes."""
     if head.startswith((b"\x15\x03", b"\x16\x03")):
-        return "the port speaks TLS"
+        return "the port uses TLS"
     if head.startswith(b"HTTP/"):
-        return "an HTTP server answers there, not Kafka"
+        return "this is an HTTP server, not Kafka"
     if head.startswith(b"SSH-"):
-        return "an SSH server answers there, not Kafka"
+        return "this is an SSH server, not Kafka"
     text = head[:_EXCERPT].decode("latin-1").split("\n")[0].strip()
     if len(text) > 3 and _PRINTABLE.issuperset(text):
-        return f"what answers there is not Kafka; it says {text!r}"
-    return "what answers there is not Kafka"
+        return f"this is not a Kafka server; it sent {text!r}"
+    return "this is not a Kafka server"
 
 
 def reason_of(error: BaseException, step: ConnectStep, security: Security) -> tuple[ConnectStep, str]:
@@ -65,10 +65,10 @@ def reason_of(error: BaseException, step: ConnectStep, security: Security) -> tu
         return step, _name_reason(error)
     if isinstance(error, StrayBytes):
         if error.head.startswith((b"\x15\x03", b"\x16\x03")):
-            return ConnectStep.TLS, f"the port speaks TLS, but security.protocol is {security.protocol}"
+            return ConnectStep.TLS, f"the port uses TLS, but security.protocol is {security.protocol}"
         return ConnectStep.PROTOCOL, str(error)
     if step is ConnectStep.TLS and isinstance(error, OSError | EOFError):
-        return step, "closed during the handshake; perhaps the port does not speak TLS"
+        return step, "the connection was closed during the handshake; perhaps the port does not use TLS"
     if isinstance(error, AdapterError):
         return step, str(error)
     if isinstance(error, ConnectionRefusedError):
@@ -91,29 +91,30 @@ def login_reason(error: BaseException, security: Security, offered: Sequence[str
     match getattr(error, "errno", None):
         case 33:
             listed = ", ".join(printable(name) for name in offered) or "none"
-            return f"{mechanism} is not offered there; offered: {listed}"
+            return f"{mechanism} is not enabled on this listener (enabled: {listed})"
         case 34:
-            return f"this listener takes no login, but security.protocol is {security.protocol}"
+            return f"this listener does not use SASL, but security.protocol is {security.protocol}"
         case errno if errno == REFUSED_LOGIN:
             message = error.args[0] if error.args else None
-            reason = printable(message) if isinstance(message, str) and message else "the login was refused"
+            reason = printable(message) if isinstance(message, str) and message else "authentication failed"
             return reason + (_TWO_READINGS if isinstance(login, PasswordLogin) and login.other else "")
     if isinstance(error, NoToken):
         return str(error)
     if type(error).__name__ == "IncompatibleBrokerVersion":
-        return f"this node takes no login, but security.protocol is {security.protocol}"
-    return "the answer to the login is not what the protocol says"
+        return f"this node does not use SASL, but security.protocol is {security.protocol}"
+    return "malformed authentication response"
 
 
 def broken_reason(error: BaseException, security: Security, *, is_first: bool) -> str:
     """Why a connection that was ready ended; `is_first`: instead of the first response."""
     if not isinstance(error, EOFError | ConnectionResetError):
         return reason_of(error, ConnectStep.CONNECT, security)[1]
-    reason = "the connection was closed before the answer"
+    reason = "the connection was closed before the response arrived"
     if not is_first or security.protocol.has_sasl:
         return reason
     return (
-        f"{ConnectStep.SASL}: {reason}; perhaps a login is wanted (security.protocol is {security.protocol})"
+        f"{ConnectStep.SASL}: {reason}; the listener may require authentication (security.protocol is "
+        f"{security.protocol})"
     )
 
 
@@ -131,7 +132,7 @@ def printable(text: str) -> str:
 
 def _name_reason(error: BaseException) -> str:
     if isinstance(error, socket.gaierror) and error.errno == socket.EAI_AGAIN:
-        return "does not resolve (the name server does not answer)"
+        return "does not resolve (the DNS server is not responding)"
     if isinstance(error, socket.gaierror | UnicodeError):
         return "does not resolve"
     return f"does not resolve ({_lower(str(error))})"
@@ -140,29 +141,36 @@ def _name_reason(error: BaseException) -> str:
 def _tls_reason(error: ssl.SSLError, security: Security) -> str:
     if isinstance(error, ssl.SSLCertVerificationError):
         return (
-            f"the server's certificate is refused: {_lower(error.verify_message or str(error)).rstrip('.')}"
+            f"the server's certificate was rejected: {_lower(error.verify_message or str(error)).rstrip('.')}"
         )
     reason = error.reason or ""
     if reason in _NOT_TLS:
-        return f"the port does not speak TLS, but security.protocol is {security.protocol}"
+        return f"the port does not use TLS, but security.protocol is {security.protocol}"
     if "_ALERT_" in reason and reason.endswith(_ABOUT_US):
         if security.tls.identity is None:
-            return "the server seems to want a client certificate (ssl.keystore.location)"
+            return "the server appears to require a client certificate (ssl.keystore.location)"
         if (when := _out_of_date(security)) is not None:
-            return f"the server refuses the client certificate, which {when}"
-        return f"the server seems to refuse the client certificate: {reason.replace('_', ' ').lower()}"
+            return f"the server rejected the client certificate, which {when}"
+        return (
+            f"the server appears to have rejected the client certificate: {reason.replace('_', ' ').lower()}"
+        )
     if isinstance(error, ssl.SSLEOFError) or not reason:
-        return "closed during the handshake; perhaps the port does not speak TLS"
+        return "the connection was closed during the handshake; perhaps the port does not use TLS"
     return f"the handshake failed: {reason.replace('_', ' ').lower()}"
 
 
 def _closed_after_handshake(security: Security) -> str:
     """With TLS 1.3 a server judges the client's certificate only after the client took the handshake for done."""
     if security.tls.identity is None:
-        return "closed after the handshake; perhaps a client certificate is wanted (ssl.keystore.location)"
+        return (
+            "the connection was closed after the handshake; the server may require a client certificate "
+            "(ssl.keystore.location)"
+        )
     if (when := _out_of_date(security)) is not None:
-        return f"closed after the handshake: the client certificate {when}"
-    return "closed after the handshake; perhaps the client certificate is refused"
+        return f"the connection was closed after the handshake: the client certificate {when}"
+    return (
+        "the connection was closed after the handshake; the server may have rejected the client certificate"
+    )
 
 
 def _out_of_date(security: Security) -> str | None:
@@ -173,10 +181,10 @@ def _out_of_date(security: Security) -> str | None:
 
 def _closed_reason(step: ConnectStep, security: Security) -> str:
     if step is ConnectStep.SASL:
-        return "the connection was closed during the login"
+        return "the connection was closed during authentication"
     return (
-        "the connection was closed without an answer; not Kafka,"
-        f" or a port that wants TLS (security.protocol is {security.protocol})"
+        "the connection was closed without a response; this port is not Kafka, or it requires TLS "
+        f"(security.protocol is {security.protocol})"
     )
 
 

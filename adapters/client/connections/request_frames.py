@@ -78,7 +78,7 @@ def _varint(buffer: BytesIO) -> int:
         value |= (byte & 0x7F) << shift
         if byte < 0x80:
             return value
-    raise ValueError("a varint of more than five bytes")
+    raise ValueError("a varint is longer than five bytes")
 
 
 def decode_versions(body: bytes) -> dict[int, VersionRange]:
@@ -86,9 +86,9 @@ def decode_versions(body: bytes) -> dict[int, VersionRange]:
     try:
         error, count = struct.unpack_from(">hi", body)
         if error:
-            raise ProtocolError(f"ApiVersions was answered with error {error}")
+            raise ProtocolError(f"ApiVersions failed with error {error}")
         if count < 0 or len(body) != 6 + 6 * count:
-            raise ProtocolError("the answer to ApiVersions is not what the protocol says")
+            raise ProtocolError("malformed ApiVersions response")
         return {key: VersionRange(low, high) for key, low, high in struct.iter_unpack(">hhh", body[6:])}
     except struct.error as error_:
-        raise ProtocolError("the answer to ApiVersions is too short") from error_
+        raise ProtocolError("truncated ApiVersions response") from error_

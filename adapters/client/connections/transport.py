@@ -209,7 +209,7 @@ class Transport(AIOKafkaConnection):  # type: ignore[misc]
             return
         header = request.header_of(frame.start(_LONGEST_HEADER))
         if header.correlation_id != correlation_id:
-            raise ProtocolError("it answers another question")
+            raise ProtocolError("the response does not match the request")
         self._requests.popleft()
         if not future.done():
             after = frame.memory_after if request.takes_memory else frame.after
@@ -253,5 +253,5 @@ def root_of(error: BaseException) -> BaseException:
     if isinstance(error, KafkaConnectionError):
         return EOFError() if error.__cause__ is None else error.__cause__
     if isinstance(error, CorrelationIdError):
-        return ProtocolError("it answers another question")
+        return ProtocolError("the response does not match the request")
     return error

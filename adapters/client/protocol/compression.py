@@ -28,7 +28,7 @@ class TooLarge(ProtocolError):
 
     def __init__(self, size: int) -> None:
         super().__init__(
-            f"a compressed batch of {size:,} bytes would unpack to more than {MOST_INFLATED >> 20} MiB"
+            f"a compressed batch of {size:,} bytes would decompress to more than {MOST_INFLATED >> 20} MiB"
         )
 
 
@@ -42,7 +42,7 @@ def decompress(codec: int, data: memoryview) -> bytes:
     TooLarge for what would unpack to too much: that much memory is never taken."""
     found = _CODECS.get(codec)
     if found is None:
-        raise NotSupported(f"a batch is compressed with codec {codec}, which is not known here")
+        raise NotSupported(f"a batch uses the unsupported compression codec {codec}")
     try:
         if most_inflated(codec, data) <= MOST_INFLATED:
             return found(data)
@@ -70,7 +70,7 @@ def _gzip_bounded(data: memoryview) -> bytes:
         if unpacking.decompress(unpacking.unconsumed_tail, 1):
             raise TooLarge(len(data))
         if not unpacking.eof:
-            raise ProtocolError(f"{_CANNOT}: it is cut off")
+            raise ProtocolError(f"{_CANNOT}: it is truncated")
     return found
 
 

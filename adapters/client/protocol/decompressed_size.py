@@ -40,7 +40,7 @@ def snappy_blocks(data: memoryview) -> Iterator[memoryview]:
         length = int.from_bytes(data[position : position + 4], "big", signed=True)
         position += 4
         if not 0 <= length <= len(data) - position:
-            raise ValueError("a block of snappy is cut off")
+            raise ValueError("a Snappy block is truncated")
         yield data[position : position + length]
         position += length
 

@@ -177,7 +177,7 @@ def _read_records(wire: WireReader, _: int) -> memoryview:
 
 
 def _only_read(*_: object) -> bytes:
-    raise AssertionError("only answers have such a field")
+    raise AssertionError("only responses have this field type")
 
 
 BOOL: Final = _number(">?")

@@ -25,7 +25,7 @@ def decoding(what: str) -> Iterator[None]:
     try:
         yield
     except (IndexError, struct.error, ValueError, OverflowError) as error:
-        raise ProtocolError(f"{what}: the answer is not what the protocol says ({error})") from error
+        raise ProtocolError(f"{what}: malformed response ({error})") from error
 
 
 def uvarint(data: bytes, position: int) -> tuple[int, int]:
@@ -49,7 +49,7 @@ def after_tags(data: bytes, position: int) -> int:
         size, position = uvarint(data, position)
         position += size
         if position > len(data):
-            raise ValueError("a tagged field is cut off")
+            raise ValueError("a tagged field is truncated")
     return position
 
 
@@ -85,7 +85,7 @@ class WireReader:
     def string(self) -> str:
         text = self.nullable_string()
         if text is None:
-            raise ValueError("a text is missing")
+            raise ValueError("a required string is null")
         return text
 
     def nullable_string(self) -> str | None:
@@ -102,7 +102,7 @@ class WireReader:
         """This many bytes as they are."""
         end = self.position + length
         if end > len(self.data):
-            raise ValueError("the answer is cut off")
+            raise ValueError("the response is truncated")
         part = self.data[self.position : end]
         self.position = end
         return part
@@ -115,7 +115,7 @@ class WireReader:
         else:
             length = max(0, self.int32())
         if length * item_bytes > len(self.data) - self.position:
-            raise ValueError("an array is cut off")
+            raise ValueError("an array is truncated")
         return length
 
     def tags(self) -> None:

@@ -43,7 +43,9 @@ def check_lengths(cls: Any, data: bytes) -> None:
     """ValueError or IndexError unless the bytes can be one entity of this kio class, and nothing else."""
     end = _entity(cls)(data, 0)
     if end != len(data):
-        raise ValueError(f"{len(data) - end} bytes are left over" if end < len(data) else "it is cut off")
+        raise ValueError(
+            f"{len(data) - end} bytes are left over" if end < len(data) else "the response is truncated"
+        )
 
 
 @lru_cache(maxsize=512)
@@ -69,7 +71,7 @@ def _entity(cls: Any) -> Pass:
         for step in steps:
             position = step(data, position)
         if position > len(data):
-            raise ValueError("it is cut off")
+            raise ValueError("the response is truncated")
         return position
 
     return pass_over
@@ -128,7 +130,7 @@ def _counted(width: int) -> Pass:
 
 def _signed(data: bytes, position: int, width: int) -> int:
     if position + width > len(data):
-        raise ValueError("it is cut off")
+        raise ValueError("the response is truncated")
     return int.from_bytes(data[position : position + width], "big", signed=True)
 
 
@@ -140,7 +142,7 @@ def _array(item: _Field, *, is_flexible: bool) -> Pass:
         else:
             count, position = _signed(data, position, 4), position + 4
         if count > len(data) - position:
-            raise ValueError("an array is cut off")
+            raise ValueError("an array is truncated")
         if item.fixed is not None:
             return position + max(0, count) * item.fixed
         for _ in range(count):
@@ -167,7 +169,7 @@ def _tags(known: dict[int, Pass]) -> Pass:
             size, position = uvarint(data, position)
             end = position + size
             if end > len(data) or (tag in known and known[tag](data, position) != end):
-                raise ValueError("a tagged field has a wrong length")
+                raise ValueError("a tagged field has the wrong length")
             position = end
         return position
 

@@ -53,6 +53,7 @@ async def alter_configs(
     missing = [name for kind, name in resources if (kind, name) not in results]
     if missing:
         raise ProtocolError(
-            f"IncrementalAlterConfigs: the answer does not tell of {missing[0] or 'all brokers'}"
+            "IncrementalAlterConfigs: the response does not include "
+            f"{missing[0] or 'the cluster-wide defaults'}"
         )
     return results

@@ -48,7 +48,7 @@ async def broker_entries(
     }
     response = await exchange(link, ApiKey.DESCRIBE_CONFIGS, request)
     if not response.results:
-        raise ProtocolError(f"DescribeConfigs: the answer does not tell of broker {broker_id}")
+        raise ProtocolError(f"DescribeConfigs: the response does not include broker {broker_id}")
     result = response.results[0]
     check(result.error_code, result.error_message, needs="DescribeConfigs on Cluster")
     return tuple(result.configs)

@@ -31,4 +31,4 @@ async def create_partitions(
     for result in response.results:
         if result.name == topic:
             return ChangeResult.by(result, response)
-    raise ProtocolError(f"CreatePartitions: the answer does not tell of topic {topic}")
+    raise ProtocolError(f"CreatePartitions: the response does not include topic {topic}")

@@ -50,7 +50,7 @@ def _result(topic: OldTopic, response: Any) -> ChangeResult:
     for entry in response.responses:
         if id_of(getattr(entry, "topic_id", None)) == topic.id if topic.id else entry.name == topic.name:
             return ChangeResult.by(entry, response)
-    raise ProtocolError(f"DeleteTopics: the answer does not tell of topic {topic.name}")
+    raise ProtocolError(f"DeleteTopics: the response does not include topic {topic.name}")
 
 
 __getattr__ = old_names_of(__name__)

@@ -41,7 +41,7 @@ async def describe_quorum(link: Link) -> QuorumResponse:
     _check(response.error_code, getattr(response, "error_message", None), None)
     partition = next((part for topic in response.topics for part in topic.partitions), None)
     if partition is None:
-        raise ProtocolError("DescribeQuorum: the answer tells of no partition")
+        raise ProtocolError("DescribeQuorum: the response contains no partition")
     _check(partition.error_code, getattr(partition, "error_message", None), partition)
     if partition.leader_id < 0:
         raise NotQuorumLeader(ErrorCode.LEADER_NOT_AVAILABLE, None, partition.leader_epoch)

@@ -86,13 +86,13 @@ class FetchResponse(NamedTuple):
 def version_for(offered: VersionRange | None, *, has_topic_id: bool) -> int:
     """The highest version that the node takes and we know; NotSupported when there is none."""
     if offered is None:
-        raise NotSupported("the server does not know Fetch")
+        raise NotSupported("the server does not support Fetch")
     highest = HIGHEST if has_topic_id else LAST_WITH_NAMES
     version = min(offered.highest, highest)
     if version < max(offered.lowest, LOWEST):
         raise NotSupported(
-            f"Fetch: the server takes versions {offered.lowest} to {offered.highest},"
-            f" needed is one of {LOWEST} to {highest}"
+            f"Fetch: the server supports versions {offered.lowest} to {offered.highest}, but ktui requires "
+            f"{LOWEST} to {highest}"
         )
     return version
 
@@ -188,7 +188,7 @@ def _record_set(reader: WireReader) -> tuple[int, int]:
     start = reader.position
     reader.position += max(0, length)
     if reader.position > len(reader.data):
-        raise ValueError("a record set is cut off")
+        raise ValueError("a record set is truncated")
     return start, reader.position
 
 
@@ -203,6 +203,6 @@ def _diverging_end(reader: WireReader) -> int:
             (found,) = struct.unpack_from(">q", data, position + 4)
         position += size
         if position > len(data):
-            raise ValueError("a tagged field is cut off")
+            raise ValueError("a tagged field is truncated")
     reader.position = position
     return found

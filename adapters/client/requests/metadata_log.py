@@ -176,7 +176,7 @@ async def _exchange(link: Link, api: ApiKey, message: WireMessage, values: Field
         version for version in message.versions if offered and offered.lowest <= version <= offered.highest
     ]
     if not common:
-        raise NotSupported(f"the server does not know {api.title} as ktui asks for it")
+        raise NotSupported(f"the server does not support the required version of {api.title}")
     version = common[-1]
     response = await link.request(api, version, message.encode(version, values), is_flexible=True)
     with decoding(api.title):
@@ -186,7 +186,7 @@ async def _exchange(link: Link, api: ApiKey, message: WireMessage, values: Field
 def _partition_of(topics: Any, what: str) -> Any:
     result = next((partition for topic in topics for partition in topic.partitions), None)
     if result is None:
-        raise ProtocolError(f"{what}: the answer tells of no partition")
+        raise ProtocolError(f"{what}: the response contains no partition")
     return result
 
 
@@ -202,7 +202,9 @@ def _check_partition(code: int, leader: Leader) -> None:
     if code in _MOVED:
         raise LeaderMoved(code, leader)
     if code in _BROKERS_SAY:
-        raise NotALog(code, name_of(code), "a broker was asked: only controllers give the log to others")
+        raise NotALog(
+            code, name_of(code), "this node is a broker, and only controllers serve the metadata log"
+        )
     if code:
         raise refusal(code, needs=PERMISSION)
 

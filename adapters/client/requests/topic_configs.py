@@ -33,7 +33,7 @@ async def describe_topic_configs_all(
     """All values in force of one topic, by key. Raises its refusal."""
     configs = (await _describe(link, [name], None, include_documentation=include_documentation)).get(name)
     if configs is None:
-        raise ProtocolError(f"DescribeConfigs: the answer does not tell of topic {name}")
+        raise ProtocolError(f"DescribeConfigs: the response does not include topic {name}")
     if isinstance(configs, RequestError):
         raise configs
     return configs

@@ -55,7 +55,7 @@ async def describe_topic_partitions(link: Link, name: str) -> TopicPartitions:
         response = await exchange(link, ApiKey.DESCRIBE_TOPIC_PARTITIONS, request)
         topic = next((one for one in response.topics if one.name == name), None)
         if topic is None:
-            raise ProtocolError(f"DescribeTopicPartitions: the answer does not tell of topic {name}")
+            raise ProtocolError(f"DescribeTopicPartitions: the response does not include topic {name}")
         asked = ApiKey.DESCRIBE_TOPIC_PARTITIONS.title
         check(topic.error_code, needs=f"Describe on topic {name}", asked=asked)
         before = len(rows)

@@ -42,7 +42,7 @@ async def fetch_topic_settings(
     offered = (await link.versions()).get(API_KEY)
     version = 0 if offered is None else min(HIGHEST, offered.highest)
     if offered is None or version < max(LOWEST, offered.lowest):
-        raise NotSupported(f"the server does not know DescribeConfigs in versions {LOWEST} to {HIGHEST}")
+        raise NotSupported(f"the server does not support DescribeConfigs versions {LOWEST} to {HIGHEST}")
     body = encode_request(version, names, keys)
     response = await link.request(API_KEY, version, body, is_flexible=version >= _FLEXIBLE_FROM)
     await asyncio.sleep(0)  # who waits for the connection asks before this is read

@@ -185,7 +185,7 @@ def _bounds(data: bytes, position: int) -> tuple[int, int]:
     length, after_length = _zigzag(data, position)
     end = after_length + length
     if length <= 0 or end > len(data):
-        raise ValueError("a record is cut off")
+        raise ValueError("a record is truncated")
     return after_length, end
 
 
@@ -207,11 +207,11 @@ def _frame(data: bytes, position: int, after_length: int, end: int) -> tuple[Rec
         place += max(0, size)
     size, place = _zigzag(data, place)
     if size < 0 or place + size + 1 != end or data[end - 1]:
-        raise ValueError("a record is longer or shorter than its value")
+        raise ValueError("a record's length does not match its value")
     kind, version = data[place + 1], data[place + 2]
     body = place + 3
     if data[place] != _FRAME_VERSION or body > end - 1:
-        raise ValueError("a record in a frame that is not known")
+        raise ValueError("a record has an unknown frame version")
     if kind > 0x7F or version > 0x7F:
         kind, body = uvarint(data, place + 1)
         version, body = uvarint(data, body)
@@ -253,5 +253,5 @@ def _key_and_value(data: bytes, start: int, end: int) -> tuple[bytes, bytes]:
     key = data[place : place + max(0, size)]
     size, place = _zigzag(data, place + max(0, size))
     if place + max(0, size) > end:
-        raise ValueError("a record is cut off")
+        raise ValueError("a record is truncated")
     return key, data[place : place + max(0, size)]

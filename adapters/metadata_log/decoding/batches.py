@@ -73,7 +73,7 @@ def batch_at(data: bytes | memoryview, position: int) -> tuple[LogBatch | None, 
         return None, position
     base, length = _LENGTH.unpack_from(data, position)
     if base < 0 or not _HEADER.size - SIZE_TOLD <= length <= LARGEST:
-        raise Damaged(position, f"there is no batch here (offset {base}, length {length})")
+        raise Damaged(position, f"invalid batch (offset {base}, length {length})")
     if left < SIZE_TOLD + length:
         return None, position
     end = position + SIZE_TOLD + length
@@ -93,14 +93,14 @@ def _checked(data: bytes | memoryview, position: int, end: int) -> LogBatch:
     head = _HEADER.unpack_from(data, position)
     base, _, epoch, magic, checksum, attributes, last_delta, _, newest, _, _, _, count = head
     if magic != _MAGIC:
-        raise Damaged(position, f"batch {base}: format {magic} is not known", end)
+        raise Damaged(position, f"batch {base}: unknown format {magic}", end)
     if crc32c(memoryview(data)[position + _CHECKED_FROM : end]) != checksum:
-        raise Damaged(position, f"batch {base}: the checksum is wrong", end)
+        raise Damaged(position, f"batch {base}: checksum mismatch", end)
     codec, packed = attributes & _CODEC, memoryview(data)[position + _HEADER.size : end]
     try:
         records = decompress(codec, packed) if codec else bytes(packed)
     except AdapterError as error:
         raise Damaged(position, f"batch {base}: {error}", end) from error
     if last_delta < 0 or count < 0 or count * _LEAST_RECORD > len(records):
-        raise Damaged(position, f"batch {base}: its counts cannot be", end)
+        raise Damaged(position, f"batch {base}: invalid record count", end)
     return LogBatch(base, base + last_delta, epoch, newest, bool(attributes & _CONTROL), count, records)

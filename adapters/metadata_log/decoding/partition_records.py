@@ -120,7 +120,7 @@ def read_told(data: bytes, position: int, end: int) -> Told:
 
 def _check_end(position: int, end: int) -> None:
     if position != end:
-        raise ValueError("a record is longer or shorter than its fields")
+        raise ValueError("a record's length does not match its fields")
 
 
 def _check_index(index: int) -> None:
@@ -138,7 +138,7 @@ def _ids(data: bytes, position: int) -> tuple[bytes | None, int]:
         return None, position
     end = position + _INT * (count - 1)
     if end > len(data):
-        raise ValueError("an array is cut off")
+        raise ValueError("an array is truncated")
     return data[position:end], end
 
 
@@ -156,7 +156,7 @@ def _tag(data: bytes, position: int, end: int, last: int) -> tuple[int, bytes, i
         size, position = uvarint(data, position)
     after = position + size
     if after > end or tag <= last:
-        raise ValueError("a tagged field is cut off or out of order")
+        raise ValueError("a tagged field is truncated or out of order")
     return tag, data[position:after], after
 
 
@@ -164,7 +164,7 @@ def _number_in(value: bytes) -> int | None:
     """The replica set in a tagged field; None where it is null, which stands for unchanged."""
     raw, position = _ids(value, 0)
     if position != len(value):
-        raise ValueError("an array is longer or shorter than its field")
+        raise ValueError("an array's length does not match its field")
     return None if raw is None else set_number(raw)
 
 

@@ -29,7 +29,7 @@ def check_url(url: str) -> None:
     """ConfigError for an address that cannot be asked."""
     parts = urlsplit(url)
     if parts.scheme not in ("http", "https") or not parts.hostname:
-        raise ConfigError(f"metrics address {url}: needed is http://HOST:PORT/… or https://HOST:PORT/…")
+        raise ConfigError(f"metrics address {url}: expected http://HOST:PORT/… or https://HOST:PORT/…")
 
 
 class CountersAt:
@@ -38,7 +38,7 @@ class CountersAt:
     def __init__(self, url: str, via: Route | None = None) -> None:
         """ConfigError. An address with /jolokia in it is asked as Jolokia, others for text. A login may stand in it."""
         check_url(url)
-        self._address = parse_web_address(url, "metrics address: needed is http://HOST:PORT/…")
+        self._address = parse_web_address(url, "metrics address: expected http://HOST:PORT/…")
         parts = urlsplit(url)
         self._url = parts._replace(netloc=parts.netloc.rpartition("@")[2]).geturl()
         self._via = via
@@ -52,7 +52,7 @@ class CountersAt:
             self._open = start(self._read, f"metrics of {self._url}")
         await asyncio.wait([self._open], timeout=timeout_s)
         if not self._open.done():
-            raise NoResponseError(f"{self._url}: no answer within {timeout_s:g} s")
+            raise NoResponseError(f"{self._url}: no response within {timeout_s:g} s")
         outcome, self._open = self._open.result(), None
         if isinstance(outcome, AdapterError):
             raise outcome
@@ -90,14 +90,14 @@ def _read(url: str, via: Route | None, login: Secret | None) -> Counters:
             raise NotLetIn(told) from None
         raise told() from None
     if len(data) > MOST_BYTES:
-        raise ProtocolError(f"{url}: the answer is larger than {MOST_BYTES // 1_000_000} MB")
+        raise ProtocolError(f"{url}: the response is larger than {MOST_BYTES // 1_000_000} MB")
     text = data.decode(errors="replace")
     try:
         counters = parse_jolokia(text) if is_jolokia else parse_prometheus(text.splitlines())
     except ValueError as error:
         raise ProtocolError(f"{url}: {error}") from error
     if counters == Counters():
-        raise ProtocolError(f"{url}: tells neither bytes in and out nor how idle the request handlers are")
+        raise ProtocolError(f"{url}: found no metrics for bytes in, bytes out or request handler idle time")
     return counters
 
 

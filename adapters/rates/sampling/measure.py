@@ -79,7 +79,10 @@ def _tell_errors(first: _Look, second: _Look, seconds: float) -> None:
     for broker in first.margins.keys() & second.margins.keys():
         error = (first.margins[broker] + second.margins[broker]) / seconds
         if error > TOLD:
-            reason = f"exact to {100 * error:.0f} % only, as its answers are slow; measure for a longer time"
+            reason = (
+                f"accurate only to within {100 * error:.0f} % because the broker responds slowly; measure for "
+                "longer"
+            )
             second.fail("throughput", f"broker {broker}", reason)
 
 

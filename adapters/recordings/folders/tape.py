@@ -41,7 +41,7 @@ class FolderTape:
                 return recording
             del self._paths[-1], self._moments[-1]
         why = next(iter(self._lost.values()), None)
-        raise ConfigError(why or f"{self._folder} has no recording")
+        raise ConfigError(why or f"{self._folder} contains no recording")
 
     @property
     def name(self) -> str:
@@ -133,11 +133,13 @@ def tape_of(folder: Path) -> FolderTape:
         raise ConfigError(f"{folder}: {error.strerror or error}") from error
     if is_empty:
         how = f"ktui replay --metadata-log {shlex.quote(str(folder))}"
-        raise ConfigError(f"{folder} is a folder: to play a metadata log, {how}; it has no recording")
+        raise ConfigError(f"{folder} is a directory with no recording; to replay a metadata log, run {how}")
     if len(within) > 1:
         names = ", ".join(path.name for path in within)
         how = f"ktui replay {shlex.quote(str(within[0]))}"
-        raise ConfigError(f"{folder} has recordings of several clusters ({names}): name one, as in {how}")
+        raise ConfigError(
+            f"{folder} contains recordings of several clusters ({names}); choose one, for example with {how}"
+        )
     return FolderTape(within[0] if within else folder)
 
 

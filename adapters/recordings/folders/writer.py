@@ -55,7 +55,7 @@ class RecordingFolder:
         except BlockingIOError:
             raise ConfigError(f"{path} is being written by another recorder") from None
         except FileExistsError:
-            raise ConfigError(f"{path} is not a folder") from None
+            raise ConfigError(f"{path} is not a directory") from None
         except OSError as error:
             raise ConfigError(f"{path}: {error.strerror or error}") from error
         self.earlier_ends_at = _end_of(files)
@@ -177,7 +177,7 @@ def _locked(folder: Path) -> int:
     folder.parent.mkdir(mode=_FOLDER_MODE, parents=True, exist_ok=True)
     folder.mkdir(mode=_FOLDER_MODE, exist_ok=True)
     if not os.access(folder, os.W_OK | os.X_OK):
-        raise PermissionError(errno.EACCES, "nothing may be written there")
+        raise PermissionError(errno.EACCES, "the directory is not writable")
     lock = os.open(folder, os.O_RDONLY | os.O_DIRECTORY)
     try:
         fcntl.flock(lock, fcntl.LOCK_EX | fcntl.LOCK_NB)

@@ -86,7 +86,7 @@ class ListReader(Generic[T]):
             start, count = piece
             slots += self._slots[start : start + count]
             if len(slots) > len(self._slots) + len(pieces):
-                raise ValueError("a list repeats itself")
+                raise ValueError("a list contains itself")
         self._slots, self._items = slots, None
 
     def items(self) -> tuple[T, ...]:

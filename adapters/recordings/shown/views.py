@@ -26,7 +26,7 @@ from ktui.frozen import frozen
 GROUPS: Final = "groups"
 CONNECTORS: Final = "connectors"
 PROBLEMS: Final = "problems"
-UNREADABLE: Final = "problems that this ktui cannot read"
+UNREADABLE: Final = "problems that this version of ktui cannot read"
 _HEAD: Final = "head"
 _NAME: Final = attrgetter("name")
 _KEY: Final = attrgetter("key")

@@ -77,7 +77,7 @@ class Skimmer:
                 else:
                     yield Batch(self._at, ())  # time passes: the timeline tells what it has held back
         except (TypeError, ValueError, LookupError, AttributeError) as error:
-            raise ProtocolError(f"the steps of a recording cannot be read: {error}") from error
+            raise ProtocolError(f"cannot read the recorded updates: {error}") from error
 
     def is_routine(self, steps: Sequence[Any]) -> bool:
         """For the recorder: whether skimming would find nothing in it."""

@@ -73,7 +73,7 @@ def _missing(jars: Sequence[LockedJar], folder: Path) -> list[LockedJar]:
 def _fetch(jars: Sequence[LockedJar], release: str, folder: Path, progress: Progress) -> None:
     settings = _settings()
     trust_what_the_system_trusts(os.environ)
-    progress(f"fetching {release}: {len(jars)} jars")
+    progress(f"downloading {release}: {len(jars)} jars")
     with (
         tempfile.TemporaryDirectory(dir=folder, prefix=".incoming-") as incoming,
         ThreadPoolExecutor(_DOWNLOADS_AT_ONCE) as pool,
@@ -89,7 +89,7 @@ def _fetch(jars: Sequence[LockedJar], release: str, folder: Path, progress: Prog
             counted.stop()
             for other in work:
                 other.cancel()
-    progress(f"{release} is complete and checked: {folder}")
+    progress(f"{release} is downloaded and verified: {folder}")
 
 
 @frozen
@@ -108,7 +108,7 @@ class _Source:
         artifact.cached_path.unlink(missing_ok=True)
         path: Path = artifact.resolve()
         if not jar.is_at(path):
-            raise SandboxError("what came is not what the lock file names (sha256 differs)")
+            raise SandboxError("the SHA-256 checksum does not match the lock file")
         return path
 
 
@@ -119,7 +119,7 @@ def _fetch_one(jar: LockedJar, source: _Source, folder: Path) -> None:
             path = source.take(jar)
         except (OSError, RuntimeError, SandboxError) as error:
             if pause_s is None:
-                raise SandboxError(f"{jar.coordinate} could not be fetched: {_first_line(error)}") from error
+                raise SandboxError(f"cannot download {jar.coordinate}: {_first_line(error)}") from error
             time.sleep(pause_s)
             continue
         target = folder / jar.path
@@ -135,7 +135,7 @@ def _settings() -> Any:
     try:
         from jgo.config import GlobalSettings
     except ImportError as error:
-        raise ExtraMissing("fetching Kafka for the sandbox") from error
+        raise ExtraMissing("downloading Kafka for the sandbox") from error
     return GlobalSettings.load()
 
 
@@ -194,5 +194,6 @@ class _Counted:
         self._done += 1
         if self._done % 10 == 0 and self._done < self._jars:
             self._progress(
-                f"fetching {self._release}: {self._done} of {self._jars} jars, {self._bytes / 1e6:.1f} MB"
+                f"downloading {self._release}: {self._done} of {self._jars} jars, "
+                f"{self._bytes / 1_000_000:.1f} MB"
             )

@@ -37,7 +37,7 @@ def find_java() -> Java:
     packaged = _packaged()
     java = _ask(packaged) if packaged else None
     if java is None:
-        raise ExtraMissing(f"the sandbox found no Java {OLDEST} or newer on this machine and")
+        raise ExtraMissing(f"Java {OLDEST} or newer was not found, so the sandbox")
     return java
 
 

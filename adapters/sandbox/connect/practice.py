@@ -77,7 +77,7 @@ def _ask(port: int, method: str, path: str, sent: object = None) -> Any:
             return json.loads(said)
         is_rebalancing = status == http.client.CONFLICT or "rebalance" in said
         if not is_rebalancing or time.monotonic() > until:
-            raise SandboxError(f"the worker of Kafka Connect refused {method} {path}: {said}")
+            raise SandboxError(f"the Connect worker rejected {method} {path}: {said}")
         time.sleep(_PAUSE_S)
 
 
@@ -88,6 +88,6 @@ def _ask_once(port: int, method: str, path: str, body: str | None) -> tuple[int,
         answer = connection.getresponse()
         return answer.status, answer.read().decode()
     except (OSError, http.client.HTTPException) as error:
-        raise SandboxError(f"the worker of Kafka Connect on port {port} does not answer: {error}") from error
+        raise SandboxError(f"the Connect worker on port {port} is not responding: {error}") from error
     finally:
         connection.close()

@@ -47,5 +47,5 @@ def resume(node: Node) -> None:
 
 def _running(node: Node) -> Process:
     if node.process is None or life(node) is Life.GONE:
-        raise SandboxError(f"{node.name} does not run: start it with the fault `restart`")
+        raise SandboxError(f"{node.name} is not running; start it with the `restart` fault")
     return node.process

@@ -58,7 +58,7 @@ def _choose(count: int, taken: set[int]) -> tuple[int, ...]:
             chosen.append(port)
             if len(chosen) == count:
                 return tuple(chosen)
-    raise SandboxError(f"there are no {count} free ports between {FIRST} and {last} on {HOST}")
+    raise SandboxError(f"cannot find {count} free ports between {FIRST} and {last} on {HOST}")
 
 
 def _last_port() -> int:

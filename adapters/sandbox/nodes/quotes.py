@@ -21,7 +21,7 @@ def quote(log: Path, since: int = 0) -> str:
     ]
     telling = list(dict.fromkeys(line for line in lines if _TELLING.search(line)))[-_TELLING_LINES:]
     chosen = telling or lines[-_OTHER_LINES:]
-    return "".join(f"\n    {line[:_LONGEST]}" for line in chosen) + f"\n    (all of it: {log})"
+    return "".join(f"\n    {line[:_LONGEST]}" for line in chosen) + f"\n    (full log: {log})"
 
 
 def written(log: Path, since: int = 0) -> str:

@@ -113,7 +113,7 @@ class Authority:
     def _run(self, *words: str) -> None:
         program = shutil.which("openssl")
         if program is None:
-            raise SandboxError("certificates are made with openssl, which is not installed")
+            raise SandboxError("openssl is required to create certificates, but is not installed")
         try:
             done = subprocess.run(
                 [program, *words],

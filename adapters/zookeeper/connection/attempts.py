@@ -152,7 +152,7 @@ def server_version(
 def reason_of(error: BaseException, step: ConnectStep, *, is_tls: bool) -> str:
     """Why an attempt failed at this step, in one phrase."""
     if isinstance(error, ssl.SSLCertVerificationError):
-        return f"the server's certificate is refused: {error.verify_message or error}"
+        return f"the server's certificate was rejected: {error.verify_message or error}"
     if step is ConnectStep.NAME:
         return "does not resolve"
     if isinstance(error, ConnectionRefusedError):
@@ -160,14 +160,14 @@ def reason_of(error: BaseException, step: ConnectStep, *, is_tls: bool) -> str:
     if isinstance(error, TimeoutError):
         return silence_at(step)
     if step is ConnectStep.TLS and "ALERT" in (getattr(error, "reason", None) or ""):
-        return "the server broke off the handshake: perhaps it wants a client certificate, or another one"
+        return "the server aborted the handshake; the client certificate may be missing or untrusted"
     if step is ConnectStep.TLS:
-        return "the handshake failed; perhaps the port does not speak TLS"
+        return "the handshake failed; perhaps the port does not use TLS"
     if step is ConnectStep.SASL:
-        return "the login is refused: user or password is wrong, or the server has no SASL configured"
+        return "authentication failed: the username or password is wrong, or SASL is not configured on the server"
     if step is ConnectStep.PROTOCOL:
-        closed = "the connection was closed without an answer: not ZooKeeper, a ZooKeeper without a quorum"
-        return closed + (", or it wants a client certificate" if is_tls else ", or a port that wants TLS")
+        closed = "the connection was closed without a response: the server is not ZooKeeper, has no quorum"
+        return closed + (", or requires a client certificate" if is_tls else ", or requires TLS")
     if isinstance(error, OSError) and error.strerror:
         return error.strerror[:1].lower() + error.strerror[1:]
     return str(error) or type(error).__name__
@@ -176,9 +176,9 @@ def reason_of(error: BaseException, step: ConnectStep, *, is_tls: bool) -> str:
 def silence_at(step: ConnectStep) -> str:
     """What it means that nothing comes at this step."""
     if step is ConnectStep.NAME:
-        return "the name server does not answer"
+        return "the DNS server is not responding"
     if step is ConnectStep.TLS:
-        return "no answer to the handshake; perhaps the port does not speak TLS"
+        return "no response to the handshake; perhaps the port does not use TLS"
     if step is ConnectStep.PROTOCOL:
-        return "connected, but it does not answer: it hangs, or it is not ZooKeeper"
-    return "no answer"
+        return "connected, but got no response: the server is hung or is not ZooKeeper"
+    return "no response"

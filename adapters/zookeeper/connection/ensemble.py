@@ -32,7 +32,7 @@ def parse_ensemble(text: str, what: str) -> Ensemble:
     servers, slash, folder = text.strip().partition("/")
     if slash and "," in folder:
         raise ConfigError(
-            f"{what}: the chroot is written once, after the last address: HOST:PORT,HOST:PORT/CHROOT"
+            f"{what}: the chroot must appear once, after the last address: HOST:PORT,HOST:PORT/CHROOT"
         )
     addresses = parse_addresses(",".join(map(_with_port, separate(servers))), what)
     return Ensemble(addresses, _chroot(folder, what))
@@ -46,5 +46,5 @@ def _with_port(part: str) -> str:
 def _chroot(folder: str, what: str) -> str:
     names = folder.rstrip("/").split("/") if folder.strip("/") else []
     if any(name in ("", ".", "..") or not name.isprintable() for name in names):
-        raise ConfigError(f"{what}: '/{folder}' is not a path of ZooKeeper")
+        raise ConfigError(f"{what}: '/{folder}' is not a valid ZooKeeper path")
     return "".join(f"/{name}" for name in names)

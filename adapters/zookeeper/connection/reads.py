@@ -94,7 +94,7 @@ class Reads(ABC):
         except NotSupported:
             self._has_multi_read, self._was_refused = False, True
             raise NoResponseError(
-                "this ZooKeeper is older than 3.6; its nodes are read one by one from now on"
+                "ZooKeeper is older than 3.6, so znodes will be read one at a time"
             ) from None
 
     async def _read_one_by_one(self, paths: Sequence[str]) -> bytes:
@@ -113,7 +113,7 @@ class Reads(ABC):
 
     def _need_connection(self) -> None:
         if self.state is not SessionState.CONNECTED:
-            raise NoResponseError("there is no connection to ZooKeeper")
+            raise NoResponseError("not connected to ZooKeeper")
 
 
 async def _names(answer: bytes) -> list[str]:

@@ -112,7 +112,7 @@ def _logged(work: Callable[[], object]) -> None:
     try:
         work()
     except Exception:
-        log.exception("a thread of kazoo ended")
+        log.exception("the ZooKeeper client thread stopped")
 
 
 class _Connection(ConnectionHandler):  # type: ignore[misc]
@@ -160,7 +160,7 @@ class _Connection(ConnectionHandler):  # type: ignore[misc]
         except (ConnectionDropped, OSError) as error:
             self._attempts.failed(_ended_by(error))
             if self.client._session_id and self._attempts.are_refused(self.client._session_timeout / 1000):
-                raise SessionExpiredError("no server takes this session back") from error
+                raise SessionExpiredError("no server accepted the session on reconnect") from error
             raise
         self._attempts.succeeded((hostip, port), host)
         return limits
@@ -240,7 +240,7 @@ class KazooSession(Reads):
         if self._greeting is not None:
             self._greeting.cancel()
         for question in list(self._questions):
-            settle(question, None, NoResponseError("the session with ZooKeeper was closed"))
+            settle(question, None, NoResponseError("the ZooKeeper session was closed"))
         if self._started_at is not None:
             gone = daemon_thread.start(self._end, "zookeeper good-bye")
             await asyncio.wait([gone], timeout=CLOSE_S)
@@ -269,7 +269,7 @@ class KazooSession(Reads):
 
     def under_way(self) -> ConnectFailed:
         """What a stuck attempt to connect waits for, as the failure it would be now."""
-        silence = ZooKeeperFailed(str(self._ensemble), ConnectStep.CONNECT, "no answer")
+        silence = ZooKeeperFailed(str(self._ensemble), ConnectStep.CONNECT, "no response")
         return self._attempts.under_way() or silence
 
     def _heard_of_state(self, state: str) -> None:
@@ -310,7 +310,7 @@ class KazooSession(Reads):
         """One that may not be read is there: of others servers say so before they look at rights (since 3.8.4)."""
         with contextlib.suppress(AuthorizationError):
             while await self._ask_whether(self._ensemble.path("/"), watch=False) is None:
-                reason = f"the folder (chroot) {self._ensemble.chroot} does not exist in this ZooKeeper"
+                reason = f"the chroot {self._ensemble.chroot} does not exist in this ZooKeeper ensemble"
                 self._no_chroot = ZooKeeperFailed(str(self._ensemble), ConnectStep.PROTOCOL, reason)
                 self._missed_chroot += 1
                 await asyncio.sleep(CHROOT_AGAIN_S)
@@ -343,7 +343,7 @@ class KazooSession(Reads):
     def _ask(self, request: Any) -> asyncio.Future[Any]:
         """Queue one question. Whatever is not a question is refused: no write ever leaves this program."""
         if request.type not in READ_REQUESTS:
-            raise AssertionError(f"{request!r} does not only read")
+            raise AssertionError(f"{request!r} is not a read-only request")
         question: asyncio.Future[Any] = self._loop.create_future()
         self._questions[question] = time.monotonic()
         self._client._call(request, AnswerToLoop(self._loop, partial(self._answered, question, request)))

@@ -25,11 +25,11 @@ def translated(error: Exception, path: str, *, is_zookeepers: bool) -> AdapterEr
     """`error` has a `code` when a server sent it; else it is the client's own, or a bug met in an answer."""
     code: int | None = getattr(error, "code", None)
     if code == NO_AUTH:
-        return AuthorizationError(NO_AUTH, "NO_AUTH", f"{path} is hidden by an ACL of ZooKeeper")
+        return AuthorizationError(NO_AUTH, "NO_AUTH", f"{path} is hidden by a ZooKeeper ACL")
     if code == UNIMPLEMENTED:
-        return NotSupported("this ZooKeeper does not know the request")
+        return NotSupported("this ZooKeeper version does not support the request")
     if code is None and not is_zookeepers:
-        return ProtocolError(f"ZooKeeper's answer is not what its protocol says: {error!r}")
+        return ProtocolError(f"malformed response from ZooKeeper: {error!r}")
     if code is None or code in CONNECTION_CODES:
-        return NoResponseError("the connection to ZooKeeper broke")
-    return RequestError(code, type(error).__name__, f"ZooKeeper answered {type(error).__name__} for {path}")
+        return NoResponseError("the connection to ZooKeeper was lost")
+    return RequestError(code, type(error).__name__, f"ZooKeeper returned {type(error).__name__} for {path}")

@@ -112,7 +112,7 @@ def changed_path(event: bytes, offset: int) -> str:
         _, _, length = _EVENT.unpack_from(event, offset)
         return event[offset + _EVENT.size : offset + _EVENT.size + length].decode(errors="replace")
     except struct_error as error:
-        raise ProtocolError(f"ZooKeeper's watch event is not what its protocol says: {error}") from error
+        raise ProtocolError(f"malformed watch event from ZooKeeper: {error}") from error
 
 
 def nodes_of(answer: bytes, offset: int = 0) -> list[ZNode]:
@@ -125,7 +125,7 @@ def some_nodes(answer: bytes, offset: int = 0, most: int = -1) -> tuple[list[ZNo
     try:
         return _nodes(answer, offset, most)
     except (ValueError, struct_error) as error:
-        raise ProtocolError(f"ZooKeeper's answer is not what its protocol says: {error}") from error
+        raise ProtocolError(f"malformed response from ZooKeeper: {error}") from error
 
 
 def _nodes(answer: bytes, offset: int, most: int) -> tuple[list[ZNode], int]:
@@ -145,7 +145,7 @@ def _nodes(answer: bytes, offset: int, most: int) -> tuple[list[ZNode], int]:
         elif kind == -1:
             nodes.append(ZNode(b"", error=length or error))
         else:
-            raise ValueError(f"an answer of the unknown kind {kind} in a multiRead")
+            raise ValueError(f"unknown result type {kind} in a multiRead response")
     return nodes, offset
 
 

@@ -100,7 +100,9 @@ def _config(entries: Mapping[str, PropertyEntry], what: str) -> ZkConfig:
     }
     for key in _NOT_CHECKED:
         if given.get(key, "").lower() in _TRUE:
-            raise ConfigError(f"{what}: {key}: revocation is not checked by this program; leave the line out")
+            raise ConfigError(
+                f"{what}: {key}: ktui does not check certificate revocation; remove this property"
+            )
     sasl = sasl_of(given, what)
     return ZkConfig(_digest(given, what), _tls(given, what), _session_timeout_s(given, what), sasl)
 
@@ -118,7 +120,7 @@ def _digest(given: Mapping[str, str], what: str) -> Secret | None:
     scheme, _, credentials = text.partition(":")
     if scheme != "digest" or not all(credentials.partition(":")):
         raise ConfigError(
-            f"{what}: zookeeper.auth: write digest:USER:PASSWORD; other schemes are not supported"
+            f"{what}: zookeeper.auth: expected digest:USER:PASSWORD; other schemes are not supported"
         )
     return Secret(credentials)
 

@@ -43,7 +43,9 @@ def sasl_of(given: Mapping[str, str], what: str) -> ZkSasl | None:
     key = next((key for key in (INLINE, FILE) if given.get(key)), None)
     if key is None:
         if SWITCH in given:
-            raise ConfigError(f"{what}: {SWITCH}: a login needs {INLINE} or java.security.auth.login.config")
+            raise ConfigError(
+                f"{what}: {SWITCH}: authentication requires {INLINE} or java.security.auth.login.config"
+            )
         return None
     try:
         text = given[key] if key == INLINE else _section(given[key], given.get(SECTION, "Client"))
@@ -52,17 +54,18 @@ def sasl_of(given: Mapping[str, str], what: str) -> ZkSasl | None:
         raise ConfigError(f"{what}: {key}: {error}") from error
     if find_spec(_PACKAGE) is None:
         raise ConfigError(
-            f"{what}: {key}: SASL with ZooKeeper needs another package: install 'kafka-ktui[zookeeper-sasl]'"
+            f"{what}: {key}: SASL for ZooKeeper requires an optional dependency; install "
+            "'kafka-ktui[zookeeper-sasl]'"
         )
     return login
 
 
 def _login(module: LoginModule) -> ZkSasl:
     if module.short_name not in _MODULES:
-        raise ConfigError(f"{module.short_name} is not supported, only DigestLoginModule (DIGEST-MD5) is")
+        raise ConfigError(f"{module.short_name} is not supported; use DigestLoginModule (DIGEST-MD5)")
     username, password = module.options.get("username"), module.options.get("password")
     if not username or not password:
-        raise ConfigError("the login module needs username and password")
+        raise ConfigError("the login module requires a username and a password")
     return ZkSasl(username, Secret(password))
 
 

@@ -138,7 +138,7 @@ def state_of(data: bytes) -> State:
     epoch = integer(held.get("leader_epoch"), path, "leader_epoch")
     isr = held.get("isr")
     if not (-MOST_INT <= leader < MOST_INT and 0 <= epoch < MOST_INT):
-        raise UnreadableNode(f"{path} has impossible numbers")
+        raise UnreadableNode(f"{path} contains out-of-range numbers")
     try:
         in_sync = EMPTY if isr is None else set_number(isr)
     except Impossible as error:

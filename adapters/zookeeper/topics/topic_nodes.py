@@ -57,7 +57,7 @@ def _replicas(assigned: Mapping[str, object]) -> array[int]:
     try:
         numbers = list(map(_sets.__getitem__, map(tuple, assigned.values())))  # type: ignore[arg-type]
     except TypeError:
-        raise Impossible("replicas that are not broker ids") from None
+        raise Impossible("replicas that are not broker IDs") from None
     places = _places(tuple(assigned))
     if None not in places:
         return array("i", [*map(numbers.__getitem__, places)])  # type: ignore[arg-type]
@@ -86,13 +86,13 @@ def set_number(written: object) -> int:
     try:
         return _sets[tuple(written)]
     except TypeError:
-        raise Impossible("replicas that are not broker ids") from None
+        raise Impossible("replicas that are not broker IDs") from None
 
 
 def readable(node: ZNode) -> bytes:
     """Its data; UnreadableNode when ZooKeeper did not give it."""
     if node.error:
-        raise UnreadableNode(f"not readable (ZooKeeper's error {node.error})")
+        raise UnreadableNode(f"cannot be read (ZooKeeper error {node.error})")
     return node.data
 
 
@@ -102,13 +102,13 @@ def _index(text: str) -> int:
     except ValueError:
         index = -1
     if not 0 <= index < MOST_PARTITIONS:
-        raise Impossible(f"an impossible partition {text!r}")
+        raise Impossible(f"an invalid partition number {text!r}")
     return index
 
 
 def _number(brokers: tuple[object, ...]) -> int:
     if not all(type(broker) is int and 0 <= broker < MOST_INT for broker in brokers):
-        raise Impossible("replicas that are not broker ids")
+        raise Impossible("replicas that are not broker IDs")
     return number_of(brokers)  # type: ignore[arg-type]
 
 

@@ -183,7 +183,9 @@ class TopicStore:
         own, offset = some_nodes(answer, most=sum(span.with_node for span in question.spans))
         states, wanted = states_of(answer, offset), question.size
         if len(own) + len(states.leaders) != wanted:
-            raise ProtocolError(f"ZooKeeper answered {len(own) + len(states.leaders)} of {wanted} questions")
+            raise ProtocolError(
+                f"ZooKeeper returned {len(own) + len(states.leaders)} of {wanted} requested znodes"
+            )
         nodes, first, changed = iter(own), 0, list[KnownTopic]()
         for record, rows, with_node in question.spans:
             last = first + len(rows)

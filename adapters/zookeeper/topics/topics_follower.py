@@ -165,7 +165,9 @@ class TopicsFollower:
             self._report.fault(what, str(error))
             return None
         is_wanted = names is None and path == TOPICS
-        self._report.fault(what, f"{path} does not exist: no Kafka cluster is here" if is_wanted else None)
+        self._report.fault(
+            what, f"{path} does not exist, so no Kafka cluster is registered here" if is_wanted else None
+        )
         return names
 
     async def _add(self, session: ZkSession, pipe: Pipe, names: list[str]) -> None:

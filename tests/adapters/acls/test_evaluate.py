@@ -89,7 +89,7 @@ def test_hosts() -> None:
     denied = rule(AclOperation.READ, host="10.0.0.1", permission=Permission.DENY)
     told = may([rule(ALL), denied], ALICE, AclOperation.READ, ResourceKind.TOPIC, "orders")
     assert (told.answer, told.elsewhere) == (AccessAnswer.ALLOWED, (denied,))
-    assert "Not from everywhere" in told.sentence
+    assert "The result differs for some hosts" in told.sentence
 
 
 def test_every_operation_of_a_kind_is_judged() -> None:

@@ -89,7 +89,7 @@ def test_a_webhook_gets_the_document_of_version_4_at_its_whole_address(hook: Web
 @pytest.mark.parametrize(("status", "error"), [(302, AlertRefused), (401, AlertRefused), (503, NotDelivered)])
 def test_only_an_answer_of_2xx_is_a_delivery(hook: Webhook, status: int, error: type[Exception]) -> None:
     hook.status = status
-    with pytest.raises(NotDelivered, match=f"^it answered {status} [A-Za-z ]+$") as raised:
+    with pytest.raises(NotDelivered, match=f"^it returned HTTP {status} [A-Za-z ]+$") as raised:
         web(f"{hook.url}?token=s3cret").send([ALERT])
     assert raised.type is error
 
@@ -139,7 +139,7 @@ def test_what_a_command_prints_is_not_mixed_with_the_alerts(capfd: pytest.Captur
 
 
 def test_a_command_that_fails_or_hangs_has_not_taken_it(monkeypatch: pytest.MonkeyPatch) -> None:
-    with pytest.raises(AlertRefused, match="it ended with 1"):
+    with pytest.raises(AlertRefused, match="it exited with status 1"):
         CommandReceiver("false", "-").send([ALERT])
     monkeypatch.setattr(receivers, "COMMAND_S", 0.05)
     with pytest.raises(NotDelivered, match="did not end within"):
@@ -218,7 +218,7 @@ class PagesOnly(Receiver):
     def send(self, alerts: Sequence[Alert]) -> None:
         (alert,) = alerts
         if alert.ends_at is not None and self.refuses_resolved:
-            raise AlertRefused("it ended with 1")
+            raise AlertRefused("it exited with status 1")
         self.taken.append(("firing" if alert.ends_at is None else "resolved", alert.key))
 
 

@@ -104,8 +104,8 @@ def test_a_client_certificate_that_is_not_valid_yet_is_told_as_that(monkeypatch:
     refused = ssl.SSLError()
     refused.reason = "SSLV3_ALERT_CERTIFICATE_UNKNOWN"
     step, reason = reasons.reason_of(refused, ConnectStep.TLS, security)
-    assert reason.startswith("the server refuses the client certificate, which is not valid before 20")
-    assert advice(step, reason).startswith("set the clock of this machine, or ask for")
+    assert reason.startswith("the server rejected the client certificate, which is not valid before 20")
+    assert advice(step, reason).startswith("check this machine's clock, or ask for")
     life = lifetime_of_identity(security.tls)
     assert life is not None
     assert not OwnCertificate(life).is_well

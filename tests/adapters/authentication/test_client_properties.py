@@ -94,17 +94,17 @@ def test_oauth() -> None:
             ["", "security.protocol=TLS"],
             "line 2: security.protocol: 'TLS' is not one of PLAINTEXT, SSL, SASL_",
         ),
-        ([SASL_SSL], "sasl.mechanism: missing (Java then takes GSSAPI"),
-        ([SASL_SSL, "sasl.mechanism=GSSAPI"], "sasl.jaas.config: missing; GSSAPI needs it"),
+        ([SASL_SSL], "sasl.mechanism: not set (Java clients default to GSSAPI"),
+        ([SASL_SSL, "sasl.mechanism=GSSAPI"], "sasl.jaas.config: required for GSSAPI"),
         ([SASL_SSL, "sasl.mechanism=MAGIC"], "line 2: sasl.mechanism: 'MAGIC' is not one of PLAIN, "),
         ([SASL_SSL, "sasl.mechanism=PLAIN"], "sasl.jaas.config: missing; PLAIN needs it"),
         (
             [SASL_SSL, "sasl.mechanism=PLAIN", f"sasl.jaas.config={SCRAM}"],
-            "line 3: sasl.jaas.config: ScramLoginModule does not go with sasl.mechanism PLAIN",
+            "line 3: sasl.jaas.config: ScramLoginModule cannot be used with sasl.mechanism PLAIN",
         ),
         (
             [SASL_SSL, "sasl.mechanism=PLAIN", f"sasl.jaas.config={PLAIN[:-1]}"],
-            'line 3: sasl.jaas.config: ";" is missing at the end',
+            'line 3: sasl.jaas.config: the value must end with ";"',
         ),
         (
             [SASL_SSL, "sasl.mechanism=PLAIN", "sasl.jaas.config=PlainLoginModule required;"],
@@ -129,7 +129,7 @@ def test_oauth() -> None:
                 f"sasl.jaas.config={OAUTH}",
                 "sasl.oauthbearer.token.endpoint.url=ftp://x",
             ],
-            "line 4: sasl.oauthbearer.token.endpoint.url: not an https, http or file URL",
+            "line 4: sasl.oauthbearer.token.endpoint.url: must be an https, http or file URL",
         ),
         (
             [SASL_SSL, "sasl.mechanism=OAUTHBEARER", TOKENS, f"{EMPTY_OAUTH} required;"],
@@ -141,7 +141,7 @@ def test_oauth() -> None:
         ),
         (
             ["security.protocol=SSL", "ssl.endpoint.identification.algorithm=ldaps"],
-            "line 2: ssl.endpoint.identification.algorithm: 'ldaps' is neither https nor empty",
+            "line 2: ssl.endpoint.identification.algorithm: must be https or empty, not 'ldaps'",
         ),
         (
             ["security.protocol=SSL", "ssl.truststore.location=/no/such.pem"],
@@ -149,24 +149,24 @@ def test_oauth() -> None:
         ),
         (
             ["security.protocol=SSL", "ssl.truststore.certificates=hello"],
-            "line 2: ssl.truststore.certificates: there is no PEM block",
+            "line 2: ssl.truststore.certificates: no PEM block",
         ),
         (
             [SASL_SSL, "sasl.mechanism=PLAIN", "sasl.jaas.config=" + PLAIN.replace('"', "”")],
-            "line 3: sasl.jaas.config: ” is a quote of a word processor; type",
+            "line 3: sasl.jaas.config: ” is a typographic quote; type",
         ),
         (
             ["security.protocol=SSL", "ssl.key.password=“hunter2”"],
-            "line 2: ssl.key.password: “ is a quote of a word processor; leave both out",
+            "line 2: ssl.key.password: “ is a typographic quote; leave both out",
         ),
         (
             ["security.protocol=SSL", "ssl.keystore.key=-----BEGIN X-----"],
-            "ssl.keystore.certificate.chain: missing; it goes with ssl.keystore.key",
+            "ssl.keystore.certificate.chain: required when ssl.keystore.key is set",
         ),
         (
             ["security.protocol=SSL", f"ssl.keystore.location={PKCS12}", "ssl.keystore.password=hunter2"],
-            f"line 2: ssl.keystore.location: {PKCS12} is a PKCS12 store, which is not read here;"
-            f" convert it (openssl pkcs12 -in {PKCS12} -out client.pem)",
+            f"line 2: ssl.keystore.location: {PKCS12} is a PKCS12 store, which is not supported. Convert it "
+            f"(openssl pkcs12 -in {PKCS12} -out client.pem)",
         ),
     ],
 )
@@ -243,4 +243,4 @@ def test_a_login_by_kerberos(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_a_pkcs12_store_of_java_8_needs_another_option() -> None:
     told = complaint("security.protocol=SSL", f"ssl.keystore.location={PKCS12}")
-    assert told.endswith("; if openssl says unsupported, add -legacy")
+    assert told.endswith('. If openssl reports "unsupported", add -legacy')

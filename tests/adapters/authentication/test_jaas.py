@@ -33,13 +33,13 @@ def test_read(text: str, name: str, options: dict[str, str]) -> None:
         ("Mod", "a login module"),
         ('Mod user="hunter2";', "a login module"),
         ('Mod required user="hunter2"', '";" is missing'),
-        ('Mod required user="hunter2;', "a quote is not closed"),
+        ('Mod required user="hunter2;', "a closing quote is missing"),
         ('Mod required user="hunter2" password;', "option 2"),
         ('Mod required user "hunter2";', "option 1"),
         ('Mod required ="hunter2";', "option 1"),
         ('A required a="hunter2"; B required;', "only one login module"),
-        ("Mod required a=“hunter2”;", '^“ is a quote of a word processor; type " in its place$'),
-        ("Mod required a=„hunter2“;".encode("cp1252").decode("latin-1"), "^„ is a quote of a word processor"),
+        ("Mod required a=“hunter2”;", '^“ is a typographic quote; replace it with "$'),
+        ("Mod required a=„hunter2“;".encode("cp1252").decode("latin-1"), "^„ is a typographic quote"),
     ],
 )
 def test_refused_without_quoting_values(text: str, reason: str) -> None:

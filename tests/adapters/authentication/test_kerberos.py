@@ -28,6 +28,6 @@ async def test_what_counts_as_a_refusal(
         yield b"", True
 
     monkeypatch.setattr(kerberos, "_talk", talk)
-    with pytest.raises(NoToken, match=f"no Kerberos ticket: {says}") as caught:
+    with pytest.raises(NoToken, match=f"cannot get a Kerberos ticket: {says}") as caught:
         await KerberosSteps(KerberosLogin("kafka", keytab), "b1").step(None)
     assert isinstance(caught.value, TokenRefused) is is_refusal

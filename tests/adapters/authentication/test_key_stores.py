@@ -47,13 +47,13 @@ def test_certificates_are_the_same_however_they_were_saved(tmp_path: Path) -> No
     [
         (b"", StorePurpose.TRUST, "is empty"),
         (b"\n", StorePurpose.IDENTITY, "is empty"),
-        (AUTHORITY.split("\n", 1)[1].encode(), StorePurpose.TRUST, "the line -----BEGIN …----- is missing"),
+        (AUTHORITY.split("\n", 1)[1].encode(), StorePurpose.TRUST, "the -----BEGIN …----- line is missing"),
         (AUTHORITY.encode("utf-16-le"), StorePurpose.TRUST, "is saved as UTF-16; save it as UTF-8"),
         (AUTHORITY.encode(), StorePurpose.IDENTITY,
-         "a certificate in it, but not its private key; one PEM file must hold"),
-        (CLIENT[KEY_BEGINS:].encode(), StorePurpose.IDENTITY, "there is no certificate in it, only PRIVATE KEY"),
-        (CLIENT[KEY_BEGINS:].encode(), StorePurpose.TRUST, "there is no certificate in it, only PRIVATE KEY"),
-        (DER, StorePurpose.IDENTITY, "is a certificate in DER form, without its private key"),
+         "a certificate but no private key; the PEM file must contain"),
+        (CLIENT[KEY_BEGINS:].encode(), StorePurpose.IDENTITY, "no certificate found, only PRIVATE KEY"),
+        (CLIENT[KEY_BEGINS:].encode(), StorePurpose.TRUST, "no certificate found, only PRIVATE KEY"),
+        (DER, StorePurpose.IDENTITY, "is a DER certificate without a private key"),
         (b"\xfe\xed\xfe\xed\0\0\0\2", StorePurpose.TRUST,
          "openssl pkcs12 -nokeys -in truststore.p12 -out truststore.pem"),
         (b"\xfe\xed\xfe\xed\0\0\0\2", StorePurpose.IDENTITY, "openssl pkcs12 -in truststore.p12 -out truststore.pem"),
@@ -87,6 +87,6 @@ def test_the_command_that_is_advised_makes_a_store_that_is_read(tmp_path: Path) 
         subprocess.run(command, check=True, capture_output=True, cwd=tmp_path)
         assert read_pem_store(str(tmp_path / command[-1]), "x", StorePurpose.TRUST) == AUTHORITY
     key = openssl("pkey", "-outform", "DER", given=CLIENT.encode())
-    assert "is a private key in DER form; convert it (openssl pkey -inform DER" in complaint(
+    assert "is a DER private key; convert it (openssl pkey -inform DER" in complaint(
         tmp_path, key, StorePurpose.IDENTITY
     )

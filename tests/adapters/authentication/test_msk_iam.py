@@ -113,7 +113,7 @@ async def test_a_broker_gets_what_aws_would_accept(properties: str) -> None:
 async def test_without_credentials_it_says_so() -> None:
     node = stub()
     async with running(node):
-        with pytest.raises(ConnectFailed, match="no credentials were found"):
+        with pytest.raises(ConnectFailed, match="no credentials found"):
             await ConnectionOpener(security_of(AS_JAVA, "x")).open(node.address, timeout_s=30)
 
 

@@ -47,7 +47,7 @@ ssl.endpoint.identification.algorithm=none
 def test_encryption_under_another_name_is_not_passed_over(text: str, key: str) -> None:
     with pytest.raises(ConfigError) as caught:
         security_of(text, "client.properties")
-    assert f"line {text.count(chr(10)) + 1}: {key}: names are read without a prefix" in str(caught.value)
+    assert f"line {text.count(chr(10)) + 1}: {key}: property names must have no prefix" in str(caught.value)
 
 
 def test_a_worker_has_settings_for_its_clients_too() -> None:
@@ -56,7 +56,7 @@ def test_a_worker_has_settings_for_its_clients_too() -> None:
 
 def test_a_login_in_quotes() -> None:
     text = "security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config='PlainLoginModule required;'"
-    with pytest.raises(ConfigError, match=r"line 3: sasl\.jaas\.config: leave out the quotes around it"):
+    with pytest.raises(ConfigError, match=r"line 3: sasl\.jaas\.config: remove the quotes around the value"):
         security_of(text, "x")
 
 

@@ -90,11 +90,11 @@ async def test_an_endpoint_that_calls_it_id_token(monkeypatch: pytest.MonkeyPatc
         (
             f"sasl.jaas.config={MODULE};\n{KEYS}.token.endpoint.url=http://t\n"
             f"{KEYS}.assertion.private.key.file=key.pem",
-            "assertions are not signed here",
+            "ktui cannot sign assertions",
         ),
         (
             f"sasl.jaas.config={MODULE};\n{KEYS}.jwt.retriever.class=com.acme.Tokens",
-            "Tokens is not supported; write DefaultJwtRetriever, or leave it out",
+            "Tokens is not supported; use DefaultJwtRetriever or remove the property",
         ),
         (f'sasl.jaas.config={MODULE} unsecuredLoginStringClaim_sub="a";', "unsecured tokens"),
     ],

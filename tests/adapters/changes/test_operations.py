@@ -288,7 +288,7 @@ async def test_a_time_in_the_future_is_called_so(stage: Stage) -> None:
     LittleCluster(stage.admin)
     tomorrow = round(time.time() * 1000) + DAY_MS
     plan = await stage.operator.plan(DeleteRecords("orders", time_ms=tomorrow))
-    assert plan.warnings[0].endswith(" UTC. That is in the future.")
+    assert plan.warnings[0].endswith(" UTC. That time is in the future.")
 
 
 async def test_the_time_up_to_which_records_go_is_named_with_its_zone(stage: Stage) -> None:

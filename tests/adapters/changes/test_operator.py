@@ -199,7 +199,7 @@ async def test_a_name_taken_between_plan_and_apply(admin: FakeAdmin, operator_of
             "refused: Unknown topic config name: x.",
         ),
         (ChangeResult(41), "controller is moving"),
-        (ChangeResult(44, "too many"), "a policy of the cluster forbids it: too many."),
+        (ChangeResult(44, "too many"), "the request violates a cluster policy: too many."),
         (ChangeResult(89, throttled_s=7.0), "quota for changes"),
         (ChangeResult(9999), "error 9999"),
     ],

@@ -33,11 +33,11 @@ class Name(str):
 
 
 def test_a_field_that_is_there_twice_is_found_without_comparing_each_with_all() -> None:
-    with pytest.raises(FieldTwice, match='the field "b" is there twice'):
+    with pytest.raises(FieldTwice, match='the field "b" appears twice'):
         parse_json('{"a":0,"b":0,"b":1}')
     assert last_of_each('{"a":1,"a":2}') == {"a": 2}
     names = [Name(f"f{number}") for number in range(1_000)]
-    with pytest.raises(FieldTwice, match='the field "f999" is there twice'):
+    with pytest.raises(FieldTwice, match='the field "f999" appears twice'):
         each_once([(name, 0) for name in (*names, Name("f999"))])
     assert Name.compared < 10 * len(names)
 

@@ -49,7 +49,7 @@ def test_lines_are_those_that_entries_begin_on() -> None:
 
 @pytest.mark.parametrize("escape", [r"\u12", r"\uxyzw", "\\u"])
 def test_bad_unicode_escape(escape: str) -> None:
-    with pytest.raises(ConfigError, match=r"x: line 2: \\u is not followed by four hexadecimal digits"):
+    with pytest.raises(ConfigError, match=r"x: line 2: \\u must be followed by four hexadecimal digits"):
         parse_properties(f"a=1\nb={escape}", "x")
 
 
@@ -66,7 +66,7 @@ def test_files_that_cannot_be_read(tmp_path: Path) -> None:
     with pytest.raises(ConfigError, match="cannot be read: is a directory"):
         read_properties(tmp_path)
     for name in ("a\0b", "~no-such-user/client.properties"):
-        with pytest.raises(ConfigError, match="not a file name"):
+        with pytest.raises(ConfigError, match="not a valid file name"):
             read_properties(name)
     binary = tmp_path / "store.jks"
     binary.write_bytes(b"\xfe\xed\xfe\xed\0\0\0\2")

@@ -28,10 +28,10 @@ def test_a_text_is_the_same_however_it_was_saved() -> None:
 @pytest.mark.parametrize(
     ("data", "sentence"),
     [
-        ("a=1\nb=ü".encode("latin-1"), "f: line 2: not UTF-8; save it as UTF-8"),
+        ("a=1\nb=ü".encode("latin-1"), "f: line 2: invalid UTF-8; save it as UTF-8"),
         ("a=1".encode("utf-16-le"), "f is saved as UTF-16; save it as UTF-8"),
         ("a=1".encode("utf-16-be"), "f is saved as UTF-16; save it as UTF-8"),
-        (codecs.BOM_UTF16_LE + b"a", "f is damaged, or is not text; save it as UTF-8"),
+        (codecs.BOM_UTF16_LE + b"a", "f is corrupt or is not a text file; save it as UTF-8"),
         (b"PK\x03\x04 and so on\0", "f is not a text file"),
     ],
 )
@@ -56,9 +56,7 @@ def test_a_beginning_tells_utf_16() -> None:
 def test_a_file_that_is_too_large_is_told_with_the_limit(tmp_path: Path) -> None:
     file = tmp_path / "client.properties"
     file.write_bytes(b"#" * 2049)
-    with pytest.raises(
-        ConfigError, match=r"client\.properties is larger than 2 KiB, the limit for such a file"
-    ):
+    with pytest.raises(ConfigError, match=r"client\.properties exceeds the size limit of 2 KiB"):
         read_text(file, largest=2048)
     assert len(read_text(file, largest=2049)) == 2049
 

@@ -52,7 +52,7 @@ async def test_all_are_asked_and_each_connector_says_where_it_is(two: tuple[Stub
 async def test_two_workers_of_one_cluster_tell_of_each_connector_once(
     two: tuple[StubWorker, StubWorker],
 ) -> None:
-    with pytest.raises(ConfigError, match="Which cluster is it for"):
+    with pytest.raises(ConfigError, match="Several Connect clusters are configured"):
         await worker_for_new(workers_of(target(*two)))
     two[1].connectors = two[0].connectors
     workers = workers_of(target(*two))
@@ -107,11 +107,11 @@ async def test_one_that_hangs_holds_up_no_other(
     told = await ask_all(workers_of(target(*two)))
     assert time.monotonic() - began < 5
     assert [each.name for each in told.connectors] == ["a", "both"]
-    assert told.reason == f"{other.url} did not answer within 0.1 s after another one"
+    assert told.reason == f"{other.url} did not respond within 0.1 s of the first worker's response"
     notes: list[str] = []
     assert (await worker_with(workers_of(target(*two)), "a", notes.append)).url == one.url
     assert [note.partition(": ")[0] for note in notes] == [
-        f"whether {other.url} has another connector a is not known"
+        f"cannot check whether {other.url} also has a connector named a"
     ]
 
 
@@ -133,7 +133,7 @@ async def test_a_connector_is_found_where_it_is(two: tuple[StubWorker, StubWorke
     found = await worker_with(workers, "b", notes.append)
     assert not notes
     assert (found.url, found.words) == (two[1].url, ("--kafka-connect", two[1].url))
-    with pytest.raises(RequestError, match=r"There is a connector both at .* and at .*: name one with"):
+    with pytest.raises(RequestError, match=r"Connector both exists at .* and at .*\. Choose one with"):
         await worker_with(workers, "both")
     with pytest.raises(RequestError, match=r"There is no connector nope at .* or "):
         await worker_with(workers, "nope")
@@ -162,7 +162,7 @@ async def test_an_authority_is_trusted_as_for_brokers(tmp_path: Path) -> None:
     config.write_text(f"ssl.truststore.type=PEM\nssl.truststore.location={authority}\n")
     with StubWorker(CERTIFICATES / "server.pem") as stub:
         stub.put("a", "RUNNING")
-        with pytest.raises(NoResponseError, match=r"not trusted here .* ssl\.truststore\.location"):
+        with pytest.raises(NoResponseError, match=r"not trusted .* ssl\.truststore\.location"):
             await worker_at(target(stub), None).connectors()
         trusting = ConnectionConfig(connect=target(stub).connect, command_config=str(config))
         assert len(await worker_at(trusting, None).connectors()) == 1

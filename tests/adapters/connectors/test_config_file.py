@@ -40,11 +40,11 @@ def test_the_state_in_which_it_begins(file: Path) -> None:
 @pytest.mark.parametrize("before", ["// our sink\n", "# a\n\n# b\n", "```json\n", "/* a\nb */ "])
 def test_json_with_something_before_it(file: Path, before: str) -> None:
     file.write_text(before + '{"connector.class": "A"}')
-    with pytest.raises(ConfigError, match="is JSON with a comment or a fence before it"):
+    with pytest.raises(ConfigError, match="has a comment or a code fence before the JSON"):
         read_config(file)
 
 
 def test_yaml_of_strimzi_is_not_taken_for_properties(file: Path) -> None:
     file.write_text("apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaConnector\nspec:\n  class: A\n")
-    with pytest.raises(ConfigError, match="is YAML for Kubernetes"):
+    with pytest.raises(ConfigError, match="is a Kubernetes YAML manifest"):
         read_settings(file)

@@ -74,7 +74,7 @@ async def test_a_worker_that_is_gone_is_an_event_until_another_takes_over() -> N
     (step,) = told.follow(await members_of(pool).marked(FOUND))
     assert (step.state, step.cause) == (
         "FAILED",
-        "its worker two:8083 is gone, and no other has taken over yet",
+        "its worker two:8083 is gone, and no other worker has taken over yet",
     )
     (step,) = told.follow(FOUND)
     assert (step.state, step.is_over) == ("RUNNING", True)

@@ -16,5 +16,5 @@ def test_what_is_typed_counts_more_than_the_file() -> None:
 
 
 def test_a_partition_is_typed_once() -> None:
-    with pytest.raises(ConfigError, match="orders:3 gets two offsets"):
+    with pytest.raises(ConfigError, match="orders:3 has two offsets"):
         parse_offsets(["orders:3=1", "orders:3=2"])

@@ -53,7 +53,7 @@ def test_a_worker_that_is_gone_is_red_when_it_does_not_come_back(since: float, s
         Act.WAIT if severity is Severity.AMBER else Act.START,
         0,
     )
-    assert found.reason == "its worker w:8083 is gone, and no other has taken over yet"
+    assert found.reason == "its worker w:8083 is gone, and no other worker has taken over yet"
 
 
 def test_it_turns_red_although_nothing_new_is_told() -> None:

@@ -119,11 +119,11 @@ async def test_everything_is_hidden_while_nobody_says_what_is_a_password(stub: S
             "the worker that leads",
         ),
         ((401, ""), AuthorizationError, "wants a login"),
-        ((403, {"message": "not you"}), AuthorizationError, "does not permit it: not you."),
-        ((302, ""), ProtocolError, "to another address"),
+        ((403, {"message": "not you"}), AuthorizationError, "denied the request: not you."),
+        ((302, ""), ProtocolError, "redirects to another URL"),
         ((503, "<html>"), RequestError, "says HTTP 503."),
-        ((200, "<html>"), ProtocolError, "does not answer as a worker"),
-        ((200, {"a": {"status": {}, "info": {}}}), ProtocolError, "does not answer as a worker"),
+        ((200, "<html>"), ProtocolError, "does not look like a Connect worker"),
+        ((200, {"a": {"status": {}, "info": {}}}), ProtocolError, "does not look like a Connect worker"),
         ((200, ["a"]), ProtocolError, "Kafka Connect 2.3"),
     ],
 )
@@ -157,7 +157,7 @@ async def test_a_worker_that_is_gone_or_speaks_no_tls(stub: StubWorker) -> None:
         gone = f"http://127.0.0.1:{server.getsockname()[1]}"
     with pytest.raises(NoResponseError, match="connection refused"):
         await client(gone).connectors()
-    with pytest.raises(NoResponseError, match="try http://, which sends credentials unencrypted"):
+    with pytest.raises(NoResponseError, match="http:// may work, but sends credentials unencrypted"):
         await client(stub.url.replace("http", "https")).connectors()
 
 
@@ -173,7 +173,7 @@ async def test_a_class_that_the_worker_does_not_have_is_told_at_its_setting(stub
     said = "Failed to find any class that implements Connector and which name matches Nope, available are: …"
     stub.refuses["PUT"] = (500, {"message": said})
     (found,) = await client(stub.url).check("a", {"connector.class": Secret("Nope")})
-    complaint = "the worker has none of this class; it has S3Sink."
+    complaint = "this class is not installed on the worker. Installed classes: S3Sink."
     assert (found.name, found.complaint) == ("connector.class", complaint)
 
 
@@ -235,10 +235,10 @@ async def test_a_name_that_no_address_may_have_is_found_in_the_list(stub: StubWo
     stub.refuses_signs = True
     worker = client(stub.url)
     assert (await worker.connector("team/orders")).config["bucket"] == "b"
-    said = f"{stub.url} takes no / % or \\ in an address: team/orders can only be seen"
+    said = f"{stub.url} rejects /, % and \\ in URLs, so team/orders can be listed but not"
     with pytest.raises(RequestError, match=re.escape(said)):
         await worker.send("PUT", "team/orders", "/pause")
-    with pytest.raises(RequestError, match="takes no / % or"):
+    with pytest.raises(RequestError, match="rejects /, % and"):
         await worker.connector("team/new")
 
 
@@ -247,7 +247,9 @@ async def test_what_an_older_worker_does_not_know_names_the_release(
     stub: StubWorker, answer: tuple[int, object]
 ) -> None:
     stub.refuses["PUT /connectors/orders-to-s3/stop"] = answer
-    with pytest.raises(RequestError, match=r"cannot do this: Kafka Connect 3\.5 or later is needed"):
+    with pytest.raises(
+        RequestError, match=r"does not support this operation, which requires Kafka Connect 3\.5 or later"
+    ):
         await client(stub.url).send("PUT", "orders-to-s3", "/stop")
 
 

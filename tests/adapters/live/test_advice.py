@@ -24,17 +24,21 @@ def test_every_step_has_something_to_try(step: ConnectStep) -> None:
 @pytest.mark.parametrize(
     ("step", "reason", "words"),
     [
-        (ConnectStep.TLS, "the server's certificate is refused: certificate has expired", "clock"),
-        (ConnectStep.TLS, "the server's certificate is refused: self-signed certificate", "ssl.truststore"),
+        (ConnectStep.TLS, "the server's certificate was rejected: certificate has expired", "clock"),
+        (ConnectStep.TLS, "the server's certificate was rejected: self-signed certificate", "ssl.truststore"),
         (
             ConnectStep.TLS,
-            "the server seems to want a client certificate (ssl.keystore.location)",
+            "the server appears to require a client certificate (ssl.keystore.location)",
             "ssl.keystore",
         ),
-        (ConnectStep.TLS, "the port speaks TLS, but security.protocol is PLAINTEXT", "SASL_SSL"),
-        (ConnectStep.SASL, "PLAIN is not offered there; offered: SCRAM-SHA-512", "offered as sasl.mechanism"),
+        (ConnectStep.TLS, "the port uses TLS, but security.protocol is PLAINTEXT", "SASL_SSL"),
+        (
+            ConnectStep.SASL,
+            "PLAIN is not enabled on this listener; offered: SCRAM-SHA-512",
+            "one of the enabled mechanisms",
+        ),
         (ConnectStep.SASL, "Authentication failed", "password"),
-        (ConnectStep.NAME, "its address is not known", "that this broker runs"),
+        (ConnectStep.NAME, "its address is unknown", "that the broker is running"),
     ],
 )
 def test_the_reason_decides(step: ConnectStep, reason: str, words: str) -> None:
@@ -42,39 +46,39 @@ def test_the_reason_decides(step: ConnectStep, reason: str, words: str) -> None:
 
 
 def test_advice_to_turn_off_tls_says_what_that_costs() -> None:
-    reason = "the port does not speak TLS"
-    assert "would connect unencrypted" in advice(ConnectStep.TLS, reason)
-    assert "would connect unencrypted" in with_advice(ZooKeeperFailed("z:2181", ConnectStep.TLS, reason))
+    reason = "the port does not use TLS"
+    assert "to connect without encryption" in advice(ConnectStep.TLS, reason)
+    assert "to connect without encryption" in with_advice(ZooKeeperFailed("z:2181", ConnectStep.TLS, reason))
 
 
 def test_a_sentence_ends_with_it() -> None:
     refused = ConnectFailed("b:9092", ConnectStep.CONNECT, "connection refused")
     assert with_advice(refused).startswith("b:9092: connect: connection refused; try: check the port")
     assert with_advice(NobodyReached([refused, refused])).count("; try: ") == 1
-    closed = ConnectionBroke("b:9092: SASL: closed; perhaps a login is wanted")
+    closed = ConnectionBroke("b:9092: SASL: closed; perhaps may require authentication")
     assert "; try: SASL_SSL" in with_advice(closed)
     assert "wanted; try: " in with_advice(ConnectionBroke(f"{closed}."))
-    assert with_advice(ConnectionBroke("b:9092: no answer within 5 s")) == "b:9092: no answer within 5 s"
-    assert with_advice(ProtocolError("does not speak TLS")) == "does not speak TLS"
-    assert "try: a broker's address with -b" in with_advice(refusal(ErrorCode.MISMATCHED_ENDPOINT_TYPE))
+    assert with_advice(ConnectionBroke("b:9092: no response within 5 s")) == "b:9092: no response within 5 s"
+    assert with_advice(ProtocolError("does not use TLS")) == "does not use TLS"
+    assert "use -b for a broker's address" in with_advice(refusal(ErrorCode.MISMATCHED_ENDPOINT_TYPE))
 
 
 @pytest.mark.parametrize(
     ("step", "reason", "words"),
     [
         *((step, "some reason", "") for step in ConnectStep),
-        (ConnectStep.CONNECT, "connection refused", "that ZooKeeper runs"),
+        (ConnectStep.CONNECT, "connection refused", "that ZooKeeper is running"),
         (
             ConnectStep.PROTOCOL,
-            "the folder (chroot) /kafka does not exist in this ZooKeeper",
+            "the chroot /kafka does not exist in this ZooKeeper ensemble",
             "zookeeper.connect",
         ),
         (
             ConnectStep.TLS,
-            "the server's certificate is refused: self-signed",
+            "the server's certificate was rejected: self-signed",
             "zookeeper.ssl.truststore.location",
         ),
-        (ConnectStep.SASL, "the login is refused: user or password is wrong", "--zk-config"),
+        (ConnectStep.SASL, "authentication failed: the username or password is wrong", "--zk-config"),
     ],
 )
 def test_zookeeper_has_settings_of_its_own(step: ConnectStep, reason: str, words: str) -> None:

@@ -48,14 +48,14 @@ async def test_a_zookeeper_that_hides_the_brokers_wants_a_login() -> None:
     tree.hidden.add("/brokers/ids")
     async with FakeServer(tree) as server:
         told = await told_of(str(server.ensemble))
-    assert "/brokers/ids is hidden by an ACL of ZooKeeper; try: a login" in told
+    assert "/brokers/ids is hidden by a ZooKeeper ACL; set zookeeper.auth" in told
 
 
 def shows_brokers_view(snapshot: ClusterSnapshot) -> bool:
     return (
         [topic.name for topic in snapshot.topics] == [TOPIC]
         and {broker.host for broker in snapshot.brokers} == {"127.0.0.1"}
-        and any("this ZooKeeper is of cluster" in fault.reason for fault in snapshot.faults)
+        and any("this ZooKeeper belongs to cluster" in fault.reason for fault in snapshot.faults)
     )
 
 
@@ -72,7 +72,7 @@ async def elsewhere() -> AsyncIterator[FakeServer]:
 async def test_a_command_refuses_the_zookeeper_of_another_cluster(elsewhere: FakeServer) -> None:
     with Foreign() as brokers:
         async with open_cluster(target(str(brokers.address), zookeeper=str(elsewhere.ensemble))) as cluster:
-            with pytest.raises(WrongCluster, match="this ZooKeeper is of cluster"):
+            with pytest.raises(WrongCluster, match="this ZooKeeper belongs to cluster"):
                 await cluster.snapshot()
 
 

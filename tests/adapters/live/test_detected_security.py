@@ -12,7 +12,7 @@ from tests.adapters.client.connections.stub import Stub, running
 
 async def test_a_broker_that_hangs_is_told_as_that() -> None:
     async with running(node := Stub(is_hung=True)):
-        with pytest.raises(ConnectFailed, match=r"no answer within 0\.\d+ s"):
+        with pytest.raises(ConnectFailed, match=r"no response within 0\.\d+ s"):
             await find_entrance(str(node.address), TlsSettings(), timeout_s=0.2)
 
 

@@ -135,11 +135,11 @@ async def test_when_time_is_up_what_is_missing_is_named(is_held: bool) -> None:
         await opened.close()
     assert snapshot.is_partial
     assert {(fault.what, fault.where): fault.reason for fault in snapshot.faults} == {
-        ("reassignments", "cluster"): "time ran out after 0.01 s; --timeout gives it longer",
+        ("reassignments", "cluster"): "timed out after 0.01 s; increase --timeout",
         (
             "min.insync.replicas",
             "topics",
-        ): "time ran out after 0.01 s with 2 topics left; --timeout gives it longer",
+        ): "timed out after 0.01 s with 2 topics left; increase --timeout",
     }
 
 
@@ -147,7 +147,7 @@ def test_topics_that_were_not_read_are_not_taken_for_none() -> None:
     whole = ClusterSnapshot(is_loaded=True)
     assert with_topics(whole) is whole
     late = ClusterSnapshot(faults=(Fault("topics", "cluster", "time ran out", 1.0),))
-    with pytest.raises(NoResponseError, match="the topics are not known: time ran out"):
+    with pytest.raises(NoResponseError, match="the topics could not be read: time ran out"):
         with_topics(late)
 
 

@@ -237,7 +237,7 @@ def test_brokers_that_named_nobody_for_a_moment_do_not_hide_who_holds_the_znode(
         [
             ClusterIdentified(stamp(source=ZK), "id", Mode.MIGRATING, migration=migration),
             ControllerChanged(stamp(source=ZK), Controller(3000, 8, "zookeeper")),
-            ControllerChanged(stamp(), None, "no controller: the brokers name none", is_absent=True),
+            ControllerChanged(stamp(), None, "no controller: the brokers report none", is_absent=True),
         ]
     )
     named = reducer.apply([ControllerChanged(stamp(), Controller(2, None, "metadata"))]).controller

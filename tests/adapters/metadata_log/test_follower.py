@@ -212,7 +212,7 @@ async def test_nobody_reached_names_all_addresses() -> None:
 async def test_no_leader_is_said() -> None:
     quorum = a_log()
     quorum.leader = None
-    with pytest.raises(AdapterError, match="the controllers have no leader now"):
+    with pytest.raises(AdapterError, match="the controller quorum has no leader"):
         await Following(quorum).load()
 
 
@@ -227,7 +227,7 @@ async def test_records_that_are_damaged_are_an_error_and_nothing_is_taken() -> N
     data = bytearray(batch_of([topic("later", b"l" * 16)], 3))
     data[-3] ^= 1
     following.quorum.append(bytes(data), 1)
-    with pytest.raises(AdapterError, match="the checksum is wrong"):
+    with pytest.raises(AdapterError, match="checksum mismatch"):
         await following.follow()
     assert following.names() == ["orders"]
 

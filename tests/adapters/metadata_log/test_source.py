@@ -72,7 +72,7 @@ async def test_a_missing_right_is_told_with_its_name_and_brokers_are_asked() -> 
     async with running(quorum) as made:
         await until(lambda: made.standing.state is LogState.STALE)
         assert made.fault() == (
-            "needs ClusterAction on Cluster (on the controllers' listener); brokers are asked instead"
+            "needs ClusterAction on Cluster (on the controllers' listener); polling the brokers instead"
         )
         assert not made.standing.covers
         quorum.top_level_error = 0
@@ -138,11 +138,11 @@ async def test_unknown_records_are_told_and_one_that_matters_ends_the_following(
         await until(lambda: made.standing.is_live)
         quorum.append(batch_bytes([b"\x01\x63\x00\x00"], 3), 1)
         await until(lambda: made.told.reasons("records"))
-        assert made.told.reasons("records")[-1] == "not known to this ktui: 1 of type 99 version 0"
+        assert made.told.reasons("records")[-1] == "unsupported records: 1 of type 99 version 0"
         assert made.standing.is_live
         quorum.append(batch_bytes([b"\x01\x05\x09" + bytes(20)], 4), 1)
         await until(lambda: made.standing.state is LogState.STALE)
-        assert "holds records that this ktui cannot read" in (made.fault() or "")
+        assert "contains records that this version of ktui cannot read" in (made.fault() or "")
 
 
 async def test_a_log_that_cannot_be_read_is_not_loaded_again_for_the_same_records(monkeypatch: Any) -> None:

@@ -250,7 +250,7 @@ def test_before_the_first_look_nothing_is_known_and_no_alerts_are_counted() -> N
 
 
 def test_a_port_that_is_taken(port: int) -> None:
-    with pytest.raises(ConfigError, match=f"nothing can listen at {HOST}:{port}: address already in use"):
+    with pytest.raises(ConfigError, match=f"cannot listen on {HOST}:{port}: address already in use"):
         MetricsServer(Address(HOST, port), {})
 
 

@@ -169,7 +169,7 @@ async def test_a_cluster_that_took_the_place_of_another_in_a_moment_is_believed(
         (RequestError(6, "NOT_LEADER_OR_FOLLOWER"), "no quorum leader"),
         (NoResponseError("time is up"), "no quorum leader"),
         (AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED"), "needs Describe on Cluster"),
-        (ConnectFailed("h:1", ConnectStep.CONNECT, "refused"), "no broker or controller answers"),
+        (ConnectFailed("h:1", ConnectStep.CONNECT, "refused"), "no broker or controller is responding"),
     ],
 )
 async def test_without_a_leader_the_reason_is_told(voices: Voices, said: AdapterError, reason: str) -> None:
@@ -262,7 +262,7 @@ async def test_controllers_of_another_cluster_are_told_and_not_believed(
     assert HERE[101] not in voices.asked
     assert question.foreign.keys() == {HERE[101]}
     assert told.reasons("controllers") == [
-        "this controller is of cluster theirs, not ours: check --bootstrap-controller"
+        "this controller belongs to cluster theirs, not ours; check --bootstrap-controller"
     ]
 
 

@@ -202,9 +202,9 @@ async def test_who_has_no_id_is_not_taken_for_another(controllers: Controllers) 
     ("error", "answers"),
     [
         (REFUSED, False),
-        (ConnectFailed("c:1", ConnectStep.PROTOCOL, "no answer within 1 s"), False),
-        (NoResponseError("no answer in time"), False),
-        (LoginRefused("c:1", ConnectStep.SASL, "the login was refused"), True),
+        (ConnectFailed("c:1", ConnectStep.PROTOCOL, "no response within 1 s"), False),
+        (NoResponseError("timed out"), False),
+        (LoginRefused("c:1", ConnectStep.SASL, "authentication failed"), True),
         (AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED"), True),
         (ConnectFailed("c:1", ConnectStep.NAME, "does not resolve"), None),
         (WayFailed("c:1", "the proxy does not answer"), None),
@@ -217,7 +217,7 @@ def test_who_refuses_us_is_there(error: AdapterError, answers: bool | None) -> N
 
 @pytest.mark.parametrize("seconds", ["1", "0.618"])
 def test_silence_is_told_alike_however_long_somebody_waited(seconds: str) -> None:
-    assert why(ConnectFailed("c:1", ConnectStep.PROTOCOL, f"no answer within {seconds} s")) == "no answer"
+    assert why(ConnectFailed("c:1", ConnectStep.PROTOCOL, f"no response within {seconds} s")) == "no answer"
 
 
 async def test_a_voter_that_the_leader_lost_is_asked_too(controllers: Controllers) -> None:

@@ -156,12 +156,12 @@ async def test_topics_that_are_told_before_the_brokers_do_not_hide_the_others(
 @pytest.mark.parametrize(
     ("there", "disks", "reason"),
     [
-        ({"a", "b"}, None, "needs Describe on Topic of the 2 topics that there are"),
+        ({"a", "b"}, None, "needs Describe on Topic of 2 hidden topics"),
         (set[str](), None, None),
         (
             {"a"},
             AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED"),
-            "needs Describe on Topic, if there is any",
+            "needs Describe on Topic, if the cluster has any topics",
         ),
     ],
 )
@@ -188,7 +188,7 @@ async def test_whether_there_are_more_topics_may_not_be_known(
         with pytest.raises(AuthorizationError):
             await LogDirsPoller(login.state).ask_one(1)
     assert await login.look() == ["orders"]
-    assert login.faults == {HIDDEN: "needs Describe on Cluster to tell whether there are more topics"}
+    assert login.faults == {HIDDEN: "needs Describe on Cluster to check for hidden topics"}
 
 
 @pytest.mark.parametrize("is_large", [False, True])

@@ -100,9 +100,7 @@ async def test_one_silent_leader_costs_only_its_partitions() -> None:
 
 async def test_where_nothing_is_told_it_says_why() -> None:
     old = ScriptedLink({1: VersionRange(0, 4)}, [])
-    with pytest.raises(
-        NotSupported, match=r"^Brokers before Kafka 2\.8 do not tell who writes to a topic\.$"
-    ):
+    with pytest.raises(NotSupported, match=r"^Listing a topic's producers requires Kafka 2\.8 or later\.$"):
         await fetch_topic_producers(Pool({1: old, 2: old}), TOPIC, [1, 2], timeout_s=1)
     refused = Pool({1: leader({0: 29, 2: 29}), 2: leader({1: 29})})
     with pytest.raises(AuthorizationError, match="Read on topic orders"):

@@ -192,7 +192,7 @@ def test_after_damage_it_goes_on_with_the_next_checkpoint(folder: Folder) -> Non
     player = Player(tape)
     player.seek(tape.ends_at)
     assert len(player.snapshot.topics) == 2
-    assert "the checksum is wrong" in (tape.damage or "")
+    assert "checksum mismatch" in (tape.damage or "")
     assert tape.is_damaged
     assert any(Kind.GAP in story.counts for story in player.timeline())
 
@@ -216,7 +216,7 @@ def test_a_checkpoint_that_is_not_whole_is_passed_over(folder: Folder) -> None:
     player.seek(tape.ends_at)
     assert len(player.snapshot.topics) == 2
     assert [type(step) for step in tape.steps(folder.at)] == [Broken]
-    with pytest.raises(AdapterError, match="has no end"):
+    with pytest.raises(AdapterError, match="checkpoint is truncated"):
         player._begin(folder.at)
 
 
@@ -224,7 +224,7 @@ def test_a_checkpoint_that_is_not_whole_is_passed_over(folder: Folder) -> None:
 def test_a_folder_without_a_log_is_named_as_such(tmp_path: Path, names: list[str]) -> None:
     for name in names:
         (tmp_path / name).write_bytes(b"anything")
-    with pytest.raises(ConfigError, match="holds no metadata log"):
+    with pytest.raises(ConfigError, match="contains no metadata log"):
         MetadataFolder(tmp_path)
     with pytest.raises(ConfigError, match="No such file"):
         MetadataFolder(tmp_path / "none")
@@ -234,7 +234,7 @@ def test_a_log_that_begins_nowhere_is_named_as_such(folder: Folder) -> None:
     (folder.path / f"{0:020}.log").unlink()
     for path in folder.path.glob("*.checkpoint"):
         path.unlink()
-    with pytest.raises(ConfigError, match="no checkpoint to begin with"):
+    with pytest.raises(ConfigError, match="no checkpoint for the earlier records"):
         MetadataFolder(folder.path)
 
 

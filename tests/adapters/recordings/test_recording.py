@@ -124,7 +124,7 @@ def test_a_killed_recorder_leaves_all_but_the_last_moment(
         assert not recording.is_damaged
         assert recording.ends_at == studio.lived[-2][0]
         assert play(list(recording.steps(0)))[1] == dict(studio.lived[:-1])
-        assert "cut short" in (recording.damage or "")
+        assert "truncated or invalid" in (recording.damage or "")
 
 
 @pytest.mark.skipif(not MAPS.exists(), reason="only Linux tells what is mapped")
@@ -152,7 +152,7 @@ def test_after_damage_it_goes_on_with_the_next_chapter(path: Path, studio_of: Ca
     steps = list(recording.steps(0))
     broken = [step for step in steps if isinstance(step, Broken)]
     assert len(broken) == 1
-    assert "damaged at byte" in (recording.damage or "")
+    assert "corrupt at byte" in (recording.damage or "")
     assert recording.is_damaged
     _, shown = play(steps)
     assert shown.items() <= dict(studio.lived).items()
@@ -185,11 +185,11 @@ def test_foreign_files_are_named_as_such(path: Path) -> None:
     whole = make(path)
     cases = {
         b"": "is empty",
-        b"#!/bin/sh\necho": "is not a recording",
-        whole[:6]: "ends within its header",
-        whole[:FILE_HEADER_BYTES]: "nothing of it can be read",
-        whole[:9] + b"x" + whole[10:]: "header is damaged",
-        b"\0" * 1_000: "is not a recording",
+        b"#!/bin/sh\necho": "is not a ktui recording",
+        whole[:6]: "has an incomplete header",
+        whole[:FILE_HEADER_BYTES]: "contains no readable data",
+        whole[:9] + b"x" + whole[10:]: "header is corrupt",
+        b"\0" * 1_000: "is not a ktui recording",
     }
     for content, sentence in cases.items():
         path.write_bytes(content)
@@ -197,7 +197,7 @@ def test_foreign_files_are_named_as_such(path: Path) -> None:
             Recording(path)
     with pytest.raises(ConfigError, match="No such file"):
         Recording(path.with_name("none"))
-    with pytest.raises(ConfigError, match="is a folder"):
+    with pytest.raises(ConfigError, match="is a directory"):
         Recording(path.parent)
 
 
@@ -212,13 +212,13 @@ def test_a_later_format_is_named_as_such(path: Path, monkeypatch: pytest.MonkeyP
     monkeypatch.setattr("ktui.adapters.recordings.frames.VERSION", VERSION + 1)
     make(path)
     monkeypatch.undo()
-    with pytest.raises(ConfigError, match="has format 2; this ktui reads format 1"):
+    with pytest.raises(ConfigError, match="uses format 2, but this version of ktui reads format 1"):
         Recording(path)
 
 
 def test_a_file_that_is_no_recording_is_left_as_it_is(path: Path) -> None:
     path.write_text("my thesis")
-    with pytest.raises(ConfigError, match="left as it is"):
+    with pytest.raises(ConfigError, match="was not modified"):
         RecordingFile(path, limit_bytes=PLENTY)
     assert path.read_text() == "my thesis"
 
@@ -267,7 +267,7 @@ def test_another_cluster_is_refused(path: Path, studio_of: Callable[..., Studio]
     studio = studio_of(path)
     studio.reducer.apply(studio.batches[0])
     studio.reducer.apply([ClusterIdentified(stamp(), "another", None)])
-    with pytest.raises(WrongCluster, match="name another file"):
+    with pytest.raises(WrongCluster, match="use another file"):
         studio.recorder.beat(SourceHealth())
     assert path.read_bytes() == before
 

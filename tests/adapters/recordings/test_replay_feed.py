@@ -103,7 +103,7 @@ def test_a_paused_replay_stands_still_and_obeys(watch: Callable[..., Watched], s
     watched.feed.seek(studio.now)
     watched.feed.step()
     watched.until(lambda: bool(watched.said))
-    assert watched.said == ["No change follows."]
+    assert watched.said == ["There are no later changes."]
 
 
 def test_leaps_at_once_add_up(watch: Callable[..., Watched], studio: Studio) -> None:
@@ -125,7 +125,7 @@ def test_a_search_for_problems_ends_at_one_or_says_that_there_is_none(
         watched.until(lambda: not watched.feed.playing.is_searching)
         if watched.said:
             break
-    assert watched.said == ["No other problem follows."]
+    assert watched.said == ["There are no more problems."]
     assert watched.feed.playing.is_at_end
 
 
@@ -133,7 +133,7 @@ def test_where_nothing_can_be_read_no_problem_is_looked_for(
     watch: Callable[..., Watched], studio: Studio, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def seek(_: Player, at: float, *, with_past: bool) -> None:
-        raise ProtocolError("the recording is damaged")
+        raise ProtocolError("the recording is corrupt")
 
     monkeypatch.setattr(Player, "seek", seek)
     watched = watch(is_running=False)
@@ -141,7 +141,7 @@ def test_where_nothing_can_be_read_no_problem_is_looked_for(
     watched.until(lambda: bool(watched.said))
     watched.feed.play_at(2)
     watched.until(lambda: watched.feed.playing.speed == 2)
-    assert watched.said == ["the recording is damaged"]
+    assert watched.said == ["the recording is corrupt"]
     assert watched.feed.playing.at == studio.lived[0][0]
 
 
@@ -169,7 +169,7 @@ def test_nobody_can_be_asked(watch: Callable[..., Watched]) -> None:
     async def work(cluster: object) -> None:
         raise AssertionError("asked")
 
-    with pytest.raises(NoResponseError, match="this is a replay"):
+    with pytest.raises(NoResponseError, match="not available in a replay"):
         watch(is_running=False).feed.submit(work).result(1)
 
 

@@ -105,7 +105,7 @@ def test_a_time_without_a_zone_is_of_the_zone_that_is_shown() -> None:
 @pytest.mark.parametrize(
     ("typed", "said"),
     [
-        (".amount > 1,000", "without marks between its digits"),
+        (".amount > 1,000", "without digit separators"),
         (".amount > 1 000", "not joined"),
         (".amount > 5k", "expected"),
         ("100 < amount", "not understood"),

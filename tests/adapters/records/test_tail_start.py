@@ -33,16 +33,18 @@ def test_parse(text: str, start: Start) -> None:
 
 @pytest.mark.parametrize("text", ["", "soon", "-", "+", "-5x", "12", "+-3", "2025-13-01"])
 def test_refused(text: str) -> None:
-    with pytest.raises(ValueError, match="not a place to start"):
+    with pytest.raises(ValueError, match="not a valid start position"):
         parse_start(text, NOW)
 
 
 def test_a_time_that_cannot_be_is_refused_with_what_to_type_instead() -> None:
     with pytest.raises(
-        ValueError, match="is not a place to start: write 2026-12-18T00:00:00, or milliseconds"
+        ValueError, match="is not a valid start position: use 2026-12-18T00:00:00, or epoch milliseconds"
     ):
         parse_start("20261218000000", NOW)
-    with pytest.raises(ValueError, match=r"is not a place to start: give earliest, .* or write a time as"):
+    with pytest.raises(
+        ValueError, match=r"is not a valid start position: expected earliest, .* or a time such as"
+    ):
         parse_start("soon", NOW)
 
 

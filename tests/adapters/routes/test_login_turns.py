@@ -57,7 +57,7 @@ def test_a_proxy_that_refuses_a_login_is_told_it_three_times(
         assert isinstance(route, Proxy)
 
         def refused(_: int = 0) -> None:
-            with pytest.raises(HopFailed, match="refuses the name and password"):
+            with pytest.raises(HopFailed, match="rejected the username and password"):
                 route.open(BROKER, 5)
 
         with ThreadPoolExecutor(8) as all_at_once:
@@ -92,7 +92,7 @@ def test_ssh_is_not_let_in_again_and_again(
     for _ in range(20):
         clock.now += 90
         for broker in range(3):
-            with pytest.raises(HopFailed, match="no ssh connection to bastion"):
+            with pytest.raises(HopFailed, match="cannot open an SSH connection to bastion"):
                 route.open(Address(f"b{broker}", 9092), 5)
     asked = (tmp_path / "ssh.log").read_text().count("asked")
     assert asked == expected

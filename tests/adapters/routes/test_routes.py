@@ -118,7 +118,7 @@ async def test_a_broker_cannot_say_what_is_run(host: str, via: str, tmp_path: Pa
     told = tmp_path / "told"
     command = f"touch {told} {{host}} {{port}}"
     for way in (command, via):
-        assert "is not a plain name of a host" in (await refusal(way, Address(host, 9092))).reason
+        assert "is not a valid host name" in (await refusal(way, Address(host, 9092))).reason
     assert not told.exists()
 
 
@@ -134,10 +134,11 @@ async def test_a_proxy_that_wants_a_login(proxy: type[Socks | HttpConnect]) -> N
             assert there.asked == [("b.invalid", stub.address.port)]
             assert "hunter" not in f"{route!r} {route.label} {route.written} {Security(via=route)!r}"
             wrong = await refusal(f"{scheme}://ann:hunter3@{there.address}", broker)
-            assert "refuses the name and password" in wrong.reason
+            assert "rejected the username and password" in wrong.reason
             assert "hunter3" not in str(wrong)
             assert (
-                "wants a name and password" in (await refusal(f"{scheme}://{there.address}", broker)).reason
+                "requires a username and password"
+                in (await refusal(f"{scheme}://{there.address}", broker)).reason
             )
 
 
@@ -158,14 +159,14 @@ async def test_what_is_no_proxy(scheme: str) -> None:
 @pytest.mark.parametrize(
     ("text", "reason"),
     [
-        ("ssh", "write ssh:HOST, socks5"),
+        ("ssh", "expected ssh:HOST, socks5"),
         ("nc host port", "with {host} and {port}"),
         ("{host} {port}", "with {host} and {port}"),
         ("nc '{host} {port}", "no closing quotation in the command"),
         ("ftp://h:1", "ftp:// is not known"),
         ("socks5://", "write socks5://HOST:PORT"),
         ("socks5://ann:hunter2@h:99999", "write socks5://HOST:PORT"),
-        ("http://h:1/path", "write http://HOST:PORT"),
+        ("http://h:1/path", "expected http://HOST:PORT"),
     ],
 )
 def test_what_cannot_be_a_way(text: str, reason: str) -> None:

@@ -116,9 +116,11 @@ async def test_a_server_that_is_away_for_a_while(
         connection = await there.open(broker, timeout_s=20)
         server.end()
         for _ in range(2):
-            with pytest.raises(ConnectionBroke, match=r"the ssh connection to 127\.0\.0\.1 broke"):
+            with pytest.raises(ConnectionBroke, match=r"the SSH connection to 127\.0\.0\.1 was lost"):
                 await connection.exchange(REQUEST)
-        assert await refusal(there, broker) == "no ssh connection to 127.0.0.1: Connection refused"
+        assert (
+            await refusal(there, broker) == "cannot open an SSH connection to 127.0.0.1: Connection refused"
+        )
         server.start()
         connection = await reconnected(there, broker)
         assert await connection.exchange(REQUEST) == b"answer"
@@ -132,7 +134,7 @@ async def test_a_hop_that_is_dead_is_told_once(server: Sshd) -> None:
     for _ in range(3):
         with pytest.raises(NobodyReached) as caught:
             await pool.bootstrap_link(Lane.READ, timeout_s=20).versions()
-        told = "no address can be reached: no ssh connection to 127.0.0.1: Connection refused"
+        told = "cannot connect to any address: cannot open an SSH connection to 127.0.0.1: Connection refused"
         assert str(caught.value) == told
     await pool.close()
 
@@ -200,7 +202,7 @@ async def test_a_login_that_takes_longer_than_a_question_may(
         broker = Address(NAMES[0], stub.address.port)
         with pytest.raises(ConnectFailed) as caught:
             await there.open(broker, timeout_s=0.5)
-        assert str(caught.value) == f"no answer through {server.via} within 0.5 s"
+        assert str(caught.value) == f"no response through {server.via} within 0.5 s"
         (await there.open(broker, timeout_s=20)).abort()
 
 
@@ -209,7 +211,10 @@ async def test_a_dead_jump_host(server: Sshd, tmp_path: Path) -> None:
     with (tmp_path / "ssh_config").open("a") as config:
         config.write(f"Host beyond\nHostName 127.0.0.1\nProxyJump {dead}\n")
     there = ConnectionOpener(Security(via=parse_via("ssh:beyond")))
-    told = f"no ssh connection to beyond: connect to host 127.0.0.1 port {dead.partition(':')[2]}: Connection refused"
+    told = (
+        f"cannot open an SSH connection to beyond: connect to host 127.0.0.1 port {dead.partition(':')[2]}: "
+        "Connection refused"
+    )
     assert await refusal(there, Address(NAMES[0], 9092)) == told
 
 
@@ -233,7 +238,7 @@ async def test_without_ssh(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> N
     "text", ["ssh:", "ssh:-oProxyCommand=id", "ssh:-l@h", "ssh:a b", "ssh:h:port", "ssh:h/x"]
 )
 def test_what_is_no_host_for_ssh(text: str) -> None:
-    with pytest.raises(ConfigError, match="write ssh:HOST, ssh:USER@HOST"):
+    with pytest.raises(ConfigError, match="expected ssh:HOST, ssh:USER@HOST"):
         parse_via(text)
 
 

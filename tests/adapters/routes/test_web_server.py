@@ -126,7 +126,7 @@ def test_a_registry_with_a_certificate_of_the_brokers_authority(tmp_path: Path) 
     with serving(tls) as server:
         server.answers["/subjects"] = b'["b", "a"]'
         url = f"https://localhost:{server.server_port}"
-        with pytest.raises(Failed, match=r"not trusted here .* ssl\.truststore\.location"):
+        with pytest.raises(Failed, match=r"not trusted .* ssl\.truststore\.location"):
             SubjectRegistry(url, 20).names()
         assert SubjectRegistry(url, 20, None, target.trust(url)).names() == ("a", "b")
         assert target.trust("http://localhost") is None

@@ -32,7 +32,7 @@ def test_a_folder_of_another_version_is_not_taken_for_it(
 ) -> None:
     spec = SandboxSpec(Mode.KRAFT, tmp_path, brokers=1, controllers=1)
     save_state(tmp_path, new_state(spec, range(20_000, 20_000 + ports_needed(spec))))
-    with pytest.raises(SandboxError, match=r"holds a kraft sandbox of Kafka 4\.4\.0 with .*--data-dir"):
+    with pytest.raises(SandboxError, match=r"already has a kraft sandbox \(Kafka 4\.4\.0, .*--data-dir"):
         Sandbox(replace(spec, kafka_version=asked)).up()
     with pytest.raises(SandboxError, match="no Java"):
         Sandbox(replace(spec, kafka_version="4.4")).up()
@@ -49,7 +49,7 @@ def test_a_folder_of_somebody_else_is_neither_taken_nor_deleted(
     name: str, sandbox: Sandbox, tmp_path: Path
 ) -> None:
     file = put_file(tmp_path / name / "customers.csv")
-    with pytest.raises(SandboxError, match=f"/{name} is of no sandbox"):
+    with pytest.raises(SandboxError, match=f"/{name} does not belong to a sandbox"):
         sandbox.up()
     sandbox.down(deletes_data=True)
     assert file.exists()

@@ -116,7 +116,7 @@ def test_text_is_what_java_reads() -> None:
 
 
 def test_what_ties_the_nodes_together_cannot_be_given() -> None:
-    with pytest.raises(SandboxError, match=r"node\.id is set by the sandbox"):
+    with pytest.raises(SandboxError, match=r"node\.id is managed by the sandbox"):
         check_properties({"node.id": "7"})
 
 

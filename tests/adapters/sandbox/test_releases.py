@@ -26,7 +26,10 @@ def test_a_version_without_its_patch_means_the_one_there_is(asked: str, meant: s
 
 @pytest.mark.parametrize("asked", ["2.4.0", "2.5", "5.0", "3", "", "4.4.0.1", "four"])
 def test_an_unknown_version_is_refused_with_those_there_are(asked: str) -> None:
-    with pytest.raises(SandboxError, match=rf"has no Kafka {asked}; it has 2\.4\.1, .*, 4\.4\.0$"):
+    with pytest.raises(
+        SandboxError,
+        match=rf"Kafka {asked} is not available in the sandbox; choose one of 2\.4\.1, .*, 4\.4\.0$",
+    ):
         exact_version(asked)
 
 
@@ -40,9 +43,13 @@ def test_without_a_version_it_is_the_newest_of_the_mode() -> None:
 @pytest.mark.parametrize(
     ("mode", "version", "said"),
     [
-        (Mode.KRAFT, "2.4", r"2\.4\.1 cannot run with KRaft; these can: 3\.3\.2, .*, 4\.4\.0$"),
-        (Mode.KRAFT, "2.8", r"2\.8\.2 cannot run with KRaft"),
-        (Mode.ZOOKEEPER, "4.0", r"4\.0\.1 cannot run with ZooKeeper; these can: 2\.4\.1, .*, 3\.9\.2$"),
+        (Mode.KRAFT, "2.4", "cannot run Kafka 2\\.4\\.1 with KRaft; choose one of 3\\.3\\.2, .*, 4\\.4\\.0$"),
+        (Mode.KRAFT, "2.8", "cannot run Kafka 2\\.8\\.2 with KRaft"),
+        (
+            Mode.ZOOKEEPER,
+            "4.0",
+            "cannot run Kafka 4\\.0\\.1 with ZooKeeper; choose one of 2\\.4\\.1, .*, 3\\.9\\.2$",
+        ),
     ],
 )
 def test_a_mode_that_a_version_does_not_have_is_refused(mode: Mode, version: str, said: str) -> None:
@@ -54,7 +61,7 @@ def test_a_mode_that_a_version_does_not_have_is_refused(mode: Mode, version: str
     ("mode", "version", "oldest"), [(Mode.ZOOKEEPER, "2.8", r"3\.3"), (Mode.KRAFT, "3.3", r"3\.5")]
 )
 def test_a_version_without_what_security_needs_is_refused(mode: Mode, version: str, oldest: str) -> None:
-    with pytest.raises(SandboxError, match=f"--security needs Kafka {oldest} or newer"):
+    with pytest.raises(SandboxError, match=f"--security requires Kafka {oldest} or newer"):
         version_of(spec(mode, version, Security.ALL))
 
 

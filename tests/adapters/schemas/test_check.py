@@ -81,7 +81,7 @@ def test_a_transitive_rule_is_about_all_versions() -> None:
         path = "/compatibility/subjects/orders-value/versions"
         stub.answers |= {f"{path}/{number}": {"is_compatible": number != 1} for number in (1, 2, 3)}
         found = asked(stub, {**record(), "fields": []})
-        assert found == SchemaCheck("FULL_TRANSITIVE", (3, 2, 1), 1, "id is gone and had no default")
+        assert found == SchemaCheck("FULL_TRANSITIVE", (3, 2, 1), 1, "id was removed and had no default")
 
 
 def test_karapace_says_no_to_each_version_where_one_is_in_the_way() -> None:
@@ -107,7 +107,7 @@ def test_the_general_rule_counts_where_a_registry_tells_of_none() -> None:
 def test_a_new_subject_has_nothing_to_break() -> None:
     with StubRegistry() as stub:
         assert asked(stub, record()) == SchemaCheck(None)
-        with pytest.raises(ConfigError, match="cannot be read as AVRO"):
+        with pytest.raises(ConfigError, match="is not valid Avro"):
             asked(stub, "{")
         stub.answers["/compatibility/subjects/orders-value/versions/latest"] = 422
         with pytest.raises(Declined, match="HTTP 422"):
@@ -120,7 +120,7 @@ def test_a_registry_that_takes_anything_is_not_believed() -> None:
         registry = SubjectRegistry(server.url, 5)
         for subject in ("orders-value", "new-value"):
             assert check(registry, subject, Candidate(json.dumps(record()), "AVRO")).reason is None
-            with pytest.raises(ConfigError, match="cannot be read as AVRO"):
+            with pytest.raises(ConfigError, match="is not valid Avro"):
                 check(registry, subject, Candidate('{"type": "recrod", "name": "Order"}', "AVRO"))
 
 
@@ -152,7 +152,7 @@ def test_references_as_they_are_typed() -> None:
         )
         assert read_uses(registry, []) is None
         for wrong in ("item", "=item", "shop.Item="):
-            with pytest.raises(ConfigError, match="is not a reference: write NAME=SUBJECT"):
+            with pytest.raises(ConfigError, match="is not a valid reference; expected NAME=SUBJECT"):
                 read_uses(registry, [wrong])
 
 
@@ -171,7 +171,7 @@ def test_other_kinds_say_what_the_registry_says_or_what_differs() -> None:
         stub.answers[path] = {**BARE, "messages": [said]}
         assert asked(stub, new).reason == "The kind of a field at '#/1' differs"
         stub.answers[path] = BARE
-        assert asked(stub, old).reason == "the registry does not say why, and no field differs"
+        assert asked(stub, old).reason == "the registry gave no reason, and no field has changed"
 
 
 def test_what_avro_reads() -> None:

@@ -49,7 +49,7 @@ class Broker:
 
     async def versions(self) -> Mapping[int, VersionRange]:
         if self.is_silent:
-            raise NoResponseError("no answer within 5 s")
+            raise NoResponseError("no response within 5 s")
         return {api: VersionRange(version, version) for api, version in VERSIONS.items() if api != self.lacks}
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
@@ -137,7 +137,7 @@ async def test_a_transaction_that_becomes_visible_during_the_checks_is_live() ->
     [
         (
             (Broker(), Broker(is_silent=True)),
-            "broker 2 did not report its transactions: no answer within 5 s",
+            "broker 2 did not report its transactions: no response within 5 s",
         ),
         ((Broker(), Broker(list_error=LOADING)), "the transaction coordinator is still loading"),
         ((Broker(),), "broker 2, a transaction coordinator, was not queried"),

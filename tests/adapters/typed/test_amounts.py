@@ -25,7 +25,7 @@ def test_durations(text: str, milliseconds: int) -> None:
 
 @pytest.mark.parametrize("text", ["6M", "6 M", "1d 6M", "6 months", "6mo"])
 def test_a_month_is_not_a_minute(text: str) -> None:
-    with pytest.raises(ValueError, match="write minutes as 5m, and a month as 30d"):
+    with pytest.raises(ValueError, match="use 5m for five minutes, or 30d for a month"):
         duration_ms(text)
 
 
@@ -54,12 +54,12 @@ def test_sizes(text: str, size: int) -> None:
 
 @pytest.mark.parametrize("text", ["", "M", "-5M", "5X", "5 M 3", "1,000", "1iB"])
 def test_no_sizes(text: str) -> None:
-    with pytest.raises(ValueError, match="write 500M, 2G, 1 GiB or a number of bytes"):
+    with pytest.raises(ValueError, match="expected a size such as 500M, 2G, 1 GiB, or a number of bytes"):
         size_bytes(text)
 
 
 @pytest.mark.parametrize("text", ["500.000", "1.5 bytes"])
 def test_a_byte_has_no_parts(text: str) -> None:
     """Half a million, where a point stands between thousands."""
-    with pytest.raises(ValueError, match="without a point, or with a unit"):
+    with pytest.raises(ValueError, match="a whole number of bytes or add a unit"):
         size_bytes(text)

@@ -17,5 +17,5 @@ def test_amounts(text: str, value: int) -> None:
 
 @pytest.mark.parametrize("text", ["0", "-1", "x", "M", "1kk", "²"])
 def test_what_is_not_an_amount(text: str) -> None:
-    with pytest.raises(ValueError, match="write bytes a second as"):
+    with pytest.raises(ValueError, match="expected bytes per second"):
         bytes_a_second(text, NOW)

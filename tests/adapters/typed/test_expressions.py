@@ -13,7 +13,7 @@ from ktui.adapters.typed.expressions import TakesTooLong, is_found
     [("(a|aa)+$", "a" * 30_000 + "b"), ("(.*a){12}b", "a" * 3_000), ("(?:x+x+)+y", "x" * 30_000)],
 )
 def test_a_search_without_end_ends(expression: str, text: str) -> None:
-    with pytest.raises(TakesTooLong, match="takes too long in a text of"):
+    with pytest.raises(TakesTooLong, match="is too slow on a text of"):
         is_found(re.compile(expression), text)
 
 

@@ -60,7 +60,7 @@ def test_a_choice_in_any_letter_case() -> None:
 def test_a_moment_keeps_its_zone_for_what_is_written_of_it() -> None:
     field = Field("time", "Time", read=moment)
     assert value_of(field, "2h", NOW) == Moment(NOON - 2 * 3_600_000, UTC)
-    assert "write a time as" in fault(field, "soon")
+    assert "expected a time such as" in fault(field, "soon")
 
 
 def test_many() -> None:

@@ -72,28 +72,28 @@ def test_what_is_meant_in_new_york(text: str, meant: str) -> None:
 @pytest.mark.parametrize(
     ("text", "advice"),
     [
-        ("1763902800", "write milliseconds, 1763902800000"),
+        ("1763902800", "use milliseconds \\(1763902800000"),
         ("202612180000", "write 2026-12-18T00:00, or"),
         ("20261218000000", "write 2026-12-18T00:00:00, or"),
-        ("1763902800000000", "write milliseconds, 1763902800000, not"),
-        ("1763902800000000000", "write milliseconds, 1763902800000, not"),
-        ("5M", "write minutes as 5m"),
-        ("5 months", "a month as 30d"),
-        ("5x", "write a time as"),
-        ("3pm", "write a time as"),
-        ("2 Jan 2026", "write a time as"),
-        ("12.30 Uhr", "write a time as"),
-        ("2612-12-18", "2612-12-18 05:00:00 UTC is too far from now"),
-        ("4000000000000", "too far from now"),
-        ("1969-12-31", "1969-12-31 05:00:00 UTC is too far from now"),
+        ("1763902800000000", "use milliseconds \\(1763902800000\\), not"),
+        ("1763902800000000000", "use milliseconds \\(1763902800000\\), not"),
+        ("5M", "use 5m for five minutes"),
+        ("5 months", "30d for a month"),
+        ("5x", "expected a time such as"),
+        ("3pm", "expected a time such as"),
+        ("2 Jan 2026", "expected a time such as"),
+        ("12.30 Uhr", "expected a time such as"),
+        ("2612-12-18", "2612-12-18 05:00:00 UTC is out of range"),
+        ("4000000000000", "is out of range"),
+        ("1969-12-31", "1969-12-31 05:00:00 UTC is out of range"),
         ("2026-11-01T01:30", "write 2026-11-01T01:30-04:00 or 2026-11-01T01:30-05:00"),
-        ("2026-03-08T02:30", "clocks skipped that time"),
-        ("2026-11-24 18:35:45 CET", "times are in EST here: write another zone as"),
-        ("2026-12-18T12:00+25:00", "zones reach"),
-        ("1:30 pm", "write the hour as 00 to 23"),
-        ("25:00", "write 00:00 to 23:59"),
-        ("2026-13-01", "there is no such day"),
-        *((text, "write a time as 2026-11-23T13:00:00Z, yesterday 13:00") for text in (
+        ("2026-03-08T02:30", "that time was skipped by a daylight saving change"),
+        ("2026-11-24 18:35:45 CET", "the local time zone is EST; for another zone, use an offset"),
+        ("2026-12-18T12:00+25:00", "the UTC offset must be between"),
+        ("1:30 pm", "the hour must be between 00 and 23"),
+        ("25:00", "between 00:00 and 23:59"),
+        ("2026-13-01", "no such date"),
+        *((text, "expected a time such as 2026-11-23T13:00:00Z, yesterday 13:00") for text in (
             "", "-", "12", "soon", "+2h", "12/11/2026", "Nov 12 2026", "2026-12-18-05:00", "0001-01-01T00:00+14:00",
         )),
     ],
@@ -139,4 +139,4 @@ def test_without_a_zone_it_is_what_clocks_of_the_zone_show(zone: tzinfo) -> None
         clock = read_moment(shown[11:], NOW, zone)
         assert written(clock, zone)[11:16] == shown[11:]
         assert NOW - 86_400_000 < clock <= NOW
-    assert all(advice.startswith(("clocks skipped", "clocks showed")) for advice in refused)
+    assert all(advice.startswith(("that time was skipped", "that time occurred twice")) for advice in refused)

@@ -51,7 +51,7 @@ def test_a_file_that_is_no_day_is_an_empty_one(text: str, tmp_path: Path) -> Non
 
 def test_a_second_watcher_of_the_same_cluster_is_refused(tmp_path: Path) -> None:
     lock = Memory("prod", tmp_path).claim()
-    with pytest.raises(ConfigError, match="another ktui watch watches prod"):
+    with pytest.raises(ConfigError, match="another ktui watch process is already watching prod"):
         Memory("prod", tmp_path).claim()
     os.close(lock)
     os.close(Memory("prod", tmp_path).claim())

@@ -132,7 +132,7 @@ async def test_a_watcher_that_is_started_again_waits_on_and_says_that_it_is_blin
                     watcher.beat(time.time() + 20 * start + seconds)
         assert len(cluster.refused) == 1
         assert [(alert.key, alert.severity) for alert in told] == [("watcher-blind", "red")]
-        assert "the login is tried again later" in told[0].annotations["description"]
+        assert "ktui will retry authentication later" in told[0].annotations["description"]
         assert [one.state for one in read_day("prod").stretches] == [State.BLIND]
         async with watching(target, told) as watcher:
             watcher.sight.wish()

@@ -52,7 +52,7 @@ def test_a_second_outage_fires_while_a_broker_is_still_missing() -> None:
         downgraded = watcher.show(without_broker_3(1, 2), 120)
         assert rows(watcher.show(without_broker_3(1), 40)) == ["firing red broker-missing:3"]
     assert rows(downgraded) == ["resolved red broker-missing:3"]
-    assert downgraded[0].annotations["summary"] == "broker 3 is missing (downgraded to amber)"
+    assert downgraded[0].annotations["summary"] == "broker 3 is missing (downgraded to a warning)"
 
 
 def test_a_red_alert_is_not_downgraded_without_evidence() -> None:

@@ -134,7 +134,7 @@ async def test_hidden_folders_and_unreadable_nodes_have_their_words(
     tree.put("/config/topics/orders", b"?")
     watched = start()
     await watched.until(lambda: {"configuration", "access rules"} <= watched.faults.keys())
-    assert watched.faults["configuration"].endswith("an ACL of ZooKeeper hides /config/users")
+    assert watched.faults["configuration"].endswith("a ZooKeeper ACL hides /config/users")
     assert watched.faults["access rules"].endswith("hides /kafka-acl")
     tree.hidden.clear()
     watched.source.refresh()

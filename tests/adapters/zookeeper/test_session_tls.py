@@ -79,7 +79,7 @@ async def test_not_trusted() -> None:
     async with serving() as server:
         error = await failure(server, config(trusts=False))
     assert error.step is ConnectStep.TLS
-    assert error.reason.startswith("the server's certificate is refused: ")
+    assert error.reason.startswith("the server's certificate was rejected: ")
 
 
 async def test_another_name() -> None:
@@ -93,7 +93,7 @@ async def test_a_port_that_does_not_speak_tls() -> None:
     async with serving(None) as server:
         error = await failure(server, config(), timeout_s=1)
     assert error.step is ConnectStep.TLS
-    assert "does not speak TLS" in error.reason
+    assert "does not use TLS" in error.reason
 
 
 async def test_a_port_that_wants_tls() -> None:

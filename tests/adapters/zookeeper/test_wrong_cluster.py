@@ -10,7 +10,9 @@ from tests.adapters.zookeeper.watched import Watched
 async def test_another_cluster_is_a_fault_of_all_that_is_told(start: Callable[..., Watched]) -> None:
     watched = start(expected_cluster_id="another")
     await watched.until(lambda: "values" in watched.faults)
-    assert watched.faults["values"].startswith("this ZooKeeper is of cluster st1C5ysiS-iZI1dMWpEtBg, not")
+    assert watched.faults["values"].startswith(
+        "this ZooKeeper belongs to cluster st1C5ysiS-iZI1dMWpEtBg, not"
+    )
     assert watched.source.last_error() == watched.source.wrong_cluster()
 
 

@@ -197,13 +197,13 @@ class FakeSession:
         if watch:
             self._watched.add(("data", path))
         if path in self._tree.hidden:
-            raise AuthorizationError(NO_AUTH, "NO_AUTH", f"{path} is hidden by an ACL of ZooKeeper")
+            raise AuthorizationError(NO_AUTH, "NO_AUTH", f"{path} is hidden by a ZooKeeper ACL")
         return self._tree.nodes.get(path)
 
     async def children(self, path: str, *, watch: bool = False) -> list[str] | None:
         await self._answer(path)
         if path in self._tree.hidden:
-            raise AuthorizationError(NO_AUTH, "NO_AUTH", f"{path} is hidden by an ACL of ZooKeeper")
+            raise AuthorizationError(NO_AUTH, "NO_AUTH", f"{path} is hidden by a ZooKeeper ACL")
         if watch:
             self._watched.add(("children" if path in self._tree.nodes else "data", path))
         return self._tree.names(path) if path in self._tree.nodes else None
@@ -235,7 +235,7 @@ class FakeSession:
         finally:
             del self._open[question]
         if self.state is not SessionState.CONNECTED:
-            raise NoResponseError("the connection to ZooKeeper broke")
+            raise NoResponseError("the connection to ZooKeeper was lost")
         self.heard_at = time.monotonic()
 
     def _fired(self, kind: str, path: str) -> None:

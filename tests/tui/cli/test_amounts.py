@@ -13,7 +13,7 @@ def test_durations_have_a_unit_or_are_seconds(text: str, seconds: float) -> None
 
 @pytest.mark.parametrize(
     ("text", "why"),
-    [("5M", "write minutes as 5m"), ("3h", "not in the range"), ("soon", "not a valid duration")],
+    [("5M", "use 5m for five minutes"), ("3h", "not in the range"), ("soon", "not a valid duration")],
 )
 def test_no_durations(text: str, why: str) -> None:
     with pytest.raises(click.BadParameter, match=why):

@@ -70,7 +70,7 @@ async def test_the_status_has_a_reason_for_each_thing_that_is_missing(how: int |
     assert [broker.state for broker in snapshot.brokers] == [BrokerState.UP] * len(BROKERS)
     document = status_document(snapshot, limit=None)
     reasons = {(fault["what"], fault["where"]): fault["reason"] for fault in document["faults"]}
-    kind = "the brokers do not tell what kind of cluster this is"
+    kind = "the brokers do not report whether the cluster uses KRaft or ZooKeeper"
     controller = kind if how is MISSING else says(how, "DescribeQuorum")
     assert reasons.pop(("controller", "cluster")).startswith(controller)
     assert reasons.pop(("reassignments", "cluster")).startswith(says(how, "ListPartitionReassignments"))

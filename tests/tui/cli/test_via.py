@@ -80,7 +80,7 @@ def test_doctor_names_the_hop_that_failed() -> None:
     broker = Address("b1.invalid", int(nowhere.partition(":")[2]))
     with Socks() as socks:
         for via, reason in (
-            (f"socks5://{nowhere}", f"the proxy {nowhere} cannot be reached: connection refused"),
+            (f"socks5://{nowhere}", f"cannot connect to the proxy {nowhere}: connection refused"),
             (
                 f"socks5://{socks.address}",
                 f"the proxy {socks.address} cannot reach {broker}: connection refused",
@@ -107,7 +107,7 @@ async def test_a_broker_cannot_say_what_is_run(tmp_path: Path) -> None:
     async with running(broker):
         words = ("tail", "t", "-b", f"b1.invalid:{broker.address.port}", "--via", f"{note} {RELAY}")
         done = await asyncio.to_thread(ktui, *words, "--timeout", "4")
-    assert f"{host!r} is not a plain name of a host: nothing was sent to note" in done.stderr
+    assert f"{host!r} is not a valid host name, so it was not passed to note" in done.stderr
     assert "b1.invalid" in heard.read_text()
     assert host not in heard.read_text()
 

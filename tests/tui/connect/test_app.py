@@ -199,7 +199,7 @@ async def test_the_path_of_a_file_will_do(tmp_path: Path) -> None:
 
 
 @pytest.mark.thorough_except("web_server-*")
-@pytest.mark.parametrize(("server", "told"), [(web_server, "not Kafka"), (black_hole, "no answer within")])
+@pytest.mark.parametrize(("server", "told"), [(web_server, "not Kafka"), (black_hole, "no response within")])
 async def test_what_is_no_kafka_is_told_as_that(
     tmp_path: Path, server: Callable[[], Stranger], told: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -47,7 +47,10 @@ def test_what_is_wrong_stands_at_its_field() -> None:
     assert form().faults(typed()) == {"until offset": "is required"}
     wrong = {**typed(partitions="0, all"), "until offset": "5"}
     assert form().faults(wrong) == {"partitions": "must be a whole number"}
-    assert "write a time as" in form().faults({**typed(until="a time"), "until time": "soon"})["until time"]
+    assert (
+        "expected a time such as"
+        in form().faults({**typed(until="a time"), "until time": "soon"})["until time"]
+    )
 
 
 def test_each_choice_has_a_line_that_is_named_after_it_and_the_offered_one_stands_first() -> None:

@@ -168,7 +168,9 @@ def test_a_secret_is_the_same_however_its_file_was_saved(file: Path, tmp_path: P
     (tmp_path / "password").chmod(0o600)
     assert password(file, "{ file = 'password' }") == "Schlüssel 42 "
     (tmp_path / "password").write_bytes("Schlüssel".encode("latin-1"))
-    with pytest.raises(ConfigError, match=r"sasl.password: \S+password: line 1: not UTF-8; save it as UTF-8"):
+    with pytest.raises(
+        ConfigError, match=r"sasl.password: \S+password: line 1: invalid UTF-8; save it as UTF-8"
+    ):
         password(file, "{ file = 'password' }")
 
 

@@ -134,7 +134,7 @@ def test_configuration(kind: str, name: str, changes: dict[str, str | None], sai
 
 
 def test_a_source_that_is_stale_is_named_once() -> None:
-    told = "zookeeper: ZooKeeper does not answer; its values are stale"
+    told = "zookeeper: ZooKeeper does not answer; its data is stale"
     assert (
         what_happened(Entry(Kind.SOURCE_STALE, Stamp(SourceName.POLL, 0.0), detail=told))
         == "ZooKeeper does not answer"

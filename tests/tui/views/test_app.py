@@ -51,12 +51,12 @@ async def test_a_refused_login_says_when_it_is_tried_again_and_which_key_tries_n
 async def test_why_no_broker_answers_any_more_is_said() -> None:
     """A hop that is dead looks like dead brokers."""
     async with console(small()) as ui:
-        ui.feed.error = "no ssh connection to bastion: Connection refused"
+        ui.feed.error = "cannot open an SSH connection to bastion: Connection refused"
         await ui.give(replace(small(), faults=(Fault(*NO_BROKER, "silent", NOW, blocks=True),)))
         assert "✕ All 3 brokers unreachable" in ui.header
         for key in "123":
             await ui.press(key)
-            assert "▲ no ssh connection to bastion: Connection refused" in ui.text
+            assert "▲ cannot open an SSH connection to bastion: Connection refused" in ui.text
         ui.feed.error = None
         await ui.give(small())
         assert "bastion" not in ui.text

@@ -156,10 +156,10 @@ async def test_no_cause_after_a_while(told: list[GroupFacts | AdapterError]) -> 
 
 
 async def test_nobody_tells(told: list[GroupFacts | AdapterError]) -> None:
-    told[:] = [NoResponseError("no answer within 5 s")]
+    told[:] = [NoResponseError("no response within 5 s")]
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
-        await ui.until(lambda: "Cannot inspect the group: no answer within 5 s." in ui.text)
+        await ui.until(lambda: "Cannot inspect the group: no response within 5 s." in ui.text)
 
 
 async def test_a_hot_key_is_told_unless_it_is_masked(told: list[GroupFacts | AdapterError]) -> None:

@@ -166,7 +166,7 @@ async def test_the_controllers_own_words_when_it_refuses(cluster: Any, admin: Fa
         await opened(ui, "n")
         await ui.type("fresh")
         await ui.press("ctrl+s")
-        await ui.until(lambda: "a policy of the cluster forbids it: No topic" in ui.text)
+        await ui.until(lambda: "the request violates a cluster policy: No topic" in ui.text)
         assert "> fresh" in ui.text
         assert admin.sent == []
 
@@ -176,9 +176,9 @@ async def test_silence_before_anything_was_sent_is_told_as_such(cluster: Any, ad
     async with topics(cluster) as ui:
         await opened(ui, "n")
         await ui.type("fresh")
-        admin.look_error = NoResponseError("one:9092: no answer within 10 s")
+        admin.look_error = NoResponseError("one:9092: no response within 10 s")
         await ui.press("ctrl+s")
-        await ui.until(lambda: "Nothing was created: one:9092: no answer within 10 s" in ui.text)
+        await ui.until(lambda: "Nothing was created: one:9092: no response within 10 s" in ui.text)
         assert admin.sent == []
 
 

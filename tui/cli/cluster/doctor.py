@@ -85,7 +85,7 @@ async def _clusters(target: ConnectionConfig, tell: Tell, *, retry_zookeeper: bo
         except AdapterError as error:
             tell(f"  zookeeper  {error}")
             if isinstance(error, ZooKeeperFailed):
-                tell(f"  {'':<10} try: {zookeeper_advice(error)}")
+                tell(f"  {'':<10} hint: {zookeeper_advice(error)}")
             if not target.bootstrap_servers:
                 return Exit.NO_CONNECTION
             return max(Exit.NO_CONNECTION, await _brokers(target, tell, retry_zookeeper=False))
@@ -146,7 +146,7 @@ def _report_withheld(cluster_id: str, tell: Tell, *, retry: bool) -> None:
         tell(f"  {'retry':<10} {allow_retry(cluster_id)}")
     elif brokers := unanswered_brokers(cluster_id):
         tell(f"  {'withheld':<10} no response from {name_brokers(brokers)} to a request that needs ZooKeeper")
-        tell(f"  {'':<10} try: when ZooKeeper is up, run this command with --retry-zookeeper")
+        tell(f"  {'':<10} hint: when ZooKeeper is up, run this command with --retry-zookeeper")
 
 
 def _settings() -> str:

@@ -134,7 +134,7 @@ def _reached_lines(reached: Reached, is_coloured: bool) -> Iterator[str]:
     steps = ", ".join(f"{step} ok" for step in reached.steps)
     if (mismatch := reached.mismatch) is not None:
         yield f"{what}: {steps}, but {toned(f'it {safe(mismatch.reason)}', Tone.BAD, is_coloured=is_coloured)}"
-        yield f"  {'':<10} try: {advice(mismatch.step, mismatch.reason, is_advertised=reached.is_advertised)}"
+        yield f"  {'':<10} hint: {advice(mismatch.step, mismatch.reason, is_advertised=reached.is_advertised)}"
         return
     if reached.is_well:
         kind = f", Kafka {reached.release}" if reached.release else ""
@@ -150,7 +150,7 @@ def _reached_lines(reached: Reached, is_coloured: bool) -> Iterator[str]:
     yield f"{what}: {before}{failed}"
     if reached.failed is not None:
         helps = advice(reached.failed, reached.reason or "", is_advertised=reached.is_advertised)
-        yield f"  {'':<10} try: {helps}"
+        yield f"  {'':<10} hint: {helps}"
 
 
 def _certificate(life: Lifetime, is_coloured: bool) -> str:

@@ -227,8 +227,8 @@ class _Admission:
         if slots.stuck(_rivals(view)):
             brokers = (slot.broker for slot in slots.stuck((view.broker, *view.brokers)))
             raise self._withheld(
-                f"ZooKeeper may be down (no response from {name_brokers(brokers)}). "
-                "When it is up, run ktui doctor --retry-zookeeper (console: :retry-zookeeper)"
+                f"ZooKeeper may be down (no response from {name_brokers(brokers)}). Once it is back, run ktui "
+                "doctor --retry-zookeeper (or :retry-zookeeper in the console)"
             )
         if self._loop.time() + _POLL_S >= until:
             reason = (
@@ -290,7 +290,9 @@ class _Admission:
             async with asyncio.timeout_at(self._deadline):
                 return await fetch(self._connection)
         except TimeoutError:
-            raise ConnectionBroke(f"{self._connection.address}: no answer within {allowed_s:.3g} s") from None
+            raise ConnectionBroke(
+                f"{self._connection.address}: no response within {allowed_s:.3g} s"
+            ) from None
 
     def _withheld(self, reason: str, *, is_temporary: bool = False) -> WithheldFromBroker:
         message = f"{self._not_sent}: {reason}"
@@ -330,6 +332,7 @@ def allow_retry(cluster_id: str | None) -> str:
         parts.append(f"Requests that need ZooKeeper are allowed again on {name_brokers(cleared)}.")
     if waiting:
         parts.append(
-            f"A running ktui still waits for {name_brokers(waiting)}. Requests resume with the response."
+            f"Another ktui process is still waiting for {name_brokers(waiting)}. Requests will resume when "
+            "the response arrives."
         )
     return " ".join(parts) or "No broker has an unanswered request."

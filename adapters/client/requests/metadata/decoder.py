@@ -234,7 +234,7 @@ class _Walk:
 
     def _note(self, name: bytes, position: int, end: int) -> None:
         if name in self._changed:
-            raise ValueError("a topic is told twice")
+            raise ValueError("a topic appears twice")
         self._order.append(self._data[position:end])
         self._changed.add(name)
 
@@ -285,7 +285,7 @@ def _mark(kept: _Kept, doubted: set[bytes]) -> Steps[None]:
 def _check_is_up(header: MetadataHeader, *, has_topics: bool) -> None:
     """A broker that is only starting knows of nothing for a moment, not even of itself (KAFKA-7924)."""
     if not header.brokers and not has_topics:
-        raise NoResponseError("the broker that was asked is only starting")
+        raise NoResponseError("the broker is still starting")
 
 
 def topics_part(raw: RawMetadata) -> bytes:

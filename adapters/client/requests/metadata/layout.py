@@ -118,7 +118,7 @@ def topic_head(data: bytes, position: int, layout: Layout) -> TopicHead:
     if count:
         count -= 1
     if count * layout.least_partition > len(data) - first:
-        raise ValueError("a topic is cut off")
+        raise ValueError("a topic is truncated")
     return TopicHead(error, name, topic_id, is_internal != 0, count, first)
 
 
@@ -131,7 +131,7 @@ def _legacy_head(data: bytes, position: int, layout: Layout) -> TopicHead:
     (count,) = _INT32.unpack_from(data, end + 1)
     count = max(0, count)
     if count * layout.least_partition > len(data) - end - 5:
-        raise ValueError("a topic is cut off")
+        raise ValueError("a topic is truncated")
     return TopicHead(error, data[start:end], None, data[end] != 0, count, end + 5)
 
 
@@ -147,7 +147,7 @@ def topic_end(data: bytes, position: int, layout: Layout) -> tuple[int | None, i
     if layout.is_flexible:
         position = position + 1 if not data[position] else after_tags(data, position)
     if position > len(data):
-        raise ValueError("a topic is cut off")
+        raise ValueError("a topic is truncated")
     return operations, position
 
 

@@ -39,8 +39,8 @@ async def fetch_metadata(
     version = min(HIGHEST, offered.highest)
     if version < max(LOWEST, offered.lowest):
         raise NotSupported(
-            f"Metadata: the broker takes versions {offered.lowest} to {offered.highest}, "
-            f"we know {LOWEST} to {HIGHEST}"
+            f"Metadata: the broker supports versions {offered.lowest} to {offered.highest}, but ktui requires "
+            f"{LOWEST} to {HIGHEST}"
         )
     body = encode_metadata(version, topics, include_operations=include_operations)
     is_flexible = layout_of(version).is_flexible
@@ -51,7 +51,8 @@ def encode_metadata(version: int, topics: Sequence[str] | None, *, include_opera
     """The body of a request. NotSupported for named topics below version 4, where a broker might create them."""
     if topics and version < _NAMES_FROM:
         raise NotSupported(
-            f"Metadata of named topics needs version {_NAMES_FROM}: older ones may create them"
+            f"requesting metadata by topic name requires Metadata version {_NAMES_FROM}, because older "
+            "versions may create the topic"
         )
     layout = layout_of(version)
     parts = [_array_length(None if topics is None else len(topics), is_flexible=layout.is_flexible)]

@@ -205,7 +205,7 @@ def _permutation(indexes: bytes) -> itemgetter[tuple[int, ...]] | None:
 
 def _with_holes(order: Sequence[int], columns: Sequence[array[int]]) -> bytes:
     if len(set(order)) != len(order) or min(order) < 0 or max(order) > MAX_INDEX:
-        raise ValueError("partition indexes that cannot be")
+        raise ValueError("invalid partition indexes")
     size = max(order) + 1
     filled = []
     for which, column in zip(Column, columns, strict=True):

@@ -215,7 +215,7 @@ def mixed_partitions(data: bytes, head: TopicHead, layout: Layout, pace: StepPac
             yield
             pace.restart()
     if position > len(data):
-        raise ValueError("a topic is cut off")
+        raise ValueError("a topic is truncated")
     codes = Counter(map(_CODE, heads))
     codes.pop(ErrorCode.NONE, None)
     codes.pop(ErrorCode.LEADER_NOT_AVAILABLE, None)

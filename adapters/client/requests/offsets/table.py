@@ -95,7 +95,7 @@ class _Table:
             self._topics.append((name, row, row + count))
             row += count
             if count * form.width > len(data) - at:
-                raise ValueError("an array is cut off")
+                raise ValueError("an array is truncated")
             rows = _rows_struct(form.version, count)
             self._values += rows.unpack_from(data, at)
             at += rows.size
@@ -147,7 +147,7 @@ def _flexible_head(data: bytes, at: int) -> tuple[str, int, int]:
     size, at = uvarint(data, at) if data[at] & 0x80 else (data[at], at + 1)
     end = at + size - 1
     if not size:
-        raise ValueError("a text is missing")
+        raise ValueError("a required string is null")
     name = data[at:end].decode()
     count, at = uvarint(data, end) if data[end] & 0x80 else (data[end], end + 1)
     return name, max(0, count - 1), at
@@ -156,7 +156,7 @@ def _flexible_head(data: bytes, at: int) -> tuple[str, int, int]:
 def _fixed_head(data: bytes, at: int) -> tuple[str, int, int]:
     (size,) = _INT16.unpack_from(data, at)
     if size < 0:
-        raise ValueError("a text is missing")
+        raise ValueError("a required string is null")
     end = at + 2 + size
     (count,) = _INT32.unpack_from(data, end)
     return data[at + 2 : end].decode(), max(0, count), end + 4

@@ -75,12 +75,12 @@ def form_of(version: int) -> OffsetsFormat:
 def version_for(offered: VersionRange | None) -> int:
     """The highest version that the node takes and we know; NotSupported when there is none."""
     if offered is None:
-        raise NotSupported("the server does not know ListOffsets")
+        raise NotSupported("the server does not support ListOffsets")
     version = min(offered.highest, HIGHEST)
     if version < max(offered.lowest, LOWEST):
         raise NotSupported(
-            f"ListOffsets: the server takes versions {offered.lowest} to {offered.highest},"
-            f" needed is one of {LOWEST} to {HIGHEST}"
+            f"ListOffsets: the server supports versions {offered.lowest} to {offered.highest}, but ktui "
+            f"requires {LOWEST} to {HIGHEST}"
         )
     return version
 

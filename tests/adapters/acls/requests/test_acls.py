@@ -123,7 +123,7 @@ async def test_a_password_goes_out_salted() -> None:
     assert str(one.salted_password) not in repr(credential)
     (gone,) = link.sent[1].read().deletions
     assert (gone.name, gone.mechanism) == ("ann", 2)
-    with pytest.raises(ProtocolError, match="says nothing of ann"):
+    with pytest.raises(ProtocolError, match="does not include ann"):
         await delete_credential(scripted(ALTER_SCRAM, 0, {"results": []}), "ann", "SCRAM-SHA-512")
 
 

@@ -27,5 +27,5 @@ async def test_limits_are_set_and_taken_away(version: int) -> None:
 
 
 async def test_a_broker_without_quotas_for_clients_is_told_by_its_age() -> None:
-    with pytest.raises(NotSupported, match=r"Kafka does from 2\.6 on"):
+    with pytest.raises(NotSupported, match=r"requires Kafka 2\.6 or later"):
         await describe_quotas(scripted(SCRAM, 0, {}))

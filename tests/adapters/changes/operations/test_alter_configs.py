@@ -112,7 +112,7 @@ async def test_a_check_that_was_not_finished_in_time_has_shown_nothing(
     operator_of: Make, little: LittleCluster
 ) -> None:
     little.errors[ApiKey.INCREMENTAL_ALTER_CONFIGS] = (7, None)
-    with pytest.raises(RequestError, match="orders was not changed: the cluster did not finish in the time"):
+    with pytest.raises(RequestError, match="orders was not changed: the request timed out on the cluster"):
         await operator_of().validate(alter_configs_of(OWNERS, DAY))
 
 

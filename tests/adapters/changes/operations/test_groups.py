@@ -121,7 +121,7 @@ async def test_a_time_is_named_with_its_zone(stage: Stage) -> None:
 async def test_a_time_in_the_future_is_called_so(stage: Stage) -> None:
     tomorrow = round(time.time() * 1000) + DAY_MS
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.TIME, tomorrow))
-    assert plan.warnings[0].endswith(" or later. That is in the future.")
+    assert plan.warnings[0].endswith(" or later. That time is in the future.")
 
 
 async def test_only_some_partitions_and_topics_without_offsets(stage: Stage) -> None:

@@ -200,14 +200,14 @@ async def test_the_largest_limit_of_all_can_be_set_again(operator: Operator, quo
 
 async def test_an_old_broker(operator: Operator, admin: FakeAdmin) -> None:
     del admin.link.answers[ApiKey.DESCRIBE_CLIENT_QUOTAS]
-    with pytest.raises(NotSupported, match=r"Kafka does from 2\.6 on"):
+    with pytest.raises(NotSupported, match=r"requires Kafka 2\.6 or later"):
         await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
 
 
 @pytest.mark.parametrize(
     ("option", "typed", "sentence"),
     [
-        ("--producer-rate", "fast", "write bytes a second as 20M"),
+        ("--producer-rate", "fast", "expected bytes per second, such as 20M"),
         ("--request-percentage", "0", "must be a number above 0"),
         ("--connection-rate", "nan", "must be a number above 0"),
         ("--user", "", "must not be empty"),

@@ -207,7 +207,8 @@ async def test_a_name_is_written_as_rules_and_shells_take_it(users: LittleUsers,
 
 async def test_brokers_without_scram_users(operator: Operator) -> None:
     with pytest.raises(
-        NotSupported, match=r"SCRAM users and changes them from 2\.7 on, with KRaft from 3\.5 on"
+        NotSupported,
+        match=r"managing SCRAM users requires Kafka 2\.7 or later \(3\.5 or later with KRaft\)",
     ):
         await operator.plan(BOB)
 

@@ -87,6 +87,6 @@ def test_a_name_that_stands_twice_in_an_entry(tmp_path: Path) -> None:
         '{"partitions": [{"topic": "orders", "partition": 0, "replicas": [1],\n"replicas": [2]}]}'
     )
     with pytest.raises(
-        ConfigError, match=r'moves\.json: "replicas" stands twice in {"topic": "orders", "part'
+        ConfigError, match=r'moves\.json: "replicas" appears twice in {"topic": "orders", "part'
     ):
         read_moves(file)

@@ -7,7 +7,7 @@ import pytest
 from ktui.adapters.client.connections.backoff import Backoff
 from ktui.adapters.common.errors import ConnectFailed, ConnectStep
 
-SILENT = ConnectFailed("h:1", ConnectStep.CONNECT, "no answer within 3 s")
+SILENT = ConnectFailed("h:1", ConnectStep.CONNECT, "no response within 3 s")
 REFUSED = ConnectFailed("h:1", ConnectStep.CONNECT, "connection refused")
 
 

@@ -35,7 +35,7 @@ async def test_the_highest_common_version(
 
 
 async def test_no_common_version_is_said_in_numbers() -> None:
-    with pytest.raises(NotSupported, match="takes versions 7 to 9, needed is one of 0 to 2"):
+    with pytest.raises(NotSupported, match="supports versions 7 to 9, but ktui requires 0 to 2"):
         await agreed_version(link(7, 9), ApiKey.DESCRIBE_CLUSTER)
     with pytest.raises(NotSupported):
         await agreed_version(link(0, 1), ApiKey.DESCRIBE_CLUSTER, lowest=2)

@@ -79,7 +79,7 @@ async def test_a_name_that_does_not_resolve(name: str) -> None:
 async def test_a_silent_name_server_uses_up_the_time_but_no_more(silent_name_server: list[str]) -> None:
     error = await failure(Address("a.silent", 9092), timeout_s=0.2)
     assert error.step is ConnectStep.NAME
-    assert error.reason == "does not resolve (no answer within 0.2 s from the name server)"
+    assert error.reason == "does not resolve (no response within 0.2 s from the DNS server)"
 
 
 async def test_a_silent_name_server_gets_one_thread_a_name_and_holds_up_no_other(
@@ -187,27 +187,27 @@ async def test_connecting_takes_too_long() -> None:
         with socket.create_connection((address.host, address.port)):
             error = await failure(address, timeout_s=0.2)
     assert error.step is ConnectStep.CONNECT
-    assert error.reason == "no answer within 0.2 s"
+    assert error.reason == "no response within 0.2 s"
 
 
 @pytest.mark.parametrize(
     ("data", "step", "reason"),
     [
-        (b"SSH-2.0-OpenSSH_9.6\r\n", ConnectStep.PROTOCOL, "an SSH server answers there, not Kafka"),
+        (b"SSH-2.0-OpenSSH_9.6\r\n", ConnectStep.PROTOCOL, "this is an SSH server, not Kafka"),
         (
             b"-ERR unknown\r\n",
             ConnectStep.PROTOCOL,
-            "what answers there is not Kafka; it says '-ERR unknown'",
+            "this is not a Kafka server; it sent '-ERR unknown'",
         ),
-        (b"\xff\xff\xff\xff\x1b[2J", ConnectStep.PROTOCOL, "what answers there is not Kafka"),
-        (b"\0\0\0\2ab", ConnectStep.PROTOCOL, "what answers there is not Kafka"),
+        (b"\xff\xff\xff\xff\x1b[2J", ConnectStep.PROTOCOL, "this is not a Kafka server"),
+        (b"\0\0\0\2ab", ConnectStep.PROTOCOL, "this is not a Kafka server"),
         (
             bytes.fromhex("15030300020246"),
             ConnectStep.TLS,
-            "the port speaks TLS, but security.protocol is PLAINTEXT",
+            "the port uses TLS, but security.protocol is PLAINTEXT",
         ),
-        (b"\0\0\0\x08\0\0\0\x63abcd", ConnectStep.PROTOCOL, "it answers another question"),
-        (b"\0\0\0\x08\0\0\0\x01abcd", ConnectStep.PROTOCOL, "the answer to ApiVersions is too short"),
+        (b"\0\0\0\x08\0\0\0\x63abcd", ConnectStep.PROTOCOL, "the response does not match the request"),
+        (b"\0\0\0\x08\0\0\0\x01abcd", ConnectStep.PROTOCOL, "truncated ApiVersions response"),
         (b"", ConnectStep.PROTOCOL, None),
     ],
 )
@@ -221,27 +221,27 @@ async def test_what_is_not_kafka(data: bytes, step: ConnectStep, reason: str | N
 async def test_an_http_server() -> None:
     async with speaking(answers_http) as address:
         error = await failure(address)
-    assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "an HTTP server answers there, not Kafka")
+    assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "this is an HTTP server, not Kafka")
 
 
 async def test_a_port_that_closes_names_the_likely_causes() -> None:
     async with speaking(says(b"")) as address:
         error = await failure(address)
-    assert "not Kafka, or a port that wants TLS (security.protocol is PLAINTEXT)" in error.reason
+    assert "not Kafka, or requires TLS (security.protocol is PLAINTEXT)" in error.reason
 
 
 async def test_a_port_that_says_nothing() -> None:
     stub = Stub(is_hung=True)
     async with running(stub):
         error = await failure(stub.address, timeout_s=1)
-    assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "no answer within 1 s")
+    assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "no response within 1 s")
 
 
 async def test_an_error_code_for_apiversions() -> None:
     stub = Stub(answers={18: versions_body({}, error=35)})
     async with running(stub):
         error = await failure(stub.address)
-    assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "ApiVersions was answered with error 35")
+    assert (error.step, error.reason) == (ConnectStep.PROTOCOL, "ApiVersions failed with error 35")
 
 
 async def test_requests_and_versions() -> None:
@@ -272,7 +272,7 @@ async def test_closed_while_waiting() -> None:
     stub = Stub(closes_at=METADATA)
     async with running(stub):
         connection = await opened(stub)
-        with pytest.raises(ConnectionBroke, match="perhaps a login is wanted") as caught:
+        with pytest.raises(ConnectionBroke, match="perhaps may require authentication") as caught:
             await connection.exchange(REQUEST)
         assert str(stub.address) in str(caught.value)
         assert not connection.is_open
@@ -292,7 +292,7 @@ async def test_a_wild_size_allocates_nothing(size: int) -> None:
         connection = await ConnectionOpener(PLAINTEXT).open(address, timeout_s=5)
         tracemalloc.start()
         try:
-            with pytest.raises(ProtocolError, match="what answers there is not Kafka"):
+            with pytest.raises(ProtocolError, match="this is not a Kafka server"):
                 await connection.exchange(REQUEST)
             assert tracemalloc.get_traced_memory()[1] < 8 << 20
         finally:
@@ -311,7 +311,7 @@ async def test_an_answer_to_another_question() -> None:
 
     async with speaking(serve) as address:
         connection = await ConnectionOpener(PLAINTEXT).open(address, timeout_s=5)
-        with pytest.raises(ProtocolError, match="it answers another question"):
+        with pytest.raises(ProtocolError, match="the response does not match the request"):
             await connection.exchange(REQUEST)
         assert not connection.is_open
 
@@ -343,7 +343,7 @@ async def test_a_broker_that_has_answered_before_is_not_taken_for_something_else
         stub.closes_at = METADATA
         with pytest.raises(ConnectionBroke) as caught:
             await second.exchange(REQUEST)
-        assert str(caught.value) == f"{stub.address}: the connection was closed before the answer"
+        assert str(caught.value) == f"{stub.address}: the connection was closed before the response arrived"
         stub.closes_at = API_VERSIONS
         with pytest.raises(ConnectFailed) as failed:
             await opener.open(stub.address, timeout_s=5)

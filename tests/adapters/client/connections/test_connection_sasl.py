@@ -113,7 +113,7 @@ async def test_letters_beyond_ascii_are_tried_as_java_reads_them_too(
     async with running(node := stub(judge)):
         for _ in range(2):
             now[0] += 3600
-            refused = pytest.raises(LoginRefused, match=r"write each as \\uXXXX")
+            refused = pytest.raises(LoginRefused, match=r"escape each one as \\uXXXX")
             with refused if known == "x" else nullcontext():
                 (await connector.open(node.address, timeout_s=5)).abort()
     # The second time what was accepted is sent at once; what was refused is tried once more, not twice.
@@ -144,29 +144,31 @@ async def test_a_refusal_cannot_steer_the_terminal() -> None:
 
 
 async def test_a_refusal_without_a_message() -> None:
-    assert await refusal(stub(verdict(58))) == "the login was refused"
+    assert await refusal(stub(verdict(58))) == "authentication failed"
 
 
 async def test_a_mechanism_that_is_not_offered() -> None:
     node = stub(verdict(), handshake=offers("SCRAM-SHA-256", "SCRAM-SHA-512", error=33))
-    assert await refusal(node) == "PLAIN is not offered there; offered: SCRAM-SHA-256, SCRAM-SHA-512"
+    assert (
+        await refusal(node) == "PLAIN is not enabled on this listener; offered: SCRAM-SHA-256, SCRAM-SHA-512"
+    )
 
 
 async def test_a_listener_without_login() -> None:
-    expected = "this listener takes no login, but security.protocol is SASL_PLAINTEXT"
+    expected = "this listener does not use SASL, but security.protocol is SASL_PLAINTEXT"
     assert await refusal(stub(verdict(), handshake=offers(error=34))) == expected
 
 
 async def test_a_node_that_knows_no_login() -> None:
     node = stub(verdict())
     node.versions = {3: (0, 13)}
-    assert await refusal(node) == "this node takes no login, but security.protocol is SASL_PLAINTEXT"
+    assert await refusal(node) == "this node does not use SASL, but security.protocol is SASL_PLAINTEXT"
 
 
 async def test_closed_during_the_login() -> None:
     node = stub(verdict())
     node.closes_at = AUTHENTICATE
-    assert await refusal(node) == "the connection was closed during the login"
+    assert await refusal(node) == "the connection was closed during authentication"
 
 
 async def test_closed_right_after_the_login(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -176,7 +178,7 @@ async def test_closed_right_after_the_login(monkeypatch: pytest.MonkeyPatch) -> 
     monkeypatch.setattr(AIOKafkaConnection, "_do_sasl_handshake", log_in)
     async with running(node := stub(verdict())):
         connection = await login(node)
-        with pytest.raises(ConnectionBroke, match="the connection was closed before the answer"):
+        with pytest.raises(ConnectionBroke, match="the connection was closed before the response arrived"):
             await connection.exchange(RawRequest(METADATA, 12, b"", is_flexible=True))
 
 
@@ -185,13 +187,13 @@ async def test_silent_during_the_login() -> None:
     async with running(node):
         with pytest.raises(ConnectFailed) as caught:
             await ConnectionOpener(security_of(PLAIN, "x")).open(node.address, timeout_s=1)
-    assert (caught.value.step, caught.value.reason) == (ConnectStep.SASL, "no answer within 1 s")
+    assert (caught.value.step, caught.value.reason) == (ConnectStep.SASL, "no response within 1 s")
 
 
 async def test_an_answer_that_makes_no_sense() -> None:
     scram = PLAIN.replace("=PLAIN", "=SCRAM-SHA-256").replace("plain.PlainLogin", "scram.ScramLogin")
     node = stub(verdict(data=b"hello"), handshake=offers("SCRAM-SHA-256"))
-    assert await refusal(node, scram) == "the answer to the login is not what the protocol says"
+    assert await refusal(node, scram) == "malformed authentication response"
 
 
 class TokenEndpoint(BaseHTTPRequestHandler):
@@ -274,7 +276,8 @@ async def test_a_token_that_comes_too_late_for_one_is_there_for_the_next(
         connector = ConnectionOpener(security_of(oauth(endpoint.url), "x"))
         for _ in range(2):
             with pytest.raises(
-                ConnectFailed, match=r"SASL: no token from http://127\S+/token: no answer within 0.1 s"
+                ConnectFailed,
+                match=r"SASL: cannot get a token from http://127\S+/token: no response within 0.1 s",
             ):
                 await connector.open(node.address, timeout_s=0.1)
         is_due.set()
@@ -303,7 +306,7 @@ async def test_a_refused_token_is_a_refusal(
         ((401, b"{}"), "HTTP 401 Unauthorized"),
         ((200, b"<html>"), "the answer is not JSON"),
         ((200, b"[]"), "the answer is not a JSON object"),
-        ((200, b"{}"), "the answer holds no access_token"),
+        ((200, b"{}"), "the response has no access_token"),
     ],
 )
 async def test_no_token(
@@ -312,7 +315,7 @@ async def test_no_token(
     monkeypatch.setenv("no_proxy", "127.0.0.1")
     endpoint.answer = answer
     url: str = endpoint.url
-    assert await refusal(stub(verdict()), oauth(url)) == f"no token from {url}: {reason}"
+    assert await refusal(stub(verdict()), oauth(url)) == f"cannot get a token from {url}: {reason}"
 
 
 async def test_a_token_from_a_file_as_notepad_saves_it(tmp_path: Path) -> None:
@@ -326,7 +329,8 @@ async def test_no_token_endpoint() -> None:
     reason = await refusal(stub(verdict()), oauth("file:///no/such/file"))
     assert (
         reason
-        == "no token from file:///no/such/file: /no/such/file cannot be read: no such file or directory"
+        == "cannot get a token from file:///no/such/file: /no/such/file cannot be read: no such file or "
+        "directory"
     )
 
 
@@ -337,7 +341,9 @@ async def test_a_clients_secret_does_not_follow_to_another_address(
     with another_endpoint() as other:
         endpoint.answer, endpoint.moved_to = (302, b""), other.url
         reason = await refusal(stub(verdict()), oauth(endpoint.url))
-        assert "HTTP 302 Found; the client's secret does not follow to another address" in reason
+        assert (
+            "HTTP 302 Found; ktui does not follow redirects, which could expose the client secret" in reason
+        )
         assert other.asked == []
 
 

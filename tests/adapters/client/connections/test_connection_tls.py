@@ -66,7 +66,7 @@ async def test_not_trusted() -> None:
     stub = Stub(tls=server())
     async with running(stub):
         error = await failure(stub.address, "")
-    assert error.reason.startswith("the server's certificate is refused: ")
+    assert error.reason.startswith("the server's certificate was rejected: ")
 
 
 async def test_another_name() -> None:
@@ -128,20 +128,20 @@ async def test_client_certificate_missing() -> None:
 async def test_tls_spoken_to_a_plaintext_port() -> None:
     async with speaking(lambda reader, writer: writer.write(b"\0\0\0\2no")) as address:
         error = await failure(address, TRUST)
-    assert error.reason == "the port does not speak TLS, but security.protocol is SSL"
+    assert error.reason == "the port does not use TLS, but security.protocol is SSL"
 
 
 async def test_tls_spoken_to_a_port_that_closes() -> None:
     async with speaking(lambda reader, writer: None) as address:
         error = await failure(address, TRUST)
-    assert error.reason == "closed during the handshake; perhaps the port does not speak TLS"
+    assert error.reason == "closed during the handshake; perhaps the port does not use TLS"
 
 
 async def test_tls_spoken_to_a_port_that_is_silent() -> None:
     stub = Stub(is_hung=True)
     async with speaking(lambda reader, writer: reader.read()) as address:
         error = await failure(address, TRUST, timeout_s=1)
-    assert error.reason == "no answer within 1 s"
+    assert error.reason == "no response within 1 s"
     assert stub.asked == []
 
 
@@ -167,12 +167,12 @@ async def test_cut_while_waiting() -> None:
         (f"ssl.keystore.location={CERTIFICATES / 'client-encrypted.pem'}", "needs ssl.key.password"),
         (
             f"ssl.keystore.location={CERTIFICATES / 'client-encrypted.pem'}\nssl.key.password=wrong",
-            "ssl.key.password does not open the private key",
+            "ssl.key.password does not decrypt the private key",
         ),
-        (f"ssl.keystore.location={AUTHORITY}", "a certificate in it, but not its private key"),
+        (f"ssl.keystore.location={AUTHORITY}", "a certificate but no private key"),
         (
             "ssl.truststore.certificates=-----BEGIN CERTIFICATE-----abcd-----END CERTIFICATE-----",
-            "the trusted certificates cannot be read",
+            "cannot read the CA certificates",
         ),
     ],
 )

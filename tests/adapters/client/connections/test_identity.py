@@ -145,7 +145,9 @@ async def test_a_listener_that_requires_authentication_fails_at_the_sasl_step() 
     closing = broker("A")
     closing.closes_at = METADATA
     async with pool_of(closing) as pool:
-        with pytest.raises(ConnectFailed, match=f"^{closing.address}: SASL: .*perhaps a login is wanted"):
+        with pytest.raises(
+            ConnectFailed, match=f"^{closing.address}: SASL: .*perhaps may require authentication"
+        ):
             await send(pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S))
 
 
@@ -161,9 +163,9 @@ async def test_a_controller_of_another_cluster_is_not_read() -> None:
 async def test_a_controller_without_an_id_is_read_but_gets_no_change(error: int) -> None:
     unknown = controller(error=error)
     async with pool_of(broker("A"), advertised=unknown) as pool:
-        with pytest.raises(ConnectFailed, match="no change is sent"):
+        with pytest.raises(ConnectFailed, match="does not send changes"):
             await send(pool.link(1, Lane.ADMIN, timeout_s=PATIENCE_S))
-        with pytest.raises(ConnectFailed, match="no change is sent"):
+        with pytest.raises(ConnectFailed, match="does not send changes"):
             await pool.open(1, timeout_s=PATIENCE_S)
         assert unknown.keys().count(CREATE_TOPICS) == 0
         assert await send(pool.link(1, Lane.READ, timeout_s=PATIENCE_S)) == b"created"

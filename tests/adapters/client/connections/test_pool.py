@@ -85,9 +85,9 @@ async def test_a_link_to_an_address_and_to_a_broker() -> None:
 
 async def test_a_broker_that_was_never_learned() -> None:
     async with pool_of() as pool:
-        with pytest.raises(ConnectFailed, match="broker 7: name: its address is not known"):
+        with pytest.raises(ConnectFailed, match="broker 7: name: its address is unknown"):
             await ask(pool.link(7, Lane.READ, timeout_s=5))
-        with pytest.raises(ConnectFailed, match="no address is known"):
+        with pytest.raises(ConnectFailed, match="no broker address is known"):
             await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
 
 
@@ -95,9 +95,9 @@ async def test_a_request_that_the_node_does_not_know_is_not_sent() -> None:
     stub = answering()
     async with pool_of(stub) as pool:
         link = pool.link(stub.address, Lane.READ, timeout_s=5)
-        with pytest.raises(NotSupported, match="does not know request 75"):
+        with pytest.raises(NotSupported, match="does not support API key 75"):
             await ask(link, api_key=75)
-        with pytest.raises(NotSupported, match="takes request 3 in versions 0 to 13, not 14"):
+        with pytest.raises(NotSupported, match="supports versions 0 to 13 of API key 3, not 14"):
             await link.request(METADATA, 14, b"", is_flexible=True)
         assert await ask(link) == b"yes"
         assert stub.keys() == [METADATA]
@@ -120,7 +120,7 @@ async def test_a_time_out_closes_its_lane_only() -> None:
     async with pool_of(stub) as pool:
         read = pool.link(stub.address, Lane.READ, timeout_s=5)
         await ask(read)
-        with pytest.raises(ConnectionBroke, match=r"no answer within 0\.\d+ s"):
+        with pytest.raises(ConnectionBroke, match=r"no response within 0\.\d+ s"):
             await quorum(pool, stub, timeout_s=0.1)
         await ask(read)
         assert stub.connections == 2
@@ -162,7 +162,7 @@ async def test_a_broker_that_cannot_read_settings_is_asked_for_them_once() -> No
         links = [
             each(Lane.BULK, timeout_s=0.1) for each in (partial(pool.link, stub.address), pool.bootstrap_link)
         ]
-        with pytest.raises(ConnectionBroke, match="no answer within"):
+        with pytest.raises(ConnectionBroke, match="no response within"):
             await ask(links[0])
         for link in links:
             with pytest.raises(NoResponseError, match="still busy with an earlier request"):
@@ -216,7 +216,7 @@ async def test_backing_off_refuses_at_once_with_the_last_error(monkeypatch: pyte
     monkeypatch.setattr(backoff, "FIRST_S", backoff.LONGEST_S)
     stub = Stub(is_hung=True)
     async with pool_of(stub) as pool:
-        with pytest.raises(ConnectFailed, match=r"protocol: no answer within [\d.]+ s") as first:
+        with pytest.raises(ConnectFailed, match=r"protocol: no response within [\d.]+ s") as first:
             await ask(pool.link(stub.address, Lane.READ, timeout_s=1))
         before = stub.connections
         with pytest.raises(ConnectFailed) as second:
@@ -270,8 +270,8 @@ async def test_an_advertised_name_that_does_not_resolve() -> None:
         with pytest.raises(AdvertisedNameFailed) as caught:
             await ask(pool.link(1, Lane.READ, timeout_s=5))
         assert str(caught.value) == (
-            f"bootstrap {bootstrap.address} answered,"
-            " but the advertised name broker1.invalid:9092 of broker 1 does not resolve"
+            f"bootstrap server {bootstrap.address} responded, but broker 1's advertised address "
+            "broker1.invalid:9092 does not resolve"
         )
         assert (caught.value.broker, caught.value.step) == (1, ConnectStep.NAME)
 
@@ -317,7 +317,7 @@ async def test_idle_lanes_are_closed() -> None:
 async def test_a_lane_in_use_is_not_idle() -> None:
     stub = Stub(answers={METADATA: lambda asked: None})
     async with pool_of(stub, idle_s=0.02) as pool:
-        with pytest.raises(ConnectionBroke, match="no answer within"):
+        with pytest.raises(ConnectionBroke, match="no response within"):
             await ask(pool.link(stub.address, Lane.READ, timeout_s=0.2))
 
 

@@ -80,7 +80,7 @@ async def test_a_version_that_only_the_broker_before_knew_is_to_be_agreed_on_aga
         assert await ask(link) == 0
         learn(pool, [new, old])
         await new.stop()
-        with pytest.raises(NoResponseError, match="takes request 3 in versions 0 to 4, not 5"):
+        with pytest.raises(NoResponseError, match="supports versions 0 to 4 of API key 3, not 5"):
             await ask(link)
         assert (await link.versions())[METADATA] == (0, 4)
 
@@ -92,7 +92,7 @@ async def test_a_hung_one_costs_one_time_out_and_is_left() -> None:
         first = await ask(link)
         learn(pool, stubs)
         stubs[first].is_hung = True
-        with pytest.raises(ConnectionBroke, match="no answer within"):
+        with pytest.raises(ConnectionBroke, match="no response within"):
             await ask(pool.bootstrap_link(Lane.READ, timeout_s=0.3))
         assert await ask(link) != first
 
@@ -142,7 +142,7 @@ async def test_nobody_reached_names_each_address_and_step_in_one_line() -> None:
         message = str(caught.value)
         assert "nobody.invalid:9092: name: does not resolve" in message
         assert f"{gone.address}: connect: connection refused" in message
-        assert f"{hung.address}: protocol: no answer within" in message
+        assert f"{hung.address}: protocol: no response within" in message
         assert "\n" not in message
         assert [failure.step for failure in caught.value.failures] == [
             ConnectStep.NAME,

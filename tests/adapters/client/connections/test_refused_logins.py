@@ -289,7 +289,7 @@ async def test_a_secret_that_takes_long_to_read_is_waited_for_and_the_old_one_no
         assert not any(await cluster.want())
         cluster.pool.wish()
         link = cluster.pool.link(cluster.nodes[0].address, Lane.READ, timeout_s=0.3, is_urgent=True)
-        with pytest.raises(ConnectFailed, match="still being read again"):
+        with pytest.raises(ConnectFailed, match="still being reloaded"):
             await link.versions()
         is_told.set()
         assert all(await cluster.want())

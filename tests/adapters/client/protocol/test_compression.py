@@ -68,7 +68,7 @@ def test_a_bomb_takes_no_more_memory_than_there_is(codec: int, monkeypatch: pyte
     monkeypatch.setattr(codecs, "MOST_INFLATED", 1 << 20)
     packed = PACK[codec](bytes(50 << 20))
     tracemalloc.start()
-    with pytest.raises(TooLarge, match="would unpack to more than 1 MiB"):
+    with pytest.raises(TooLarge, match="would decompress to more than 1 MiB"):
         decompress(codec, memoryview(packed))
     assert tracemalloc.get_traced_memory()[1] < 4 << 20
     tracemalloc.stop()
@@ -99,9 +99,7 @@ def test_a_batch_that_is_a_bomb(magic: int, monkeypatch: pytest.MonkeyPatch) -> 
         data = batch(records, codec=codec) if magic > 1 else legacy(records, magic=magic, codec=codec)
         (one,) = walk(data, 0, len(data))
         monkeypatch.setattr(codecs, "MOST_INFLATED", 1 << 20)
-        with pytest.raises(
-            ProtocolError, match="the batch at offset 7 was passed over: a compressed batch of"
-        ):
+        with pytest.raises(ProtocolError, match="the batch at offset 7 was skipped: a compressed batch of"):
             list(chunks_of(data, one))
         monkeypatch.setattr(codecs, "MOST_INFLATED", MOST_INFLATED)
         assert [len(chunk) for chunk in chunks_of(data, one)] == [1]

@@ -48,7 +48,7 @@ def test_missing_rights_name_the_right() -> None:
     error = refusal(31, "Cluster authorization failed.", needs="Describe on Cluster")
     assert isinstance(error, AuthorizationError)
     assert str(error) == "needs Describe on Cluster"
-    assert str(refusal(29)) == "no right to do this with the topic"
+    assert str(refusal(29)) == "not authorized for this operation on the topic"
 
 
 def test_no_error_raises_nothing() -> None:

@@ -131,7 +131,7 @@ def test_versions() -> None:
     assert version_for(VersionRange(0, 11), has_topic_id=True) == 11
     assert version_for(VersionRange(4, 18), has_topic_id=True) == 16
     assert version_for(VersionRange(4, 18), has_topic_id=False) == 12
-    with pytest.raises(NotSupported, match="does not know Fetch"):
+    with pytest.raises(NotSupported, match="does not support Fetch"):
         version_for(None, has_topic_id=True)
     with pytest.raises(NotSupported, match="versions 0 to 3"):
         version_for(VersionRange(0, 3), has_topic_id=True)

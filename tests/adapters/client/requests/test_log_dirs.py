@@ -45,7 +45,7 @@ async def test_sizes_by_topic_and_partition(version: int) -> None:
     assert [(d.path, d.error) for d in told.directories] == [
         ("/a", None),
         ("/b", None),
-        ("/bad", "the disk of the log directory failed"),
+        ("/bad", "the log directory had a disk error"),
     ]
     assert link.sent[0].read().topics is None
 

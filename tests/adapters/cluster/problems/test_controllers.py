@@ -131,12 +131,12 @@ def test_a_node_that_is_broker_and_controller_is_one_problem():
 
 
 def test_a_silent_zookeeper_is_red_and_explains_that_there_is_no_controller():
-    silence = Fault(*NO_ZOOKEEPER, "ZooKeeper does not answer; its values are stale", since=42.0, blocks=True)
+    silence = Fault(*NO_ZOOKEEPER, "ZooKeeper does not answer; its data is stale", since=42.0, blocks=True)
     seen = leaderless(mode=Mode.ZOOKEEPER, faults=(silence,), sources=("poll", "zookeeper"))
     view = look(seen)
     (worst,) = view.wrong
     assert (worst.kind, worst.severity, worst.since) == (Kind.ZOOKEEPER_UNREACHABLE, Severity.RED, 42.0)
-    assert (worst.next, worst.reason) == (Act.START, "its values are stale")
+    assert (worst.next, worst.reason) == (Act.START, "its data is stale")
     assert view.by_key["no-controller"].explained_by == worst.key
 
 

@@ -56,11 +56,11 @@ def answers(monkeypatch: pytest.MonkeyPatch, *told: Kept | Exception) -> list[An
 async def test_a_retention_that_could_not_be_read_is_asked_for_again(
     monkeypatch: pytest.MonkeyPatch, clock: list[float]
 ) -> None:
-    left = answers(monkeypatch, NoResponseError("no answer within 5 s"), Kept(60.0), Kept(90.0))
+    left = answers(monkeypatch, NoResponseError("no response within 5 s"), Kept(60.0), Kept(90.0))
     closer, there = PartitionInspector(Pool(), timeout_s=5), snapshot()  # type: ignore[arg-type]
     for _ in range(2):
         (part,), unknown = await closer.look(there, [PART], None)
-        assert (part.retention_s, unknown) == (None, {"retention": "no answer within 5 s"})
+        assert (part.retention_s, unknown) == (None, {"retention": "no response within 5 s"})
     for passed_s, retention_s in ((module.FRESH_S, 60.0), (module.FRESH_S, 60.0), (60.0, 90.0)):
         clock[0] += passed_s
         (part,), unknown = await closer.look(there, [PART], None)

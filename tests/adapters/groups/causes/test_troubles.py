@@ -33,7 +33,7 @@ def test_the_partition_that_keeps_the_group_has_no_leader() -> None:
 
 
 def test_the_coordinator_does_not_answer() -> None:
-    fault = Fault("list of groups", "broker 3", "no answer within 5 s", NOW)
+    fault = Fault("list of groups", "broker 3", "no response within 5 s", NOW)
     assert coordinator_trouble(cluster(leader=3), "billing", (fault,)) == BrokerTrouble(
         3, fault.reason, NOW - 9
     )

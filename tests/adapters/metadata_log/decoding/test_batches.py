@@ -47,13 +47,13 @@ def test_what_is_cut_off_at_the_end_is_left_out() -> None:
 def test_a_wrong_checksum_names_the_place_and_the_next_one() -> None:
     first, second = batch_bytes(VALUES), bytearray(batch_bytes(VALUES, 2))
     second[-3] ^= 1
-    with pytest.raises(Damaged, match="batch 2: the checksum is wrong") as caught:
+    with pytest.raises(Damaged, match="batch 2: checksum mismatch") as caught:
         list(batches(first + bytes(second) + first))
     assert (caught.value.position, caught.value.next_position) == (len(first), len(first) + len(second))
 
 
 def test_a_length_that_cannot_be_is_damage_without_a_next_place() -> None:
-    with pytest.raises(Damaged, match="there is no batch here") as caught:
+    with pytest.raises(Damaged, match="invalid batch") as caught:
         list(batches(struct.pack(">qi", 0, -5) + bytes(100)))
     assert caught.value.next_position is None
 
@@ -82,7 +82,7 @@ def test_what_cannot_be_unpacked_is_damage(codec: int) -> None:
 
 
 def test_counts_that_cannot_be_are_damage() -> None:
-    with pytest.raises(Damaged, match="its counts cannot be"):
+    with pytest.raises(Damaged, match="invalid record count"):
         list(batches(batch_bytes(VALUES, packed=(0, record_bytes(b"", 0)[:5]))))
 
 

@@ -74,8 +74,8 @@ async def test_a_login_in_the_address_is_sent_to_its_server_and_shown_to_nobody(
     [
         ("/missing", NoResponseError, "HTTP 404"),
         ("/moved", NoResponseError, "HTTP 302"),
-        ("/empty", ProtocolError, "tells neither"),
-        ("/jolokia", ProtocolError, "not an answer of Jolokia"),
+        ("/empty", ProtocolError, "found no metrics"),
+        ("/jolokia", ProtocolError, "not a Jolokia response"),
     ],
 )
 async def test_other_answers_are_errors_with_a_sentence(
@@ -106,5 +106,5 @@ async def test_a_silent_address_holds_nobody_and_is_not_asked_twice(place: str) 
     "url", ["file:///etc/passwd", "ftp://host/metrics", "host:9090", "http:///metrics", ""]
 )
 def test_addresses_that_cannot_be_asked(url: str) -> None:
-    with pytest.raises(ConfigError, match="needed is http"):
+    with pytest.raises(ConfigError, match="expected http"):
         CountersAt(url)

@@ -298,7 +298,7 @@ async def test_the_budget_is_kept() -> None:
 async def test_without_a_topic_to_see_what_brokers_receive_is_not_called_zero() -> None:
     async with watched() as cluster:
         assert (await cluster.tick()).per_s(1) == 0
-        fault = Fault(*NONE_TOLD, "needs Describe on Topic, if there is any", 0.0)
+        fault = Fault(*NONE_TOLD, "needs Describe on Topic, if the cluster has any topics", 0.0)
         blind = replace(cluster.leaders.snapshot(), faults=(fault,))
         cluster.rates.snapshot = lambda: blind
         for _ in range(SHOWN_MISSES):

@@ -192,9 +192,9 @@ def test_a_full_disk_is_told_leaves_no_files_and_recording_goes_on(
 
 def test_what_cannot_be_a_folder_of_recordings_is_refused(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
-    with pytest.raises(ConfigError, match="file is not a folder"):
+    with pytest.raises(ConfigError, match="file is not a directory"):
         RecordingFolder(tmp_path / "file", USUAL)
-    with pytest.raises(ConfigError, match="it has no recording"):
+    with pytest.raises(ConfigError, match="with no recording"):
         tape_of(tmp_path)
 
 

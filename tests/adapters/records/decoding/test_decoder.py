@@ -227,7 +227,7 @@ async def test_a_schema_that_cannot_be_used(stub: StubRegistry, schema: object, 
         (500, "the registry says HTTP 500"),
         (b"<html>", "the registry's answer is not JSON"),
         ([], "the registry's answer is not a JSON object"),
-        ({"schema": 5}, "the registry's answer holds no schema"),
+        ({"schema": 5}, "the registry's response contains no schema"),
         (
             {"schema": "{}", "references": [{"name": "a", "subject": "s", "version": 1}]},
             "a schema that is referred to is not in the registry",

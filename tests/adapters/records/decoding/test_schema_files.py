@@ -113,7 +113,7 @@ async def test_a_json_schema_in_several_files(tmp_path: Path) -> None:
     ("name", "text", "complaint"),
     [
         ("a.avsc", '{\n"type": "record"\n"name": "A"}', "line 3: not JSON: Expecting ',' delimiter"),
-        ("a.avsc", '{\n"type": “record”}', "line 2: not JSON: “ is a quote of a word processor"),
+        ("a.avsc", '{\n"type": “record”}', "line 2: not JSON: “ is a typographic quote"),
         ("a.avsc", json.dumps(ORDER, indent=1), "line 8: the type shop.Item is in no .avsc file beside it"),
         ("a.avsc", '{"type": "record", "name": "A"', "line 1: not JSON"),
         ("a.avsc", '{"type": "record"}', "not a schema of Avro: "),

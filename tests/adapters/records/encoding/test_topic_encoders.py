@@ -75,7 +75,7 @@ def test_what_was_decoded_is_written_by_the_schema_of_this_topic(stub: StubRegis
     [
         (b'{"id": "x"}', 'line 3: id: expected int, not "x"'),
         (b"{id}", "line 3: not JSON: Expecting property name"),
-        (b'{"id": 1, "id": 2}', 'line 3: not JSON: the field "id" is there twice'),
+        (b'{"id": 1, "id": 2}', 'line 3: not JSON: the field "id" appears twice'),
         (b'{"id": "\\ud800"}', "line 3: id: expected int"),
         (
             b'{"key": "a", "value": {"id": 1}}',

@@ -95,7 +95,7 @@ async def test_an_expression_that_would_never_end_ends_the_tail(
     data = batch([Made(0, 1, long, b'{"a": "%s"}' % long, [("h", long)])])
     await reader._work_through(reader._taken(answer(data), [cursor]), run.generation)
     assert run.stopped is StopReason.FAILED
-    assert "takes too long in a text of" in str(run.sentence)
+    assert "is too slow on a text of" in str(run.sentence)
 
 
 async def test_what_takes_long_in_some_values_is_found_all_the_same(monkeypatch: pytest.MonkeyPatch) -> None:

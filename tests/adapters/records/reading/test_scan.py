@@ -119,7 +119,7 @@ def test_damage_is_told_and_the_rest_is_read() -> None:
     from tests.adapters.records.reading.made_batches import signed
 
     _, _, damage = scanned(job(signed(unknown)), Wanted())
-    assert damage == ["partition 3: a batch is compressed with codec 6, which is not known here"]
+    assert damage == ["partition 3: a batch uses the unsupported compression codec 6"]
 
 
 def test_damage_is_told_where_only_keys_are_heard() -> None:

@@ -119,7 +119,7 @@ def test_blank_lines_are_passed_over() -> None:
         (b"\xff", "invalid JSON"),
         (b"{}", '"value" is missing'),
         (b'{"value": "100", "currency": "EUR"}', 'field "currency" is not part of .* and would be lost'),
-        (b'{"value": "1", "value": "2"}', 'the field "value" is there twice'),
+        (b'{"value": "1", "value": "2"}', 'the field "value" appears twice'),
         (written(value=1), '"value" must be a string, null or'),
         (written(value={"base64": "*"}), "is not valid base64"),
         (written(value={"base64": "aaaa", "x": 1}), '"value" must be a string'),

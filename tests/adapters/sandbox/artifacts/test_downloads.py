@@ -98,7 +98,7 @@ def test_fetched_once_checked_and_found_without_the_network(repository: Reposito
     assert [path.read_bytes() for path in paths] == list(CONTENT.values())
     assert len(repository.asked_for_jars) == 3
     assert said[0] == "fetching kafka: 3 jars"
-    assert said[-1].startswith("kafka is complete and checked")
+    assert said[-1].startswith("kafka is downloaded and verified")
     assert not [path for path in jars.cache_folder().iterdir() if path.name.startswith(".incoming")]
     repository.content.clear()
     assert jars.class_path("kafka", said.append) == paths
@@ -116,7 +116,7 @@ def test_a_changed_file_is_fetched_again(repository: Repository) -> None:
 @pytest.mark.usefixtures("settings")
 def test_what_is_not_in_the_lock_file_never_reaches_the_cache(repository: Repository) -> None:
     repository.content["b"] = b"something else"
-    with pytest.raises(SandboxError, match=r"org\.example:b:1\.0 could not be fetched: .*sha256 differs"):
+    with pytest.raises(SandboxError, match=r"cannot download org\.example:b:1\.0: .*checksum does not match"):
         jars.class_path("kafka", lambda _: None)
     assert not (jars.cache_folder() / JARS[1].path).exists()
 
@@ -124,9 +124,7 @@ def test_what_is_not_in_the_lock_file_never_reaches_the_cache(repository: Reposi
 @pytest.mark.usefixtures("settings")
 def test_a_repository_without_the_jar_is_one_sentence(repository: Repository) -> None:
     del repository.content["c"]
-    with pytest.raises(
-        SandboxError, match=r"org\.example:c:1\.0 could not be fetched: .*not found"
-    ) as caught:
+    with pytest.raises(SandboxError, match=r"cannot download org\.example:c:1\.0: .*not found") as caught:
         jars.class_path("kafka", lambda _: None)
     assert "\n" not in str(caught.value)
 

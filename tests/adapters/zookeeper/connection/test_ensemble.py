@@ -30,7 +30,7 @@ def test_an_ensemble_as_zookeeper_connect_writes_it(text: str, expected: Ensembl
         ("/kafka", "no address"),
         ("zk1:0", "port"),
         ("zk1:x/kafka", "port"),
-        ("zk1:1/kafka,zk2:1/kafka", "chroot is written once"),
+        ("zk1:1/kafka,zk2:1/kafka", "chroot must appear once"),
         ("zk1:1/a//b", "not a path"),
         ("zk1:1/../b", "not a path"),
     ],

@@ -85,7 +85,7 @@ async def test_reading(server: FakeServer, opened: Opened) -> None:
 async def test_acls_are_refusals(server: FakeServer, opened: Opened) -> None:
     server.tree.hidden.add("/config/brokers")
     session = await connected(opened())
-    with pytest.raises(AuthorizationError, match="/config/brokers is hidden by an ACL"):
+    with pytest.raises(AuthorizationError, match="/config/brokers is hidden by a ZooKeeper ACL"):
         await session.get("/config/brokers")
     nodes = nodes_of(await session.read_many(["/config/brokers", "/controller_epoch"]))
     assert [node.error for node in nodes] == [NO_AUTH, 0]
@@ -284,7 +284,7 @@ async def test_a_look_says_which_step_failed(host: str, step: ConnectStep, says:
 
 async def test_a_look_says_that_a_server_is_silent(server: FakeServer) -> None:
     server.is_silent = True
-    with pytest.raises(ConnectFailed, match="connected, but it does not answer"):
+    with pytest.raises(ConnectFailed, match="connected, but got no response"):
         await look_up(server.ensemble, timeout_s=1)
 
 
@@ -294,7 +294,7 @@ async def test_a_port_that_closes_is_not_zookeeper() -> None:
 
     async with await asyncio.start_server(close, "127.0.0.1", 0) as other:
         address = Address("127.0.0.1", other.sockets[0].getsockname()[1])
-        with pytest.raises(ConnectFailed, match="closed without an answer: not ZooKeeper"):
+        with pytest.raises(ConnectFailed, match="closed without a response: the server is not ZooKeeper"):
             await look_up(Ensemble((address,)), timeout_s=20)
 
 
@@ -309,12 +309,12 @@ async def test_a_look_finds_the_cluster_and_its_brokers(server: FakeServer) -> N
     found = await look_up(server.ensemble)
     assert found.brokers == (Address("b1", 9092), Address("b3", 9092))
     server.tree.put("/empty")
-    with pytest.raises(ConnectFailed, match="is the chroot right"):
+    with pytest.raises(ConnectFailed, match="check the chroot"):
         await look_up(Ensemble(server.ensemble.addresses, "/empty"))
     with pytest.raises(ConnectFailed, match="does not exist in this ZooKeeper"):
         await look_up(Ensemble(server.ensemble.addresses, "/none"))
     server.tree.hidden.add("/brokers/ids")
-    with pytest.raises(ConnectFailed, match="hidden by an ACL") as caught:
+    with pytest.raises(ConnectFailed, match="hidden by a ZooKeeper ACL") as caught:
         await look_up(server.ensemble)
     assert caught.value.step is ConnectStep.PERMISSION
 
@@ -352,7 +352,7 @@ async def test_closing_leaves_nothing_that_holds_the_exit(
 @pytest.mark.parametrize("write", [Create("/a", b"", [], 0), Delete("/a", 0), SetData("/a", b"", 0)])
 async def test_nothing_can_be_written(server: FakeServer, opened: Opened, write: object) -> None:
     session = await connected(opened())
-    with pytest.raises(AssertionError, match="does not only read"):
+    with pytest.raises(AssertionError, match="is not a read-only request"):
         session._ask(write)
     public = {name for name in dir(session) if not name.startswith("_")}
     assert public == {

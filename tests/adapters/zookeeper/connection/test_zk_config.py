@@ -42,9 +42,9 @@ def test_tls_by_kafkas_names_and_by_zookeepers() -> None:
         ("zookeeper.auth=digest:only", "digest:USER:PASSWORD"),
         (
             "\nzookeeper.auth=“digest:a:b”",
-            "zk.properties: line 2: zookeeper.auth: “ is a quote of a word processor",
+            "zk.properties: line 2: zookeeper.auth: “ is a typographic quote",
         ),
-        ("zookeeper.sasl.client=true", "a login needs zookeeper.sasl.jaas.config"),
+        ("zookeeper.sasl.client=true", "authentication requires zookeeper.sasl.jaas.config"),
         ("zookeeper.sasl.jaas.config=x", "a login module"),
         (
             "zookeeper.sasl.jaas.config=org.apache.Krb5LoginModule required;",
@@ -52,7 +52,7 @@ def test_tls_by_kafkas_names_and_by_zookeepers() -> None:
         ),
         (
             'zookeeper.sasl.jaas.config=DigestLoginModule required username="a";',
-            "needs username and password",
+            "requires a username and a password",
         ),
         ("java.security.auth.login.config=/none.conf", "/none.conf cannot be read"),
         (

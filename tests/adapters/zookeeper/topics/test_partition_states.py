@@ -49,7 +49,7 @@ def one_by_one(answer: bytes) -> list[object]:
 def test_many_states_are_cut_into_columns_at_once(monkeypatch: pytest.MonkeyPatch) -> None:
     answer = BEFORE + got_many(some_nodes(random.Random(4), 500))
     expected = one_by_one(answer)
-    monkeypatch.setattr(partition_states, "_one_by_one", lambda *answer: pytest.fail("read one by one"))
+    monkeypatch.setattr(partition_states, "_one_by_one", lambda *answer: pytest.fail("read one at a time"))
     assert columns(states_of(answer, len(BEFORE))) == expected
 
 
@@ -74,10 +74,10 @@ def test_what_is_not_there_or_cannot_be_read_has_its_place() -> None:
     assert list(states.leaders) == [2, NOT_LOADED, NOT_LOADED, NOT_LOADED]
     assert list(states.versions[:2]) == [7, -1]
     assert states.faults == {
-        2: "not readable (ZooKeeper's error -102)",
-        3: "a partition's state holds no JSON",
+        2: "cannot be read (ZooKeeper error -102)",
+        3: "a partition's state does not contain valid JSON",
     }
-    assert states.part(1, 3).faults == {1: "not readable (ZooKeeper's error -102)"}
+    assert states.part(1, 3).faults == {1: "cannot be read (ZooKeeper error -102)"}
     assert list(states.part(0, 1).written) == [9]
 
 

@@ -195,14 +195,14 @@ async def test_nodes_that_do_not_exist(cluster: Cluster, asked: dict[str, Any], 
 async def test_who_could_not_look_says_neither_yes_nor_no(
     cluster: Cluster, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    late = Fault("settings", "topics", "time ran out after 10 s", NOW)
+    late = Fault("settings", "topics", "timed out after 10 s", NOW)
     cluster.known = replace(cluster.known, is_partial=True, faults=(late,))
     assert await may_stop(1) == 2
     assert capsys.readouterr() == (
         "broker 1: unknown\n"
         "  the cluster metadata is incomplete\n"
         "  not verified: complete metadata, partition availability\n",
-        "ktui: could not read settings (topics): time ran out after 10 s\n",
+        "ktui: could not read settings (topics): timed out after 10 s\n",
     )
 
     async def refused() -> ClusterSnapshot:

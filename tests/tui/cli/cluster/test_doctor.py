@@ -29,7 +29,7 @@ def test_an_address_that_refuses_is_told_with_its_step_and_what_to_try() -> None
     done = ktui("doctor", "-b", address)
     assert done.returncode == 2
     assert f"{address}: name ok, connect failed: " in done.stdout
-    assert "try: check the port, the firewall" in done.stdout
+    assert "check the port and the firewall" in done.stdout
     assert done.stdout.startswith("ktui ")
 
 

@@ -54,7 +54,7 @@ def test_nothing_is_called_well_that_is_not_known() -> None:
     known = lines_of(replace(small(), faults=(silent,)))
     assert known[0] == "No problems found in the available data; unknown: ZooKeeper"
     late = lines_of(replace(small(), is_partial=True))
-    assert late[0] == "No problems found in the available data; unknown: what took too long"
+    assert late[0] == "No problems found in the available data; unknown: data that timed out"
 
 
 def test_many_problems_are_counted_where_they_are_not_shown() -> None:

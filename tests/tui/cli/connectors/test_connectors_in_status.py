@@ -91,7 +91,9 @@ async def test_what_ran_on_a_worker_that_is_gone_does_not_run(
     assert await status(stub.url) == 0
     members.answers |= connect_group(stub.url.removeprefix("http://"))
     assert await status(stub.url) == 1
-    told = f"  good: the connector failed: its worker {WORKER} is gone, and no other has taken over yet"
+    told = (
+        f"  good: the connector failed: its worker {WORKER} is gone, and no other worker has taken over yet"
+    )
     assert told in capsys.readouterr().out.splitlines()
 
 

@@ -20,7 +20,7 @@ from ktui.tui.cli.groups.reading import describe_groups
 from tests.tui.builders import NOW
 from tests.tui.made_up_groups import ARCHIVER, BILLING, LOST, detail, listed, part, view
 
-FAULT = Fault("list of groups", "broker 2", "no answer within 5 s", NOW)
+FAULT = Fault("list of groups", "broker 2", "no response within 5 s", NOW)
 
 
 class Reader:

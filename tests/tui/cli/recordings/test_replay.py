@@ -95,7 +95,10 @@ def test_a_folder_of_the_metadata_log_is_told_how_to_play(tmp_path: Path) -> Non
     for folder in (tmp_path, tmp_path / "__cluster_metadata-0"):
         done = ktui("replay", str(folder))
         assert (done.returncode, done.stdout) == (2, "")
-        assert f"is a folder: to play a metadata log, ktui replay --metadata-log {folder}" in done.stderr
+        assert (
+            f"is a directory with no recording; to replay a metadata log, run ktui replay --metadata-log {folder}"
+            in done.stderr
+        )
 
 
 def test_any_moment_can_be_printed(path: Path) -> None:
@@ -108,7 +111,7 @@ def test_an_end_that_is_cut_short_is_told_and_is_ordinary(path: Path, recorded: 
     path.write_bytes(recorded[:-10])
     done = ktui("replay", str(path), "--from", "start")
     assert done.returncode == 0
-    assert "cut short" in done.stderr
+    assert "truncated or invalid" in done.stderr
     assert "3 of 3 up" in done.stdout
 
 
@@ -119,13 +122,13 @@ def test_damage_is_told_with_where_and_exits_with_1(path: Path, recorded: bytes)
     path.write_bytes(damaged)
     done = ktui("replay", str(path), "--from", "95%")
     assert done.returncode == 1
-    assert "damaged at byte" in done.stderr
+    assert "corrupt at byte" in done.stderr
     assert done.stdout.startswith("Recording")
 
 
 @pytest.mark.parametrize(
     ("content", "sentence"),
-    [(b"", "is empty"), (b"#!/bin/sh", "is not a recording of ktui"), (None, "No such file")],
+    [(b"", "is empty"), (b"#!/bin/sh", "is not a ktui recording"), (None, "No such file")],
 )
 def test_nothing_to_play_is_one_sentence(path: Path, content: bytes | None, sentence: str) -> None:
     if content is None:
@@ -162,7 +165,7 @@ def test_a_file_that_is_no_recording_is_not_written_to(tmp_path: Path) -> None:
     thesis.write_text("my thesis")
     done = ktui("record", str(thesis), "-b", "127.0.0.1:1")
     assert done.returncode == 2
-    assert "left as it is" in done.stderr
+    assert "was not modified" in done.stderr
     assert thesis.read_text() == "my thesis"
 
 

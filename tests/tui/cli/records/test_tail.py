@@ -83,7 +83,7 @@ def test_options() -> None:
         ({"key": "a", "key_regex": "b"}, "cannot be used together"),
         ({"key": "x", "key_format": "int64"}, "64 bits"),
         ({"key_regex": "("}, "cannot be used"),
-        ({"start": "soon"}, "not a place to start"),
+        ({"start": "soon"}, "not a valid start position"),
         ({"partitions": ("x",)}, "list of partitions"),
         ({"where": ("time>=never",)}, "not a moment"),
         ({"where": (".a >",)}, "expected"),

@@ -225,7 +225,7 @@ def test_a_registry_that_hangs_or_is_none(stub: StubRegistry) -> None:
     assert (done.returncode, done.stderr) == (2, "ktui: no answer from the registry: timed out\n")
     stub.pause.set()
     stub.answers["/subjects"] = {"not": "a list"}
-    assert run(stub, "list").stderr == "ktui: the registry's answer is not a list\n"
+    assert run(stub, "list").stderr == "ktui: the registry's response is not a list\n"
     stub.answers["/subjects"] = 401
     done = run(stub, "list")
     assert (done.returncode, done.stderr) == (2, "ktui: the registry says HTTP 401\n")

@@ -89,7 +89,7 @@ def test_the_environment_does_not_count_for_profiles_that_are_named(
         (["-p", ""], "profile not found"),
         (["--listen", "9308"], "has no port"),
         (["--alert", "alertmanager:9093"], "give an address such as"),
-        (["--alert-command", "no-such-program x"], "no-such-program is not a program here"),
+        (["--alert-command", "no-such-program x"], "program no-such-program was not found"),
         (["--alert-command", "'open"], "a quote in the command is not closed"),
     ],
 )
@@ -141,7 +141,7 @@ async def test_a_test_alert_goes_once_to_each_receiver(
         ]
         assert (codes, hook.told) == ([0, 2], [("firing", "test")])
     told = json.loads(capsys.readouterr().out.splitlines()[1])["receivers"]
-    assert [one["error"] for one in told] == ["connection refused", "it ended with 1"]
+    assert [one["error"] for one in told] == ["connection refused", "it exited with status 1"]
 
 
 def test_a_dead_cluster_and_one_that_needs_a_person_are_told_of_and_end_nothing(tmp_path: Path) -> None:

@@ -182,7 +182,7 @@ async def test_keys_and_words_that_steer_the_reading(tails: Tails) -> None:
         assert first == [True, False, 5_000_000, 10_000_000, 20_000_000, None]
         assert start == Earliest()
         assert isinstance(since, Since)
-        assert "not a place to start" in ui.text
+        assert "not a valid start position" in ui.text
         assert ui.app.state.pace == 1.0
         await ui.press("b")
         assert ui.line_with(":from")

@@ -104,7 +104,7 @@ def test_durations_that_are_none(text: str) -> None:
 
 
 def test_a_retention_in_months_is_not_one_in_minutes() -> None:
-    with pytest.raises(ValueError, match="write minutes as 5m, and a month as 30d"):
+    with pytest.raises(ValueError, match="use 5m for five minutes, or 30d for a month"):
         parse_duration("6M")
 
 

@@ -198,7 +198,7 @@ async def test_the_late_response_frees_the_broker(monkeypatch: pytest.MonkeyPatc
             await describe(pool.link(1, Lane.BULK, timeout_s=0.5))
         with pytest.raises(RequestWithheld, match="ZooKeeper may be down"):
             await describe(link_to(pool, lane=Lane.WHOLE))
-        assert allow_retry(CLUSTER_ID).startswith("A running ktui still waits for broker 1")
+        assert allow_retry(CLUSTER_ID).startswith("Another ktui process is still waiting for broker 1")
         cluster.zookeeper_up.set()
         await until(lambda: not unanswered_brokers(CLUSTER_ID))
         await describe(link_to(pool))

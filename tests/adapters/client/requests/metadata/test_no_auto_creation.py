@@ -43,7 +43,7 @@ def _imports() -> Iterator[tuple[Path, str]]:
 @pytest.mark.parametrize("version", range(LOWEST, HIGHEST + 1))
 def test_automatic_creation_is_off(version: int, topics: tuple[str, ...] | None) -> None:
     if topics and version < FIRST_WITH_A_SWITCH:
-        with pytest.raises(NotSupported, match="may create them"):
+        with pytest.raises(NotSupported, match="may create the topic"):
             encode_metadata(version, topics)
         return
     body = encode_metadata(version, topics, include_operations=True)
