@@ -215,7 +215,7 @@ def why_partition(record: Record, view: TailSnapshot | None) -> str:
         return f"{record.partition}: chosen by the producer{seen}"
     return (
         f"{record.partition}: probably the {evidence.partitioner} hash of the key "
-        f"(inferred from {counted(evidence.samples, 'sample')})"
+        f"(based on {counted(evidence.samples, 'sample')})"
     )
 
 

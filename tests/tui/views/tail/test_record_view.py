@@ -36,7 +36,7 @@ async def test_a_record_in_three_ways(tails: Tails) -> None:
         assert ui.lines[2] == "orders  partition 4  offset 17"
         text = ui.text
         assert f"2026-11-23 14:00:00.000 UTC, CreateTime ({AT_MS})" in text
-        assert "4: probably the murmur2 hash of the key (inferred from 600 samples)" in text
+        assert "4: probably the murmur2 hash of the key (based on 600 samples)" in text
         assert [line.strip() for line in ui.lines if "trace" in line or "bytes " in line][1:] == [
             "trace  abc", "trace  null", "bytes  \\xff",
         ]  # fmt: skip
