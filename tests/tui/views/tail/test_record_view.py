@@ -37,7 +37,7 @@ async def test_a_record_in_three_ways(tails: Tails) -> None:
         text = ui.text
         assert f"2026-11-23 14:00:00.000 UTC, CreateTime ({AT_MS})" in text
         assert "4: probably the murmur2 hash of the key (based on 600 samples)" in text
-        assert [line.strip() for line in ui.lines if "trace" in line or "bytes " in line][1:] == [
+        assert [line.strip() for line in ui.lines[:-1] if "trace" in line or "bytes " in line][1:] == [
             "trace  abc", "trace  null", "bytes  \\xff",
         ]  # fmt: skip
         assert '   "list": [' in text
