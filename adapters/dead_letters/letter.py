@@ -9,7 +9,7 @@ from hashlib import sha256
 from typing import Final, NamedTuple
 
 from ktui.adapters.dead_letters.conventions import BY_SIGN, Convention
-from ktui.adapters.dead_letters.names import is_named_after
+from ktui.adapters.dead_letters.names import is_named_after, is_retry_topic_of
 from ktui.adapters.records.record import Headers, Record
 
 SENT_BACK: Final = "ktui-sent-back"
@@ -85,10 +85,11 @@ class Letter(NamedTuple):
         """Whether the origin may come from headers that the record already had when it failed."""
         if self.origin is None:
             return False
-        if len(self.source_topics) > 1:
+        source, here = self.origin.topic, self.record.topic
+        if any(topic != source and not is_retry_topic_of(topic, source) for topic in self.source_topics):
             return True
         first = _conventions_of(self.record.headers)[0]
-        return first.reuses_origin and not is_named_after(self.record.topic, self.origin.topic)
+        return first.reuses_origin and not (is_named_after(here, source) or is_retry_topic_of(here, source))
 
     @property
     def original_timestamp(self) -> int | None:

@@ -6,6 +6,7 @@ import re
 from typing import Final
 
 _PLAIN: Final = re.compile(r"(?:^|[._-])(?:dlq|dlt|dead[._-]?letters?)(?:$|[._-])", re.IGNORECASE)
+_RETRY: Final = re.compile(r"[._-]retry(?:[._-]?\d+)?", re.IGNORECASE)
 _VAGUE: Final = re.compile(r"dlq|dlt|dead|error|poison|parking|failed", re.IGNORECASE)
 
 
@@ -17,6 +18,11 @@ def is_named_so(topic: str) -> bool:
 def is_named_after(topic: str, source: str) -> bool:
     """Return whether the name marks the topic as the source's own dead-letter topic, as `orders-dlt` does."""
     return topic.startswith(source) and _PLAIN.fullmatch(topic.removeprefix(source)) is not None
+
+
+def is_retry_topic_of(topic: str, source: str) -> bool:
+    """Return whether the name marks the topic as one of the source's retry topics, as `orders-retry-0` does."""
+    return topic.startswith(source) and _RETRY.fullmatch(topic.removeprefix(source)) is not None
 
 
 def is_worth_a_look(topic: str) -> bool:

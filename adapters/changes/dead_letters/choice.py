@@ -278,7 +278,7 @@ async def outgoing(change: SendBack, choice: Choice, letter: Letter, originals: 
     source = await _source(change, letter, originals)
     if isinstance(source, str):
         return source
-    if masked := _loses_mask(choice.masks, letter, name):
+    if masked := await _loses_mask(choice.masks, letter, source, name, originals):
         return f"{_shortened(masked)} has a mask that {name} lacks. Add the same mask to {name} first"
     returns = max(times_sent_back(source.headers), times_sent_back(letter.record.headers))
     if returns >= MOST_RETURNS:
@@ -342,13 +342,20 @@ async def _why_rejected(target: TargetTopic, record: NewRecord, size: int) -> st
     return f"{too_large}, which is the limit of {name} (max.message.bytes)"
 
 
-def _loses_mask(masks: Masks, letter: Letter, target: str) -> str | None:
-    """Return a topic whose masked parts of this letter would be readable in the target."""
+async def _loses_mask(
+    masks: Masks, letter: Letter, source: Record, target: str, originals: Originals
+) -> str | None:
+    """Return a topic whose masked parts of the source record would be readable in the target."""
     if not masks.rules:
         return None
+    # A copied original may itself be a dead letter, and it is sent without the headers that mask it.
+    topics = [*letter.source_topics, *letter_of(source).source_topics]
     # The dead-letter topic's own masks do not matter for a record that returns to where it already was.
-    topics = list(letter.source_topics)
-    if target != letter.cause.topic:
+    returns = target == letter.cause.topic
+    if returns and letter.may_inherit_origin:
+        original = await originals.of(letter)
+        returns = isinstance(original, Record) and _matches(letter, original)
+    if not returns:
         topics.append(letter.record.topic)
     for part in RecordPart:
         kept = {rule.field for rule in masks.rules_of(target, part)}

@@ -54,6 +54,10 @@ def already_sent(change: SendBack, choice: Choice) -> str:
         sentences.append("Use --resend to send it again.")
     elif choice.sent_elsewhere:
         sentences.append(f"Use --resend to send to {change.to or 'the source topic'} as well.")
+        if unknown := choice.sent_before_to[None]:
+            sentences.append(
+                f"--resend also sends the {letters(unknown)} with no recorded target, which may create duplicates."
+            )
     return " ".join(sentences)
 
 

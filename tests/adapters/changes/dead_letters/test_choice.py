@@ -130,6 +130,43 @@ def test_the_only_header_of_a_spring_retry_topic_needs_confirmation(stage: Stage
     assert stage.plan().request.startswith("Produce 2 ")
 
 
+@pytest.mark.parametrize("prefix", ["kafka_dlt-", "kafka_"])
+def test_a_record_from_the_sources_retry_topics_returns_after_its_original_expired(
+    stage: Stage, prefix: str
+) -> None:
+    topics = ("orders", "orders-retry", "orders-retry-1000")
+    stage.little.put((DLQ, 0), b"k", b"v", [one for topic in topics for one in spring(topic, prefix=prefix)])
+    assert stage.send().is_done
+    assert stage.seen == [b"v"]
+
+
+@pytest.mark.parametrize("second", ["payments-retry", "orders-retrying", "orders-retry-billing"])
+def test_other_topics_do_not_count_as_the_sources_retry_topics(stage: Stage, second: str) -> None:
+    stage.little.put((DLQ, 0), b"k", b"v", (*spring("orders"), *spring(second)))
+    with pytest.raises(RequestError, match="several source topics"):
+        stage.plan()
+
+
+def test_to_does_not_let_an_inherited_header_lift_the_dead_letter_topics_mask(stage: Stage) -> None:
+    stage.target = ConnectionConfig(mask_rules=(MaskRule(DLQ, ".card"),))
+    stage.little.put((DLQ, 0), b"k", b"v", spring("payments", prefix="kafka_"))
+    with pytest.raises(RequestError, match=f"{DLQ} has a mask that payments lacks"):
+        stage.plan(to="payments")
+    stage.little.put(("payments", 0), b"k", b"v")
+    assert stage.send(to="payments").is_done
+
+
+@pytest.mark.parametrize("to", [None, "orders"])
+def test_a_copied_payload_keeps_the_mask_that_its_own_headers_give_it(stage: Stage, to: str | None) -> None:
+    """The original is itself a dead letter, and sending it removes the header that masks it."""
+    stage.target = ConnectionConfig(mask_rules=(MaskRule("payments", ".card"),))
+    stage.little.make("failures")
+    stage.little.put(("failures", 0), b"k", b'{"card": "4111"}', spring("payments"))
+    stage.little.put((DLQ, 0), None, None, pointer("failures"))
+    with pytest.raises(RequestError, match="payments has a mask that"):
+        stage.plan(to=to)
+
+
 def test_a_target_that_begins_with_an_underscore_must_be_named(stage: Stage) -> None:
     stage.little.make("_schemas")
     stage.little.put((DLQ, 0), b"k", b"v", spring("_schemas"))
@@ -326,6 +363,8 @@ def test_a_format_1_journal_still_prevents_duplicates(stage: Stage) -> None:
     assert stage.seen == ALL[3:]
     with pytest.raises(NothingToDo):
         stage.plan()
+    with pytest.raises(NothingToDo, match="--resend also sends the 3 dead letters with no recorded target"):
+        stage.plan(to="payments")
 
 
 # Causes
