@@ -45,6 +45,8 @@ async def suggestion_for(error: RequestError) -> str:
     placeholder = _PLACEHOLDERS.get(error.code)
     if context is None or placeholder is None or TARGET not in context.meta:
         return ""
+    if (context.command.name or "").startswith("delete"):
+        return ""  # Once orders-v1 is deleted, repeating the command must not propose deleting orders-v2.
     typed = [name for name in dict.fromkeys(typed_names(context, placeholder)) if _mentions(str(error), name)]
     if not typed:
         return ""
