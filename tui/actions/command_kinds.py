@@ -88,6 +88,8 @@ class Command:
     where: Where | None = None
     skips_plan: bool = False
     """Whether it changes the cluster at once, without a plan. No synonym ever selects such a command."""
+    lifts_safeguard: bool = False
+    """Whether it turns off a protection without asking. Only its full name selects such a command."""
     needs_selection: bool = False
     """Whether the word of a change, like its key, works only where the view offers it."""
     argument: Argument = NOTHING

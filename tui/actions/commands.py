@@ -60,7 +60,7 @@ COMMANDS: Final = (
     Command("refresh", "r", "refresh", "refresh from the cluster now", HelpGroup.SHOWING,
             words=("refresh",), in_replay=False, keywords="reload, reconnect"),
     Command("retry-zookeeper", "", "retry ZooKeeper", "resend withheld requests after an outage", HelpGroup.SHOWING,
-            words=("retry-zookeeper",), in_replay=False),
+            words=("retry-zookeeper",), in_replay=False, lifts_safeguard=True),
     Command("slower", "less_than_sign", "slower", "halve the refresh rate or replay speed", HelpGroup.SHOWING,
             shown="<", words=("slower",), keywords="refresh interval, poll interval"),
     Command("faster", "greater_than_sign", "faster", "double the refresh rate or replay speed", HelpGroup.SHOWING,

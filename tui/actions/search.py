@@ -89,6 +89,8 @@ def _match(command: Command, terms: _Phrase) -> Match:
     starts = (word for name in index.names for word in name)
     if command.skips_plan and not _all_start(terms, frozenset(starts)):
         return Match.NONE  # Enter would apply it at once, so only its own name finds it.
+    if command.lifts_safeguard and terms not in index.names:
+        return Match.NONE
     checks = (
         (Match.NAME, terms in index.names),
         (Match.KEYWORD, terms in index.keywords),

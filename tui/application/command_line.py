@@ -52,7 +52,8 @@ def _resolve(word: str, argument: str) -> tuple[Command, str]:
         return command, ""
     if command := BY_WORD.get(word.lower()):
         return command, argument
-    near = [known for known in BY_WORD if word and known.startswith(word.lower())]
+    shortenable = (known for known, each in BY_WORD.items() if not each.lifts_safeguard)
+    near = [known for known in shortenable if word and known.startswith(word.lower())]
     if len({BY_WORD[known].name for known in near}) == 1:
         return BY_WORD[near[0]], argument
     if command := by_synonym(word):

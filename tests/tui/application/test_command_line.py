@@ -34,6 +34,7 @@ from tests.tui.harness import console
         ("restart broker", "may-stop", ""),
         ("skin light", "theme", "light"),
         ("snooze 2h", "put-off", "2h"),
+        ("retry-zookeeper", "retry-zookeeper", ""),
     ],
 )
 def test_commands(text: str, name: str, argument: str) -> None:
@@ -48,6 +49,8 @@ def test_commands(text: str, name: str, argument: str) -> None:
         ("", "Unknown command ''"),
         ("tpoics", "Did you mean :topics"),
         ("br", "'br' is ambiguous: it matches brokers, broker."),
+        ("retry", "Unknown command 'retry'. Did you mean :send-back?"),
+        ("retry-z", "Unknown command 'retry-z'"),
         ("broker", "requires a broker ID"),
         ("broker two", "requires a broker ID"),
         ("topic", "requires a topic name"),
