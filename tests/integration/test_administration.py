@@ -41,7 +41,7 @@ def test_partitions_are_added_and_never_taken_away(real: Real) -> None:
     real.client.create("grown", 2, 2)
     assert real.done("topic", "alter", "grown", "--partitions", "4") == "grown has 4 partitions now.\n"
     wait_until(lambda: len(real.client.topic("grown")) == 4, WITHIN_S, "librdkafka sees four")
-    assert "cannot shrink" in real.refused(1, "topic", "alter", "grown", "--partitions", "3")
+    assert "partitions cannot be removed" in real.refused(1, "topic", "alter", "grown", "--partitions", "3")
     assert len(real.client.topic("grown")) == 4
     line = real.audit()[0]
     assert (line["operation"], line["phase"]) == ("add-partitions", "intent")
@@ -102,7 +102,7 @@ def test_settings_of_brokers(real: Real) -> None:
     assert real.dynamic(ResourceType.BROKER, "1", ON_BROKER) == {}
     real.done("config", "delete", "--broker", "2", "log.retention.ms")
     wait_until(lambda: not real.dynamic(ResourceType.BROKER, "2", ON_BROKER), WITHIN_S, "it is unset")
-    assert "file only" in real.refused(1, "config", "set", "--broker", "2", "log.dirs=/tmp/x")
+    assert "is read-only" in real.refused(1, "config", "set", "--broker", "2", "log.dirs=/tmp/x")
 
 
 def test_the_oldest_records_are_deleted(real: Real) -> None:
@@ -135,7 +135,7 @@ def test_moved_throttled_elected_and_the_throttle_taken_off(real: Real) -> None:
     shown = real.done(*words)
     assert shown.splitlines() == ["moved-0   1,2 → 1,2,3", "moved-1   2,3 → 2,3,1"]
     assert {set(one.replicas).__len__() for one in real.client.topic("moved").values()} == {2}
-    assert real.done(*words, "--execute") == "Moved 2 partitions.\n"
+    assert real.done(*words, "--execute") == "Reassigned 2 partitions.\n"
     real.wait_for_replicas("moved", {0: {1, 2, 3}, 1: {1, 2, 3}})
     wait_until(lambda: not real.throttles(), WITHIN_S, "no broker is throttled")
     real.client.wait_for_settings("moved", {})
@@ -145,7 +145,7 @@ def test_moved_throttled_elected_and_the_throttle_taken_off(real: Real) -> None:
     real.done("partition", "reassign", "--move", "moved:0=3:2", "--execute")
     wait_until(lambda: real.client.topic("moved")[0].replicas == (3, 2), WITHIN_S, "the order is another")
     if real.client.topic("moved")[0].leader != 3:
-        assert "preferred leader now" in real.done("partition", "elect", "moved:0")
+        assert "Elected the preferred leader for" in real.done("partition", "elect", "moved:0")
     wait_until(lambda: real.client.topic("moved")[0].leader == 3, WITHIN_S, "broker 3 leads")
     assert "preferred leader" in real.refused(0, "partition", "elect", "moved:0")
     real.client.delete("moved")
@@ -157,11 +157,11 @@ def test_a_move_that_runs_is_shown_and_cancelled(real: Real) -> None:
     real.produce("slow", 30_000, size=1000)
     words = ("--move", "slow:0=1:3", "--throttle", "1000", "--execute", "--no-wait")
     told = real.ktui("partition", "reassign", *words)
-    assert (told.returncode, told.stdout) == (0, "1 partition is being moved.\n"), told.stderr
+    assert (told.returncode, told.stdout) == (0, "Started reassigning 1 partition.\n"), told.stderr
     (move,) = json.loads(real.done("partition", "reassignments", "--json"))["reassignments"]
     assert (move["topic"], move["adding"], move["removing"]) == ("slow", [3], [2])
     assert move["total_bytes"] > 30_000_000
-    assert real.done("partition", "cancel", "--all") == "Cancelled the move of 1 partition.\n"
+    assert real.done("partition", "cancel", "--all") == "Cancelled the reassignment of 1 partition.\n"
     real.wait_for_replicas("slow", {0: {1, 2}})
     assert real.throttles() != {}
     real.done("partition", "reassignments", "--clear-throttle")

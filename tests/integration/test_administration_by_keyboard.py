@@ -85,7 +85,7 @@ def test_a_topic_is_administered_by_keyboard(real: Real) -> None:
 
         terminal.press("M")
         ask(terminal, "Reassign partitions", "tab", "3")
-        answer(terminal, f"{name}-0", "yes", "Moved 3 partitions")
+        answer(terminal, f"{name}-0", "yes", "Reassigned 3 partitions")
         real.wait_for_replicas(name, {index: {1, 2, 3} for index in range(3)})
 
         terminal.press("ctrl+d")
@@ -112,7 +112,7 @@ def test_leaders_settings_and_moves_by_keyboard(real: Real) -> None:
     with Terminal(command, columns=80, rows=24, env=real.env) as terminal:
         terminal.wait_for(has("[partitions]", "1 2 1 "), 60)
         terminal.press("E")
-        answer(terminal, "leader 1 → 2", "yes", "1 partition has its preferred leader now")
+        answer(terminal, "leader 1 → 2", "yes", "Elected the preferred leader for 1 partition")
         wait_until(lambda: real.client.topic("led")[0].leader == 2, WITHIN_S, "broker 2 leads")
 
         terminal.press("e")
@@ -129,7 +129,7 @@ def test_leaders_settings_and_moves_by_keyboard(real: Real) -> None:
         real.done("partition", "reassign", *words)
         go(terminal, "moves", has("slow", "Reassignments  1 partition"))
         terminal.press("X")
-        answer(terminal, "no more to 3", "yes", "Cancelled the move of 1 partition")
+        answer(terminal, "stops copying to 3", "yes", "Cancelled the reassignment of 1 partition")
         real.wait_for_replicas("slow", {0: {1, 2}})
         assert real.throttles() != {}
         terminal.wait_for("No reassignments are in progress", PATIENCE_S)
@@ -159,7 +159,7 @@ def test_several_topics_and_one_made_again_by_keyboard(real: Real) -> None:
         terminal.press("enter")
         terminal.wait_for("Type the full phrase to confirm", PATIENCE_S)
         terminal.press("ctrl+u")
-        answer(terminal, "Each definition is saved", "delete 2 topics", "Deleted 2 topics")
+        answer(terminal, "Each topic's definition is saved", "delete 2 topics", "Deleted 2 topics")
         wait_until(lambda: not real.client.topic("batch.1"), WITHIN_S, "it is gone")
         assert set(real.client.look().topics) & {"batch.1", "batch.2", "batch.kept"} == {"batch.kept"}
 
@@ -181,12 +181,12 @@ def test_groups_by_keyboard(real: Real) -> None:
         terminal.wait_for("● OK", 60)
         go(terminal, f"group {group.name}", has(group.topic, "Empty"))
         terminal.press("R")
-        ask(terminal, "Set the offsets of", "left")
-        answer(terminal, "3 → 0", "yes", "Set the offsets of")
+        ask(terminal, "Reset offsets", "left")
+        answer(terminal, "3 → 0", "yes", "Reset the offsets of")
         assert group.offsets() == {0: 0, 1: 2}
 
         terminal.press("D")
-        answer(terminal, "→ nothing", group.name, "has forgotten 2 offsets")
+        answer(terminal, "→ none", group.name, "Deleted 2 offsets from group")
         assert group.offsets() == {}
         assert group.exists()
 

@@ -147,7 +147,7 @@ def test_by_keyboard_a_principal_with_few_rights_is_told_before(guarded: Guarded
         terminal.press("escape")
         terminal.wait_gone("╭", 30)
         terminal.press("R")
-        terminal.wait_for("Set the offsets of", 30)
+        terminal.wait_for("Reset offsets", 30)
         terminal.press("left", "ctrl+s")
         terminal.wait_for("needs the right Read on group", 30)
     assert guarded.committed() == {f"{TOPIC}-0": 1}
@@ -199,7 +199,7 @@ def test_deletion_that_is_switched_off(mode: Mode, tmp_path: Path) -> None:
         with by_keyboard(real, "kept") as terminal:
             terminal.press("ctrl+d")
             terminal.wait_for("delete.topic.enable=false", 30)
-            confirm(terminal, "kept", "has deletion switched off")
+            confirm(terminal, "kept", "topic deletion is disabled")
         assert real.client.topic("kept")
     finally:
         sandbox.down(deletes_data=True)
@@ -273,7 +273,7 @@ def test_a_dead_broker_is_forgotten_and_a_living_one_is_not(tmp_path: Path) -> N
     try:
         sandbox.up()
         real = Real.of(sandbox, tmp_path)
-        assert "it is up" in real.refused(1, "broker", "unregister", "3", "--confirm", "3")
+        assert "it is still up" in real.refused(1, "broker", "unregister", "3", "--confirm", "3")
         sandbox.fault(Fault.STOP, "broker-3")
         wait_until(lambda: real.client.brokers() == {1, 2}, WITHIN_S, "broker 3 is gone")
         assert "not confirmed" in real.refused(3, "broker", "unregister", "3")
@@ -310,6 +310,6 @@ def test_with_zookeeper_there_is_nothing_to_unregister(tmp_path: Path) -> None:
     try:
         sandbox.up()
         told = Real.of(sandbox, tmp_path).refused(1, "broker", "unregister", "9", "--confirm", "9")
-        assert "with ZooKeeper a broker is registered only as long as it lives" in told
+        assert "in ZooKeeper mode, a broker is unregistered automatically when it stops" in told
     finally:
         sandbox.down(deletes_data=True)

@@ -84,7 +84,7 @@ def test_it_reads_and_writes_and_does_nothing_else(secured: Secured) -> None:
         secured.client.create(topic, 1, 1)
     denied = KafkaError.TOPIC_AUTHORIZATION_FAILED
     assert refusal(secured, TOPIC) == denied
-    assert secured.done(PLAINTEXT, None, "acl", "create", *RULES) == "Made 7 rules.\n"
+    assert secured.done(PLAINTEXT, None, "acl", "create", *RULES) == "Created 7 rules.\n"
     write(secured, b"three apples")
     assert read(secured) == b"three apples"
     assert refusal(secured, OTHER) == denied

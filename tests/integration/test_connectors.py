@@ -133,7 +133,7 @@ def test_what_a_connector_is_told_it_does(connect: WithConnect) -> None:
     assert told == [
         {"partition": {"kafka_topic": TOPIC, "kafka_partition": 0}, "offset": {"kafka_offset": 7}}
     ]
-    assert "to no offsets." in done("connector", "reset-offsets", SINK, "--confirm", SINK, *at)
+    assert f"{SINK} is reset." in done("connector", "reset-offsets", SINK, "--confirm", SINK, *at)
     deleted = done("connector", "delete", SINK, "--confirm", SINK, "--json", *at)
     assert json.loads(deleted) == {"connectors": [], "faults": []}
     assert connect.states(SINK) == []

@@ -90,8 +90,8 @@ def test_a_reset_is_a_dry_run_unless_told_otherwise(group: Group) -> None:
     told = group.real.ktui("group", "reset", group.name, "--to-earliest")
     assert told.returncode == 0, told.stderr
     first, second = told.stdout.splitlines()
-    assert first.startswith(f"{group.topic} 0   3 → 0   lag 10 afterwards   next: 20")
-    assert second.startswith(f"{group.topic} 1   2 → 0   lag 10 afterwards   next: 20")
+    assert first.startswith(f"{group.topic} 0   3 → 0   new lag 10   next: 20")
+    assert second.startswith(f"{group.topic} 1   2 → 0   new lag 10   next: 20")
     assert "nothing was changed" in told.stderr
     assert group.offsets() == {0: 3, 1: 2}
     assert not (group.real.state / "ktui" / "audit.jsonl").exists()
@@ -100,7 +100,7 @@ def test_a_reset_is_a_dry_run_unless_told_otherwise(group: Group) -> None:
 def test_offsets_are_set_and_a_consumer_goes_on_there(group: Group) -> None:
     real = group.real
     said = real.done("group", "reset", group.name, "--to-latest", "--execute")
-    assert said == f"Set the offsets of {group.name} in 2 partitions.\n"
+    assert said == f"Reset the offsets of {group.name} in 2 partitions.\n"
     assert group.offsets() == {0: 10, 1: 10}
     real.done("group", "reset", group.name, "--shift-by", "-4", "--topic", f"{group.topic}:1", "--execute")
     assert group.offsets() == {0: 10, 1: 6}
@@ -140,7 +140,9 @@ def test_offsets_and_the_group_are_deleted(group: Group) -> None:
     assert "typed was" in real.refused(3, "group", "delete", group.name, "--confirm", "other")
     real.done("group", "reset", group.name, "--to-latest", "--topic", group.topic, "--execute")
     words = ("--topic", group.topic, "--confirm", group.name)
-    assert real.done("group", "delete-offsets", group.name, *words).endswith("has forgotten 2 offsets.\n")
+    assert real.done("group", "delete-offsets", group.name, *words).endswith(
+        f"Deleted 2 offsets from group {group.name}.\n"
+    )
     assert group.offsets() == {}
 
 

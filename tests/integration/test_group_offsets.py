@@ -53,7 +53,7 @@ def test_one_record_is_skipped_that_stands_behind_aborted_ones(group: Group) -> 
     # Ten records, two aborted ones and their marker.
     assert "offset 13: 20" in told.stderr
     assert "key a." in told.stderr
-    assert told.stdout.startswith(f"{group.topic} 0   10 → 14   lag 2 afterwards   next: 20")
+    assert told.stdout.startswith(f"{group.topic} 0   10 → 14   new lag 2   next: 20")
     assert told.stdout.endswith("key b\n")
     group.real.done(*words, "--execute")
     assert group.offsets() == {0: 14, 1: 2}

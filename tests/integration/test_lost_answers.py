@@ -120,7 +120,7 @@ def test_what_was_never_heard_of_is_not_told_as_done(cut: Cut, api: int, words: 
     ran = run(cut, words)
     assert cut.proxy.was_cut
     assert (ran.returncode, ran.stdout) == (4, ""), ran.stderr
-    assert "is not known" in ran.stderr
+    assert "It is unknown whether" in ran.stderr
     assert changed(cut) == set()
 
 
@@ -128,7 +128,7 @@ def test_it_stays_unknown_while_nobody_answers(cut: Cut) -> None:
     cut.proxy.cut(DELETE_TOPICS, stays_dark=True)
     ran = run(cut, "topic delete KEPT --confirm KEPT")
     assert (ran.returncode, ran.stdout) == (4, ""), ran.stderr
-    assert f"Whether {cut.kept} will be deleted is not known" in ran.stderr
+    assert f"It is unknown whether {cut.kept} will be deleted" in ran.stderr
     assert cut.real.audit()[-1]["outcome"] == "unknown"
     assert changed(cut) == {"delete"}
 

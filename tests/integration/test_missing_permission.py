@@ -170,12 +170,12 @@ def test_rules_are_made_and_deleted_through_the_gate(guarded: Sandbox) -> None:
              "--topic", "team-", "--resource-pattern-type", "prefixed")  # fmt: skip
     before = rules(guarded)
     made = shell(guarded, "acl", "create", *words)
-    assert (made.returncode, made.stdout) == (0, "Made 2 rules.\n"), made.stderr
-    assert "It is the first rule about every Topic that begins with team-" in made.stderr
+    assert (made.returncode, made.stdout) == (0, "Created 2 rules.\n"), made.stderr
+    assert "This is the first ACL on every Topic that begins with team-" in made.stderr
     asked = {("User:alice", "ALLOW", operation, "team-", "*") for operation in ("READ", "DESCRIBE_CONFIGS")}
     wait_until(lambda: rules(guarded) - before == asked, SERVER_PATIENCE_S, "the rules are there")
     again = shell(guarded, "acl", "create", *words)
-    assert (again.returncode, "has these rules already" in again.stderr) == (0, True)
+    assert (again.returncode, "these ACLs already exist" in again.stderr) == (0, True)
     assert shell(guarded, "acl", "delete", *words, "--confirm", "User:bob").returncode == 3
     assert shell(guarded, "acl", "delete", *words, "--read-only", "--confirm", "User:alice").returncode == 3
     gone = shell(guarded, "acl", "delete", *words, "--confirm", "User:alice")
@@ -232,10 +232,10 @@ def test_rules_by_keyboard(guarded: Sandbox) -> None:
 
         before = rules(guarded)
         terminal.press("a")
-        terminal.wait_for("Make access rules", 20)
+        terminal.wait_for("Create ACLs", 20)
         terminal.press("tab", "User:bob", "tab", "read", "tab", "tab", "tab", "orders")
         terminal.press("ctrl+s")
-        change(terminal, "+ Allow User:bob Read on Topic orders", "yes", "Made 1 rule")
+        change(terminal, "+ Allow User:bob Read on Topic orders", "yes", "Created 1 rule")
         made = {("User:bob", "ALLOW", "READ", "orders", "*")}
         wait_until(lambda: rules(guarded) - before == made, SERVER_PATIENCE_S, "the rule is there")
 

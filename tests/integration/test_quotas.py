@@ -46,7 +46,7 @@ def test_what_is_set_is_listed_until_it_is_deleted(real: Real) -> None:
     ann = ("--user", "ann", "--client-defaults")
     words = ("--producer-rate", "20M", "--consumer-rate", "500k", "--request-percentage", "200")
     tried = real.done("quota", "set", *ann, *words, "--validate-only")
-    assert "could be given limits; nothing was changed" in tried
+    assert "could be changed; nothing was changed" in tried
     assert limits(real, user="ann", client_id=None) == {}
     real.done("quota", "set", *ann, *words, "--controller-mutation-rate", "10")
     asked = {"producer_byte_rate": 20e6, "consumer_byte_rate": 5e5, "request_percentage": 200.0}
@@ -56,7 +56,7 @@ def test_what_is_set_is_listed_until_it_is_deleted(real: Real) -> None:
     assert limits(real, user="ann", client_id=None) == asked
     assert "not confirmed" in real.refused(3, "quota", "delete", *ann)
     real.done("quota", "delete", *ann, *confirmed)
-    assert "it has none" in real.refused(1, "quota", "delete", *ann, *confirmed)
+    assert "it has no quotas" in real.refused(1, "quota", "delete", *ann, *confirmed)
     assert listed(real) == []
 
 
@@ -111,7 +111,7 @@ def test_readers_work_or_name_the_fetch_quota(real: Real, new_topic: Callable[..
     real.done("quota", "set", "--client-defaults", "--consumer-rate", "1000")
     for success, words in (
         ("DataException", ("dlq", "causes", topic)),
-        ("will not read", ("group", "reset", group, "--skip-record", "--topic", f"{topic}:0")),
+        ("will skip", ("group", "reset", group, "--skip-record", "--topic", f"{topic}:0")),
         (group, ("group", "why", group, "--for", "0")),
     ):
         ran = real.ktui(*words)

@@ -60,7 +60,7 @@ def test_a_broker_by_keyboard(real: Real) -> None:
         terminal.press("M")
         # The form starts with the topic under the cursor, which may be one that another test left.
         ask(terminal, "Reassign partitions", "tab", "tab", "ctrl+u", "leaving")
-        answer(terminal, "leaving-0", "yes", "Moved 2 partitions")
+        answer(terminal, "leaving-0", "yes", "Reassigned 2 partitions")
         real.wait_for_replicas("leaving", {0: {1, 3}, 1: {1, 3}})
 
         go(terminal, "delete-records leaving", "Delete records: leaving")
@@ -77,12 +77,12 @@ def test_by_hand_off_a_broker_and_every_leader_from_the_shell(real: Real) -> Non
         1: (3, 2),
     }
     words = ("partition", "reassign", "--topic", "placed", "--from-broker", "2", "--execute")
-    assert real.done(*words) == "Moved 2 partitions.\n"
+    assert real.done(*words) == "Reassigned 2 partitions.\n"
     real.wait_for_replicas("placed", {0: {1, 3}, 1: {1, 3}})
     replicas = real.client.topic("placed")[0].replicas
     turned = ":".join(str(broker) for broker in reversed(replicas))
     real.done("partition", "reassign", "--move", f"placed:0={turned}", "--execute")
-    assert "preferred leader now" in real.done("partition", "elect", "--all-topic-partitions")
+    assert "Elected the preferred leader for" in real.done("partition", "elect", "--all-topic-partitions")
     wait_until(
         lambda: real.client.topic("placed")[0].leader == replicas[-1], WITHIN_S, "the new first one leads"
     )

@@ -189,7 +189,7 @@ def test_a_deletion_that_waits_for_a_broker_is_never_told_as_done(healed: Sandbo
         terminal.type("stuck")
         terminal.wait_for("> stuck", PATIENCE_S)
         terminal.press("enter")
-        terminal.wait_for("The deletion of stuck is queued, and not done yet", PATIENCE_S)
+        terminal.wait_for("The deletion of stuck is queued", PATIENCE_S)
         assert not terminal.shows("Deleted stuck")
         terminal.press("escape")
         terminal.wait_gone("╭", PATIENCE_S)

@@ -136,11 +136,13 @@ def test_a_schema_is_registered_once(cluster: Sandbox, registry: Apicurio, tmp_p
     file.write_text(ITEM_PROTO)
     words = ("register", "item-value", str(file), "-b", cluster.bootstrap_servers)
     done = schema(registry, *words)
-    assert (done.returncode, done.stdout) == (0, f"{file} is version 1 of item-value.\n"), done.stderr
+    assert (done.returncode, done.stdout) == (0, f"Registered {file} as version 1 of item-value.\n"), (
+        done.stderr
+    )
     again = schema(registry, *words)
     assert (again.returncode, again.stderr) == (
         0,
-        f"ktui: {file} was not registered: it is version 1 of item-value.\n",
+        f"ktui: {file} was not registered: it is already version 1 of item-value.\n",
     )
     assert schema(registry, "show", "item-value").stdout == ITEM_PROTO
 
@@ -170,14 +172,14 @@ def test_schemas_refer_to_others(
     reference = ("--reference", f"{name}=item")
     assert schema(registry, "check", "order", file, *reference).returncode == 0
     done = schema(registry, "register", "order", file, *reference, *address)
-    assert (done.returncode, done.stdout) == (0, f"{file} is version 1 of order.\n"), done.stderr
+    assert (done.returncode, done.stdout) == (0, f"Registered {file} as version 1 of order.\n"), done.stderr
     assert f"references {name}: version 1 of item" in schema(registry, "show", "order").stderr
     assert schema(registry, "show", "item").stderr == "ktui: note: referenced by version 1 of order\n"
     assert schema(registry, "check", "order", file).returncode == 0
     refused = schema(registry, "delete", "item", "--confirm", "item", *address)
     assert (refused.returncode, refused.stderr) == (
         1,
-        "ktui: item was not deleted: version 1 of order refers to it.\n",
+        "ktui: item was not deleted: it is referenced by version 1 of order.\n",
     )
 
 
@@ -191,13 +193,13 @@ def test_rules_are_set_and_subjects_deleted(cluster: Sandbox, registry: Apicurio
         assert done.returncode == 0, done.stderr
         assert schema(registry, "compatibility", "orders-value").stdout == f"{told}\n"
     done = schema(registry, "compatibility", "--set", "FORWARD", "--confirm", "all subjects", *address)
-    assert done.stdout == "The rule of all subjects is FORWARD now.\n", done.stderr
+    assert done.stdout == "Set the compatibility level of all subjects to FORWARD.\n", done.stderr
     done = schema(registry, "delete", "orders-value", "--confirm", "orders-value", *address)
-    assert (done.returncode, "can only delete for good" in done.stderr) == (1, True)
+    assert (done.returncode, "only supports permanent deletion" in done.stderr) == (1, True)
     version = ("orders-value", "2", "--permanent", "--confirm", "orders-value")
     done = schema(registry, "delete", *version, *address)
-    assert done.stdout == "version 2 of orders-value is deleted for good.\n", done.stderr
+    assert done.stdout == "Deleted version 2 of orders-value permanently.\n", done.stderr
     assert json.loads(schema(registry, "list", "--json").stdout)["subjects"][0]["versions"] == [1, 3]
     done = schema(registry, "delete", "orders-value", "--permanent", "--confirm", "orders-value", *address)
-    assert done.stdout == "orders-value is deleted for good.\n", done.stderr
+    assert done.stdout == "Deleted orders-value permanently.\n", done.stderr
     assert schema(registry, "list", "--names").stdout == ""

@@ -112,12 +112,12 @@ def test_the_definition_of_a_deleted_topic_makes_the_same_topic(real: Real) -> N
 @pytest.mark.parametrize(
     ("words", "code", "sentence"),
     [
-        (["create", "big", "--replication-factor", "5"], 1, "replication factor 5 is refused"),
-        (["create", "taken"], 1, "A topic taken exists already"),
+        (["create", "big", "--replication-factor", "5"], 1, "replication factor 5 is invalid"),
+        (["create", "taken"], 1, "Topic taken already exists"),
         (["create", "taken.too"], 1, "collides with existing topic taken_too"),
         (["create", "bad name"], 2, "has space"),
-        (["create", "odd", "--config", "retention.ms=soon"], 1, "configuration is refused"),
-        (["create", "odd", "--config", "no.such.thing=1"], 1, "configuration is refused"),
+        (["create", "odd", "--config", "retention.ms=soon"], 1, "configuration is invalid"),
+        (["create", "odd", "--config", "no.such.thing=1"], 1, "configuration is invalid"),
         (["create", "odd", "--replica-assignment", "1:77"], 1, "was not created"),
         (["create", "fine", "--read-only"], 3, "Read-only"),
         (["create", "fine", "--expect-cluster-id", "other"], 3, "other"),
@@ -153,7 +153,7 @@ def test_validate_only_changes_nothing(real: Real) -> None:
     assert done.returncode == 0, done.stderr
     assert (
         done.stdout
-        == "tried could be created with 2 partitions and replication factor 2; nothing was created.\n"
+        == "tried can be created with 2 partitions and replication factor 2. Nothing was created.\n"
     )
     refused = real.ktui("create", "tried", "--replication-factor", "9", "--validate-only")
     assert refused.returncode == 1

@@ -54,7 +54,7 @@ def users(secured: Secured) -> dict[str, list[tuple[str, int]]]:
 def test_a_user_is_made_listed_and_deleted(cluster: Sandbox, tmp_path: Path) -> None:
     real, name = Real.of(cluster, tmp_path), tmp_path.name
     password = ("--password-command", "echo secret")
-    assert real.done("user", "set", name, *password) == f"Made user {name}.\n"
+    assert real.done("user", "set", name, *password) == f"Created user {name}.\n"
     assert f"{name}  SCRAM-SHA-512 (4,096)" in real.done("user", "list")
     assert "not confirmed" in real.refused(3, "user", "delete", name)
     assert real.done("user", "delete", name, "--confirm", name) == f"Deleted user {name}.\n"
@@ -69,7 +69,7 @@ def test_a_new_password_is_taken_and_the_old_one_is_not(secured: Secured, tmp_pa
         file.chmod(0o600)
         return secured.done(PLAINTEXT, None, "user", "set", NAME, "--password-file", str(file), *words)
 
-    assert set_password("fïrst one") == f"Made user {NAME}.\n"
+    assert set_password("fïrst one") == f"Created user {NAME}.\n"
     wait_until(lambda: logs_in(secured, "fïrst one"), SERVER_PATIENCE_S, "the password works")
     both = ("--mechanism", "SCRAM-SHA-256", "--mechanism", "SCRAM-SHA-512", "--iterations", "8192")
     assert set_password("second", *both) == f"Set the password of {NAME}.\n"
@@ -81,10 +81,10 @@ def test_a_new_password_is_taken_and_the_old_one_is_not(secured: Secured, tmp_pa
     assert not logs_in(secured, "second")
 
     one = ("user", "delete", NAME, "--mechanism", "SCRAM-SHA-256", "--confirm", NAME)
-    assert secured.done(PLAINTEXT, None, *one) == f"{NAME} has SCRAM-SHA-512 only now.\n"
+    assert secured.done(PLAINTEXT, None, *one) == f"{NAME} now has only SCRAM-SHA-512 credentials.\n"
     secured.done(PLAINTEXT, None, "user", "delete", NAME, "--confirm", NAME)
     assert NAME not in users(secured)
     wait_until(lambda: not logs_in(secured, "third"), SERVER_PATIENCE_S, "nobody logs in any more")
-    assert "there is no SCRAM user of this name" in secured.refused(
+    assert "the SCRAM user does not exist" in secured.refused(
         1, PLAINTEXT, None, "user", "delete", NAME, "--confirm", NAME
     )

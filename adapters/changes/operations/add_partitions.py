@@ -32,8 +32,8 @@ from ktui.adapters.typed.fields import Field, Values, whole_number
 from ktui.frozen import frozen
 
 _KEYS_MOVE = (
-    "Keys will move: from then on many keys go to another partition than before, so the order of their records "
-    "is broken, and what joins topics by partition no longer fits."
+    "Adding partitions changes which partition many keys map to. This breaks per-key ordering and any joins "
+    "that rely on co-partitioned topics."
 )
 
 
@@ -67,13 +67,13 @@ class AddPartitionsOperation(Operation[AddPartitions]):
 
     def hints(self, snapshot: ClusterSnapshot, here: Values) -> Mapping[str, str]:
         topic = snapshot.topics.get(here["topic"])
-        return {} if topic is None else {"count": f"of all, afterwards; {topic.partition_count} now"}
+        return {} if topic is None else {"count": f"new total; currently {topic.partition_count}"}
 
     def faults(self, snapshot: ClusterSnapshot, change: AddPartitions) -> Mapping[str, str]:
         topic = snapshot.topics.get(change.topic)
         if topic is None or change.count > topic.partition_count:
             return {}
-        return {"count": f"must be more than {topic.partition_count}: partitions cannot be taken away"}
+        return {"count": f"must be more than {topic.partition_count}: partitions cannot be removed"}
 
     def check(self, change: AddPartitions) -> None:
         if not 1 <= change.count <= MAX_INT32:
@@ -97,22 +97,25 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         topic = await topic_there(context.admin, change.topic, change.topic_id)
         now = len(topic.partitions)
         if change.count == now:
-            raise NothingToDo(f"{change.topic} was not changed: it has as many already.")
+            raise NothingToDo(f"{change.topic} was not changed: it already has {counted(now, 'partition')}.")
         if change.count < now:
-            text = f"{change.topic} was not changed: it has {counted(now, 'partition')}, which cannot shrink."
+            text = (
+                f"{change.topic} was not changed: it has {counted(now, 'partition')}, and partitions cannot be "
+                "removed."
+            )
             raise RequestError(ErrorCode.INVALID_PARTITIONS, "INVALID_PARTITIONS", text)
         added = change.count - now
         if change.assignment is not None and len(change.assignment) != added:
             raise ConfigError(
-                f"The replica assignment is for {counted(len(change.assignment), 'partition')}; "
-                f"{counted(added, 'partition')} would be new."
+                f"The replica assignment covers {counted(len(change.assignment), 'partition')}, but "
+                f"{counted(added, 'partition')} would be added."
             )
         factors = {len(partition.replicas) for partition in topic.partitions}
         factor = factors.pop() if len(factors) == 1 else None
         return Draft(
             AddPartitions(change.topic, change.count, change.assignment, topic.id),
             request=f"CreatePartitions: {change.topic}, from {now:,} to {counted(change.count, 'partition')}",
-            undo="none: partitions cannot be taken away again.",
+            undo="not possible. Partitions cannot be removed.",
             facts=(f"partitions   {now:,} → {change.count:,}",),
             warnings=(_KEYS_MOVE,),
             impact=Impact(now, factor, topic_id=topic.id, is_internal=topic.is_internal),
@@ -140,18 +143,18 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         if answer is not None and answer.code:
             raise _refusal(change, answer)
         if lost is None:
-            context.waiting("Added; waiting until every partition has a leader.")
+            context.waiting("Partitions added. Waiting for every partition to have a leader.")
         seen = await watch_created(
             context.admin, change.topic, change.topic_id, change.count, context.patience
         )
         count = 0 if seen.topic is None else len(seen.topic.partitions)
-        there = f"it has {counted(count, 'partition')}" if count else "it cannot be seen"
+        there = f"it has {counted(count, 'partition')}" if count else "the topic is not visible"
         return seen.evidence(
             lost,
             count >= change.count,
-            made=f"Partitions were added to {change.topic}",
-            done=f"{change.topic} has {counted(change.count, 'partition')} now.",
-            unknown=f"Whether {change.topic} was changed is not known: after {context.patience.wait_s:.0f} s {there}.",
+            made=f"Added partitions to {change.topic}",
+            done=f"{change.topic} now has {counted(change.count, 'partition')}.",
+            unknown=f"It is unknown whether {change.topic} was changed: after {context.patience.wait_s:.0f}s, {there}.",
         )
 
 

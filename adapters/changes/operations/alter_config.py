@@ -47,12 +47,12 @@ from ktui.adapters.typed.duration_text import duration_text
 from ktui.frozen import frozen
 
 _RISKY = {
-    "cleanup.policy": "With another clean-up policy old records may be deleted or compacted away, for good.",
-    "retention.ms": "Records older than it allows are deleted, for good.",
-    "retention.bytes": "The oldest records beyond the size that it allows are deleted, for good.",
-    "min.insync.replicas": "Where fewer replicas are in sync, writers with acks=all are refused.",
-    "unclean.leader.election.enable": "An unclean election may lose records that were acknowledged.",
-    "max.message.bytes": "Larger records are refused from then on; consumers must be able to take that size.",
+    "cleanup.policy": "Changing the cleanup policy may permanently delete or compact old records.",
+    "retention.ms": "Records older than the new limit will be permanently deleted.",
+    "retention.bytes": "The oldest records beyond the new size limit will be permanently deleted.",
+    "min.insync.replicas": "Writes with acks=all will be rejected whenever the ISR is smaller than this value.",
+    "unclean.leader.election.enable": "An unclean leader election can lose acknowledged records.",
+    "max.message.bytes": "Larger records will be rejected. Consumers must be able to fetch records of this size.",
 }
 _RETENTION = frozenset({"retention.ms", "retention.bytes"})
 _HARMLESS = {"retention.ms": "-1", "retention.bytes": "-1", "unclean.leader.election.enable": "false"}
@@ -86,13 +86,13 @@ class AlterConfigOperation(Operation[AlterConfig]):
     change = AlterConfig
     uses = (
         DocumentedChange(
-            "change settings of a topic",
+            "change topic configs",
             "config set, config delete",
             Grant(AclOperation.ALTER_CONFIGS, SubjectKind.TOPIC),
             Grant(AclOperation.DESCRIBE, SubjectKind.TOPIC),
         ),
         DocumentedChange(
-            "change settings of brokers",
+            "change broker configs",
             "config set --broker",
             Grant(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER),
         ),
@@ -101,10 +101,12 @@ class AlterConfigOperation(Operation[AlterConfig]):
 
     def check(self, change: AlterConfig) -> None:
         if not change.sets and not change.deletes:
-            raise ConfigError("Nothing is asked for: give NAME=VALUE to set, or a name to delete.")
+            raise ConfigError(
+                "No changes specified. Pass NAME=VALUE to set a config, or a config name to delete."
+            )
         both = sorted(change.sets.keys() & set(change.deletes))
         if both:
-            raise ConfigError(f"{both[0]} is both set and deleted.")
+            raise ConfigError(f"Cannot both set and delete {both[0]}.")
 
     def subject(self, change: AlterConfig) -> Subject:
         return change.owner.subject
@@ -153,14 +155,15 @@ class AlterConfigOperation(Operation[AlterConfig]):
         if answer is not None and answer.code:
             raise refusal_of(change, answer)
         if lost is None:
-            context.waiting("Taken; waiting until the brokers tell of it.")
+            context.waiting("Change accepted. Waiting for the brokers to report it.")
         owner = change.owner.text
         return Evidence(
             lost,
             await context.sees(proof_of(context.admin, change, is_taken=lost is None)),
             done=f"Changed {owner}: {done_text(change)}.",
-            unknown=f"Whether {change.owner.subject_text} changed is not known: the new values could not be read back.",
-            unseen=f"The cluster took the change of {owner}, but its brokers do not tell of it yet.",
+            unknown=f"It is unknown whether {change.owner.subject_text} changed: the new values could not be read "
+            "back.",
+            unseen=f"The change to {owner} was accepted, but the brokers do not report it yet.",
         )
 
 
@@ -245,10 +248,10 @@ def _refuse_what_cannot_be(change: AlterConfig, now: Mapping[str, ConfigValue] |
     for key in (*change.sets, *change.deletes):
         value = now.get(key)
         if value is None and change.owner.kind is ResourceType.TOPIC:
-            raise _refused(change, f"topics have no setting {key}")
+            raise _refused(change, f"{key} is not a topic config")
         if value is not None and value.is_read_only and not _is_set_while_running(value):
             raise _refused(
-                change, f"{key} can be changed in the broker's file only, which it reads when it starts"
+                change, f"{key} is read-only. Set it in the broker's properties file and restart the broker"
             )
 
 
@@ -266,7 +269,7 @@ def _refused(change: AlterConfig, why: str) -> RequestError:
 def refusal_of(change: AlterConfig, answer: ChangeResult) -> RequestError:
     undone = f"{change.owner.subject_text} not changed"
     own = (
-        f"{undone}: the value is refused{words_of(answer)}"
+        f"{undone}: the value is invalid{words_of(answer)}"
         if answer.code == ErrorCode.INVALID_CONFIG
         else None
     )
@@ -279,19 +282,19 @@ def _differences(change: AlterConfig, now: Mapping[str, ConfigValue]) -> Iterato
     for key, value in _shown(change).items():
         yield f"{key}   {_before(change, now.get(key))} → {for_people(key, value)}"
     for key in change.deletes:
-        inherited = "what each has" if change.owner.name == ALL_BROKERS else "what it inherits"
+        inherited = "each broker's own value" if change.owner.name == ALL_BROKERS else "inherited value"
         yield f"{key}   {_before(change, now.get(key))} → {inherited}"
 
 
 def _before(change: AlterConfig, value: ConfigValue | None) -> str:
     """Where nothing is set for all brokers, each may have another value."""
     is_set = value is not None and value.source is change.owner.own_source
-    return "not set for all" if change.owner.name == ALL_BROKERS and not is_set else shown(value)
+    return "no cluster-wide default" if change.owner.name == ALL_BROKERS and not is_set else shown(value)
 
 
 def _warnings(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> Iterator[str]:
     if now is None:
-        yield "The current configs are unknown: DescribeConfigs was denied, withheld or unanswered."
+        yield "The current configs are unknown: DescribeConfigs was denied, returned no configs or got no response."
     for key in (*change.sets, *change.deletes):
         name = _topics_name(key)
         is_harmless = (name in _HARMLESS and change.sets.get(key) == _HARMLESS[name]) or (
@@ -302,7 +305,7 @@ def _warnings(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> Ite
     for key in change.deletes:
         value = (now or {}).get(key)
         if value is not None and value.source is not change.owner.own_source:
-            yield f"{key} is not set here; nothing will change."
+            yield f"{key} has no override to remove, so it will not change."
 
 
 def _of_protected(change: AlterConfig, patterns: Sequence[str]) -> Iterator[str]:
@@ -311,7 +314,7 @@ def _of_protected(change: AlterConfig, patterns: Sequence[str]) -> Iterator[str]
     is_of_all = change.owner.kind is ResourceType.BROKER
     if patterns and is_of_all and names & {*_RETENTION, "cleanup.policy"}:
         topics = ", ".join(patterns)
-        yield f"It holds for protected topics ({topics}) too, where they have no such setting of their own."
+        yield f"This also applies to protected topics ({topics}) that do not override this config."
 
 
 def _limit_words(key: str, value: str | None) -> str | None:
@@ -320,8 +323,8 @@ def _limit_words(key: str, value: str | None) -> str | None:
     if value is None or not (value.isascii() and value.isdigit()) or name not in _RETENTION:
         return None
     if name == "retention.ms":
-        return f"Records older than {duration_text(int(value) * factor)} are deleted, for good."
-    return f"The oldest records beyond {int(value):,} bytes a partition are deleted, for good."
+        return f"Records older than {duration_text(int(value) * factor)} will be permanently deleted."
+    return f"The oldest records beyond {int(value):,} bytes per partition will be permanently deleted."
 
 
 def _keeps_as_much(change: AlterConfig, key: str, now: Mapping[str, ConfigValue] | None) -> bool:
@@ -345,7 +348,7 @@ def _only_compacts(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -
 def _undo(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> str:
     """As far as the values of now are known; a secret one is not."""
     if now is None:
-        return "not known: what is set now cannot be read."
+        return "unknown, because the current configs cannot be read."
     own = change.owner.own_source
     steps = []
     for key in (*change.sets, *change.deletes):
@@ -355,7 +358,7 @@ def _undo(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> str:
         elif value.value is not None:
             steps.append(f"set {key}={value.value}")
         else:
-            steps.append(f"set {key} again, whose value of now is secret")
+            steps.append(f"set {key} back to its previous value (secret, not shown)")
     return "; ".join(steps) + "."
 
 

@@ -66,7 +66,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
     change = AlterConfigs
     uses = (
         DocumentedChange(
-            "change settings of several topics",
+            "change configs of several topics",
             "config set, config delete",
             Grant(AclOperation.ALTER_CONFIGS, SubjectKind.TOPIC),
             Grant(AclOperation.DESCRIBE, SubjectKind.TOPIC),
@@ -82,12 +82,12 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
 
     def check(self, change: AlterConfigs) -> None:
         if not 2 <= len(change.topics) <= MOST:
-            raise ConfigError(f"From 2 to {MOST} topics are changed at once, not {len(change.topics)}.")
+            raise ConfigError(f"A bulk change requires 2 to {MOST} topics, not {len(change.topics)}.")
         first = change.topics[0]
         for one in change.topics:
             _ONE.check(one)
             if one.owner.kind is not ResourceType.TOPIC or steps_of(one) != steps_of(first):
-                raise ConfigError("At once only topics are changed, and all in the same way.")
+                raise ConfigError("A bulk change can only apply the same configs to several topics.")
 
     def subject(self, change: AlterConfigs) -> Subject:
         return Subject.topics(*_names(change.topics))
@@ -141,9 +141,9 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         taken = [one for one in change.topics if one.owner.name not in refused]
         if not taken:
             first = next(iter(refused.values()))
-            raise with_sentence(first, f"{first} Nor were the others.")
+            raise with_sentence(first, f"{first} The other topics were not changed either.")
         if lost is None:
-            context.waiting("Taken; waiting until the brokers tell of it.")
+            context.waiting("Change accepted. Waiting for the brokers to report it.")
         proofs = (proof_of(context.admin, one, is_taken=lost is None) for one in taken)
         seen = await asyncio.gather(*map(context.sees, proofs))
         unseen = ", ".join(one.owner.name for one, is_seen in zip(taken, seen, strict=True) if not is_seen)
@@ -154,8 +154,8 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
             lost,
             not unseen,
             done=text,
-            unknown=f"What became of {unseen} is not known: the new values could not be read back.",
-            unseen=f"The cluster took the change of {unseen}, but its brokers do not tell of it yet.",
+            unknown=f"The outcome for {unseen} is unknown: the new values could not be read back.",
+            unseen=f"The change to {unseen} was accepted, but the brokers do not report it yet.",
             is_whole=not refused,
             notes=(*others, *map(str, refused.values())),
         )
@@ -193,7 +193,7 @@ def _undo(
         if steps:
             yield ktui_line(_words(some, some[0]), target)
         else:
-            yield f"not known for {', '.join(_names(some))}: what is set now cannot be read"
+            yield f"unknown for {', '.join(_names(some))}, because the current configs cannot be read"
 
 
 def _words(topics: Sequence[AlterConfig], change: AlterConfig) -> tuple[str, ...]:

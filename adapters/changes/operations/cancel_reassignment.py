@@ -54,7 +54,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
     change = CancelReassignment
     uses = (
         DocumentedChange(
-            "cancel moves",
+            "cancel reassignments",
             "partition cancel",
             Grant(AclOperation.ALTER, SubjectKind.CLUSTER),
             Grant(AclOperation.DESCRIBE, SubjectKind.TOPIC),
@@ -62,7 +62,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
     )
     done = "changed"
     spares_internal = False
-    action = "Stop moving"
+    action = "Stop reassigning"
     fields = (
         PARTITIONS,
         Field(
@@ -80,7 +80,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
 
     def check(self, change: CancelReassignment) -> None:
         if not any(change.partitions.values()):
-            raise ConfigError("No partition is named, or none is being moved.")
+            raise ConfigError("No partitions were specified, or no reassignment is in progress.")
 
     def subject(self, change: CancelReassignment) -> Subject:
         return Subject.topics(*change.partitions)
@@ -99,7 +99,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
         there = await partitions_there(context.admin, change.partitions)
         moves = {key: running[key] for key in there if key in running}
         if not moves:
-            raise NothingToDo("Nothing to do: none of these partitions is being moved.")
+            raise NothingToDo("Nothing to do: none of these partitions is being reassigned.")
         throttled = await best_effort(look_at(context.admin, ()))
         involved = brokers_of(moves.values())
         chosen = {
@@ -107,11 +107,13 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             for topic, indexes in change.partitions.items()
         }
         still = len(there) - len(moves)
-        left_out = (f"{counted(still, 'partition')} left out: not being moved.",) if still else ()
+        left_out = (
+            (f"Skipping {counted(still, 'partition')} with no reassignment in progress.",) if still else ()
+        )
         return Draft(
             CancelReassignment({topic: indexes for topic, indexes in chosen.items() if indexes}, moves),
-            request=f"AlterPartitionReassignments: stop moving {counted(len(moves), 'partition')}",
-            undo="Start the move again: what was copied is copied anew.",
+            request=f"AlterPartitionReassignments: cancel for {counted(len(moves), 'partition')}",
+            undo="Start the reassignment again. Data that was already copied will be copied again.",
             facts=tuple(_facts(moves)),
             warnings=(*left_out, *_warnings(involved, throttled)),
         )
@@ -144,30 +146,38 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
         notes = tuple(_why(*item) for item in refused.items())
         if left is UNKNOWN or left:
             why = (
-                "it does not list its moves now"
+                "the running reassignments cannot be listed"
                 if left is UNKNOWN
-                else f"it still moves {counted(len(left), 'partition')}"
+                else f"the cluster is still reassigning {counted(len(left), 'partition')}"
             )
-            unknown = f"Whether the cluster stops the moves is not known: {why}."
+            unknown = f"It is unknown whether the reassignments were cancelled: {why}."
             return Evidence(
-                lost, False, unknown=unknown, unseen=f"The cluster took it, but {why}.", notes=notes
+                lost, False, unknown=unknown, unseen=f"The cancellation was accepted, but {why}.", notes=notes
             )
         arrived = over if lost is None else await _ended_by_themselves(context, change)
         if arrived is None:
-            unknown = "Nothing is moving any more, but whether it was cancelled cannot be seen."
+            unknown = (
+                "The reassignments are no longer running, but it is unknown whether they completed or were "
+                "cancelled."
+            )
             return Evidence(lost, False, unknown=unknown)
         if arrived:
             notes = (
-                f"{counted(len(arrived), 'partition')} not being moved any more: arrived, or cancelled before.",
+                f"The reassignment of {counted(len(arrived), 'partition')} had already completed or been "
+                "cancelled.",
                 *notes,
             )
         count = len(asked) - len(arrived) - len(refused)
-        text = f"Cancelled the move of {counted(count, 'partition')}." if count else "Nothing was cancelled."
+        text = (
+            f"Cancelled the reassignment of {counted(count, 'partition')}."
+            if count
+            else "Nothing was cancelled."
+        )
         return Evidence(lost, True, done=text, is_whole=not refused, notes=notes)
 
 
 def _why(key: TopicPartition, told: ChangeResult) -> str:
-    return f"{key[0]}-{key[1]} was not cancelled: {told.sentence}."
+    return f"The reassignment of {key[0]}-{key[1]} was not cancelled: {told.sentence}."
 
 
 async def _ended_by_themselves(
@@ -202,16 +212,19 @@ async def _moving(context: ApplyContext, asked: set[TopicPartition]) -> set[Topi
 
 def _warnings(involved: Collection[int], now: Throttled | Unknown) -> Iterator[str]:
     if now is UNKNOWN:
-        yield f"Whether brokers are throttled for it is not known. A throttle would stay on until: {CLEAR}"
+        yield f"It is unknown whether the brokers are throttled. Any throttle stays in place until you run: {CLEAR}"
     elif throttled := sorted(now.brokers.keys() & involved):
         named = named_brokers(throttled).capitalize()
-        yield f"{named} throttled. Where no ktui waits for the end of the move, that stays on until: {CLEAR}"
+        yield (
+            f"{named} throttled. Unless a ktui process is waiting for this reassignment, the throttle stays in "
+            f"place until you run: {CLEAR}"
+        )
 
 
 def _facts(moves: Mapping[TopicPartition, Reassignment]) -> Iterator[str]:
     for (topic, index), move in moves.items():
         staying = tuple(broker for broker in move.replicas if broker not in move.adding)
-        yield f"{topic}-{index}   no more to {_ids(move.adding)}   stays on {_ids(staying)}"
+        yield f"{topic}-{index}   stops copying to {_ids(move.adding)}   stays on {_ids(staying)}"
 
 
 def _ids(brokers: Replicas) -> str:

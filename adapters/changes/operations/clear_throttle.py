@@ -49,7 +49,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
     change = ClearThrottle
     uses = (
         DocumentedChange(
-            "take a throttle off",
+            "remove a throttle",
             "partition reassignments --clear-throttle",
             Grant(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER),
             Grant(AclOperation.ALTER_CONFIGS, SubjectKind.TOPIC),
@@ -57,7 +57,7 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
     )
     done = "changed"
     reads_snapshot = True
-    action = "Take off"
+    action = "Remove"
 
     def subject(self, change: ClearThrottle) -> Subject:
         return Subject(SubjectKind.CLUSTER)
@@ -77,20 +77,23 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
                 raise seen.missing_right
             if unseen:
                 raise NoResponseError(
-                    " ".join(("Nothing was changed: no broker that answers is throttled.", *unseen))
+                    " ".join(
+                        ("Nothing was changed: none of the brokers that responded is throttled.", *unseen)
+                    )
                 )
             raise NothingToDo("Nothing to do: no broker is throttled.")
         running = await best_effort(running_moves(context.admin, context.target.timeout_s))
         still = (
-            "Whether partitions are being moved is not known; they would go on without a throttle."
+            "It is unknown whether any reassignments are running. If so, they will continue unthrottled."
             if running is UNKNOWN
-            else f"{counted(len(running), 'partition')} still being moved, from then on without a throttle."
+            else f"The reassignment of {counted(len(running), 'partition')} is still running and will continue "
+            "unthrottled."
         )
         return Draft(
             ClearThrottle(seen.topics, tuple(sorted(seen.brokers)), unseen),
-            request="IncrementalAlterConfigs: the settings of the throttle deleted",
+            request="IncrementalAlterConfigs: delete the throttle configs",
             undo="Set the same rates again.",
-            receiver="each of these brokers; for topics the controller",
+            receiver="each throttled broker, and the controller for topic configs",
             facts=(*_facts(seen), *unseen),
             warnings=(still,) if running is UNKNOWN or running else (),
         )
@@ -103,21 +106,21 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
         failed = await take_off(context.admin, change.brokers, change.topics, context.timeout_s)
         lost = None
         if any(isinstance(error, (ConnectionBroke, ProtocolError)) for error in failed.values()):
-            lost = "An answer was lost."
+            lost = "A response was lost."
             if not await context.sees(Proof(True, partial(_is_off, context.admin, change, set(failed)))):
                 names = ", ".join(owner.text for owner in failed)
                 return Evidence(
-                    lost, False, unknown=f"Whether the throttle was taken off {names} is not known."
+                    lost, False, unknown=f"It is unknown whether the throttle was removed from {names}."
                 )
             failed = {}
         told = [f"{owner.text} ({error})" for owner, error in failed.items()]
         if failed and len(failed) == len(change.brokers) + len(change.topics):
-            raise RequestError(0, "NOT_CHANGED", f"The throttle was not taken off {told[0]}.")
-        text = "The throttle was taken off."
+            raise RequestError(0, "NOT_CHANGED", f"The throttle was not removed from {told[0]}.")
+        text = "Removed the throttle."
         if failed:
-            text = f"The throttle was taken off, but not from {'; '.join(told)}."
+            text = f"Removed the throttle, except from {'; '.join(told)}."
         elif change.unseen:
-            text = "The throttle was taken off where brokers answer."
+            text = "Removed the throttle from the brokers that responded."
         return Evidence(lost, True, done=text, is_whole=not (failed or change.unseen), notes=change.unseen)
 
 
@@ -130,14 +133,14 @@ async def _is_off(admin: AdminClient, change: ClearThrottle, owners: set[ConfigO
 
 def _facts(seen: Throttled) -> Iterator[str]:
     for broker, rate in sorted(seen.brokers.items()):
-        now = "a rate that it does not tell" if rate is None else f"{rate:,} bytes a second"
+        now = "unknown rate" if rate is None else f"{rate:,} bytes per second"
         yield f"broker {broker}   {now} → none"
     for topic in seen.topics:
         damaged = seen.damaged.get(topic)
         why = (
             ""
             if damaged is None
-            else f"   {damaged}: brokers from 2.6 to 3.2 do not start with an empty entry"
+            else f"   {damaged}: an empty entry prevents Kafka 2.6 to 3.2 brokers from starting"
         )
         yield f"topic {topic}   throttled replicas → none{why}"
 
@@ -145,6 +148,6 @@ def _facts(seen: Throttled) -> Iterator[str]:
 def _unseen(seen: Throttled) -> Iterator[str]:
     """Brokers whose throttle is not known."""
     for broker in seen.down:
-        yield f"Broker {broker} is down; its throttle may still be on."
+        yield f"Broker {broker} is down and may still be throttled."
     for broker in seen.unread:
-        yield f"Broker {broker} could not be asked; its throttle may still be on."
+        yield f"Broker {broker} could not be queried and may still be throttled."

@@ -42,12 +42,10 @@ class CreateAcls(RulesChange):
 class CreateAclsOperation(RulesOperation[CreateAcls]):
     name = "create-acls"
     change = CreateAcls
-    uses = (
-        DocumentedChange("make access rules", "acl create", Grant(AclOperation.ALTER, SubjectKind.CLUSTER)),
-    )
-    done = "given rules"
-    did = "made"
-    unseen = "The cluster took the rules, but the broker that was asked does not tell of them yet."
+    uses = (DocumentedChange("create ACLs", "acl create", Grant(AclOperation.ALTER, SubjectKind.CLUSTER)),)
+    done = "given ACLs"
+    did = "created"
+    unseen = "The ACLs were accepted, but the queried broker does not report them yet."
 
     def confirmation(self, change: CreateAcls) -> Confirmation:
         return YES
@@ -63,7 +61,7 @@ class CreateAclsOperation(RulesOperation[CreateAcls]):
         there = await rules_now(context.admin)
         new = tuple(entry for entry in dict.fromkeys(change.entries) if entry not in there)
         if not new:
-            raise NothingToDo("Nothing was changed: the cluster has these rules already.")
+            raise NothingToDo("Nothing was changed: these ACLs already exist.")
         names_hosts = any(entry.host != ANY_HOST for entry in new)
         has_cidr = await _supports_cidr(context.admin) if names_hosts else None
         undo = "; ".join(
@@ -73,7 +71,7 @@ class CreateAclsOperation(RulesOperation[CreateAcls]):
         )
         return Draft(
             CreateAcls(new, change.entries),
-            request=f"CreateAcls: {counted(len(new), 'rule')}",
+            request=f"CreateAcls: {counted(len(new), 'ACL')}",
             undo=undo,
             warnings=tuple(_warnings(new, there, has_cidr)),
             facts=texts(new, "+"),
@@ -98,9 +96,9 @@ async def _supports_cidr(admin: AdminClient) -> bool | None:
 def _warnings(new: Sequence[AclEntry], there: Sequence[AclEntry], has_cidr: bool | None) -> Iterator[str]:
     yield from dict.fromkeys(warning for entry in new for warning in idle_warnings(entry, has_cidr=has_cidr))
     if resources := [*first_of_resource(new, there)]:
-        first = "It is the first rule" if len(resources) == 1 else "These are the first rules"
+        first = "This is the first ACL" if len(resources) == 1 else "These are the first ACLs"
         yield (
-            f"{first} about {', '.join(resources)}: whoever uses it now without a rule "
-            "(allow.everyone.if.no.acl.found) may not any more, super users apart."
+            f"{first} on {', '.join(resources)}. Clients that rely on allow.everyone.if.no.acl.found will "
+            "lose access, except super users."
         )
     yield from denial_warnings(new)

@@ -62,11 +62,11 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
         own = await worker.declared(change.values)
         values = own.meant(change.values)
         await refuse_invalid(worker, change.connector, values, undone)
-        begins = () if change.initial_state is None else (f"begins {change.initial_state.lower()}",)
+        begins = () if change.initial_state is None else (f"initial state: {change.initial_state.lower()}",)
         return Draft(
             replace(change, values=values),
             request="POST /connectors",
-            receiver=f"{worker.url}, which forwards it to the worker that leads",
+            receiver=f"{worker.url}, which forwards the request to the leader worker",
             undo=self.undo(change, context.target),
             facts=(*begins, *(f"{name}   {value}" for name, value in sorted(own.shown(values).items()))),
         )
@@ -90,6 +90,7 @@ async def _refuse_twin(change: CreateConnector) -> None:
             raise
         return
     text = (
-        f"There is a connector {change.connector} at {change.worker.url}: `ktui connector edit` changes it."
+        f"Connector {change.connector} already exists at {change.worker.url}. To change it, run `ktui "
+        "connector edit`."
     )
     raise RequestError(0, "ALREADY_EXISTS", text)

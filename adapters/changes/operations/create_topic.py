@@ -84,7 +84,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
         return Draft(
             change,
             request=f"CreateTopics: {_shape(change, defaults)}",
-            undo=f"Delete it again: {delete}",
+            undo=f"Delete the topic: {delete}",
             warnings=create_warnings(
                 change, defaults, context.identity.brokers, is_strict=is_strict(context.identity.release)
             ),
@@ -124,7 +124,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
         shape = (
             f" with {counted(count, 'partition')} and replication factor {factor}" if count and factor else ""
         )
-        return f"{change.name} could be created{shape}; nothing was created."
+        return f"{change.name} can be created{shape}. Nothing was created."
 
     async def apply(self, context: ApplyContext, plan: Plan, change: CreateTopic) -> Evidence:
         context.sent(plan)
@@ -137,7 +137,7 @@ class CreateTopicOperation(Operation[CreateTopic]):
         partitions = answer.partitions if answer is not None else None
         expected = partitions or (len(change.assignment) if change.assignment else change.partitions)
         if lost is None:
-            context.waiting("Created; waiting until every partition has a leader.")
+            context.waiting("Topic created. Waiting for every partition to have a leader.")
         seen = await watch_created(context.admin, change.name, topic_id, expected, context.patience)
         return _evidence(change, seen, lost, context.patience.wait_s)
 
@@ -149,7 +149,7 @@ def _refuse_unknown_brokers(change: CreateTopic, identity: Identity) -> None:
     unknown = missing_brokers(replica_brokers(change.assignment), identity)
     if unknown:
         text = (
-            f"{change.name} was not created: the replica assignment counts on brokers that should be up: "
+            f"{change.name} was not created: every broker in the replica assignment must be up, and "
             f"{named_brokers(unknown)} not."
         )
         raise RequestError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, "INVALID_REPLICA_ASSIGNMENT", text)
@@ -157,14 +157,14 @@ def _refuse_unknown_brokers(change: CreateTopic, identity: Identity) -> None:
 
 def _shape(change: CreateTopic, defaults: Defaults) -> str:
     if change.assignment is not None:
-        return f"{change.name}, {len(change.assignment)} partitions as assigned"
+        return f"{change.name}, {counted(len(change.assignment), 'partition')} with a manual assignment"
     numbers = (
         ("partitions", change.partitions, defaults.partitions),
         ("replication factor", change.replication_factor, defaults.replication_factor),
     )
     parts = [change.name]
     for what, asked, default in numbers:
-        told = f"{what} {asked}" if asked is not None else f"{what} by the cluster's default"
+        told = f"{what} {asked}" if asked is not None else f"{what} from the cluster default"
         parts.append(told if asked is not None or default is None else f"{told} ({default})")
     parts += [f"{name}={value}" for name, value in change.configs.items()]
     return ", ".join(parts)
@@ -172,10 +172,10 @@ def _shape(change: CreateTopic, defaults: Defaults) -> str:
 
 def _evidence(change: CreateTopic, seen: Created, lost: str | None, waited_s: float) -> Evidence:
     topic, name = seen.topic, change.name
-    why = seen.reason if seen.is_hidden else f"no topic {name} was seen within {waited_s:.0f} s"
+    why = seen.reason if seen.is_hidden else f"the topic did not appear within {waited_s:.0f}s"
     shape = ""
     if topic is not None:
-        why = f"a topic {name} is there, but not with the partitions and replicas that were asked for"
+        why = "the topic exists, but without the requested partitions and replicas"
         factor = len(topic.partitions[0].replicas) if topic.partitions else 0
         shape = f"{counted(len(topic.partitions), 'partition')}, replication factor {factor}"
     return seen.evidence(
@@ -183,7 +183,7 @@ def _evidence(change: CreateTopic, seen: Created, lost: str | None, waited_s: fl
         topic is not None and _is_as_asked(topic, change),
         made=f"Created {name}" if seen.is_hidden else f"{name} was created",
         done=f"Created {name}: {shape}.",
-        unknown=f"Whether {name} was created is not known: {why}.",
+        unknown=f"It is unknown whether {name} was created: {why}.",
     )
 
 
@@ -206,22 +206,22 @@ def _sentence(change: CreateTopic, answer: ChangeResult) -> str | None:
     match answer.code:
         case c if c in LACKS_RIGHT:
             return (
-                f"Not permitted: creating {name} needs the right Create on the topic or on the cluster; "
-                "nothing was created."
+                f"Not authorized: creating {name} requires Create on the topic or on the cluster. Nothing was "
+                "created."
             )
         case c if c == ErrorCode.TOPIC_ALREADY_EXISTS and "marked for deletion" in (answer.message or ""):
-            return f"{name} is still being deleted; a new topic of that name must wait until it is gone."
+            return f"{name} is still being deleted. Wait for the deletion to finish before reusing the name."
         case c if c == ErrorCode.TOPIC_ALREADY_EXISTS:
-            return f"A topic {name} exists already; nothing was created."
+            return f"Topic {name} already exists. Nothing was created."
         case c if c == ErrorCode.INVALID_TOPIC_EXCEPTION:
-            return f"The cluster does not take the name {name}{words}"
+            return f"The cluster rejected the topic name {name}{words}"
         case c if c == ErrorCode.INVALID_PARTITIONS:
-            return f"{name} was not created: the number of partitions is refused{words}"
+            return f"{name} was not created: the number of partitions is invalid{words}"
         case c if c == ErrorCode.INVALID_REPLICATION_FACTOR:
             factor = "" if change.replication_factor is None else f" {change.replication_factor}"
-            return f"{name} was not created: the replication factor{factor} is refused{words}"
+            return f"{name} was not created: the replication factor{factor} is invalid{words}"
         case c if c == ErrorCode.INVALID_REPLICA_ASSIGNMENT:
-            return f"{name} was not created: the replica assignment is refused{words}"
+            return f"{name} was not created: the replica assignment is invalid{words}"
         case c if c == ErrorCode.INVALID_CONFIG:
-            return f"{name} was not created: its configuration is refused{words}"
+            return f"{name} was not created: its configuration is invalid{words}"
     return None

@@ -35,13 +35,11 @@ class DeleteAcls(RulesChange):
 class DeleteAclsOperation(RulesOperation[DeleteAcls]):
     name = "delete-acls"
     change = DeleteAcls
-    uses = (
-        DocumentedChange("delete access rules", "acl delete", Grant(AclOperation.ALTER, SubjectKind.CLUSTER)),
-    )
+    uses = (DocumentedChange("delete ACLs", "acl delete", Grant(AclOperation.ALTER, SubjectKind.CLUSTER)),)
     typed_again = ("PRINCIPAL", "Confirm without a prompt by repeating the principal.")
     done = "changed"
     did = "deleted"
-    unseen = "The cluster took the deletion, but the broker that was asked still tells of the rules."
+    unseen = "The deletion was accepted, but the queried broker still reports the ACLs."
 
     def confirmation(self, change: DeleteAcls) -> Confirmation:
         names = principals(change.entries)
@@ -62,11 +60,11 @@ class DeleteAclsOperation(RulesOperation[DeleteAcls]):
         found = tuple(entry for entry in dict.fromkeys(change.entries) if entry in there)
         if not found:
             _refuse_missing(change, there)
-        gone = (f"There is no rule {entry.text}." for entry in change.entries if entry not in there)
+        gone = (f"This ACL does not exist: {entry.text}." for entry in change.entries if entry not in there)
         undo = "; ".join(ktui_line(("acl", "create", *words), context.target) for words in rule_words(found))
         return Draft(
             DeleteAcls(found, change.entries),
-            request=f"DeleteAcls: {counted(len(found), 'rule')}",
+            request=f"DeleteAcls: {counted(len(found), 'ACL')}",
             undo=undo,
             warnings=(*gone, *_warnings(found, there)),
             facts=texts(found, "-"),
@@ -85,15 +83,15 @@ class DeleteAclsOperation(RulesOperation[DeleteAcls]):
 def _refuse_missing(change: DeleteAcls, there: Sequence[AclEntry]) -> None:
     missing = next((entry for entry in change.entries if entry not in there), None)
     if missing is not None:
-        raise RequestError(0, "NOT_FOUND", f"Nothing was deleted: there is no rule {missing.text}.")
+        raise RequestError(0, "NOT_FOUND", f"Nothing was deleted. This ACL does not exist: {missing.text}.")
 
 
 def _warnings(entries: Sequence[AclEntry], there: Sequence[AclEntry]) -> Iterator[str]:
     rest = [entry for entry in there if entry not in entries]
     if resources := ", ".join(first_of_resource(entries, rest)):
         yield (
-            f"No rule about {resources} is left then: allow.everyone.if.no.acl.found decides, "
-            "which lets everybody in or nobody but super users."
+            f"No ACLs will remain on {resources}. Depending on allow.everyone.if.no.acl.found, either "
+            "everyone or only super users will have access."
         )
     if any(entry.permission == Permission.DENY for entry in entries):
-        yield "What it denied is allowed then where another rule allows it."
+        yield "Deleting a Deny ACL restores any access that another ACL allows."

@@ -25,7 +25,10 @@ class DeleteConnectorOperation(ConnectorOperation[DeleteConnector]):
     verb = "delete"
     typed_again = NAME_AGAIN
     request = ("DELETE", "")
-    no_undo = "none: its configuration is gone. Its offsets stay: a new one of this name goes on from them."
+    no_undo = (
+        "not possible. The configuration is deleted, but the offsets are kept: a new connector with the same "
+        "name resumes from them."
+    )
 
     def has_taken_effect(self, found: Connector | None) -> bool:
         return found is None

@@ -46,7 +46,9 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
     name = "delete-group"
     change = DeleteGroup
     uses = (
-        DocumentedChange("delete a group", "group delete", Grant(AclOperation.DELETE, SubjectKind.GROUP)),
+        DocumentedChange(
+            "delete a consumer group", "group delete", Grant(AclOperation.DELETE, SubjectKind.GROUP)
+        ),
     )
     fields = (Field("group", "Group", metavar="GROUP", is_needed=True, is_here=True),)
     typed_again = ("NAME", "Confirm without a prompt by repeating the group name.")
@@ -71,11 +73,11 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
         there = await group_there(context.admin, change.group)
         refuse_live(there, f"{change.group} was not deleted")
         topics = _topics(there)
-        lost = f"{counted(len(there.offsets), 'offset')} of {counted(len(topics), 'topic')} will be forgotten"
+        lost = f"{counted(len(there.offsets), 'offset')} on {counted(len(topics), 'topic')} will be deleted"
         if there.unseen is not None:
-            lost = f"What will be forgotten: {there.unseen}"
+            lost = f"The offsets to be deleted cannot all be listed: {there.unseen}"
         elif await may_have_more(context.admin, there):
-            lost += ", and those on topics that you may not describe; whether there are any is not known"
+            lost += ", along with any offsets on topics that you are not authorized to describe"
         return Draft(
             replace(change, topics=topics),
             request=f"DeleteGroups: {change.group}",
@@ -92,7 +94,10 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
         there, undone = await group_there(admin, change.group), f"{change.group} was not deleted"
         refuse_live(there, undone)
         if more := sorted(set(_topics(there)) - set(change.topics)):
-            text = f"{undone}: it has offsets on {more[0]} by now. Look at it again."
+            text = (
+                f"{undone}: it has gained offsets on {more[0]} since the plan was made. Review the group and try "
+                "again."
+            )
             raise RequestError(0, "CHANGED_MEANWHILE", text)
 
     async def apply(self, context: ApplyContext, plan: Plan, change: DeleteGroup) -> Evidence:
@@ -106,8 +111,8 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
             lost,
             await context.sees(Proof(True, partial(_is_gone, context.admin, change.group))),
             done=f"Deleted group {change.group}.",
-            unknown=f"Whether {change.group} was deleted is not known.",
-            unseen=f"The coordinator took the deletion of {change.group}, and it is still listed.",
+            unknown=f"It is unknown whether {change.group} was deleted.",
+            unseen=f"The coordinator accepted the deletion of {change.group}, but the group is still listed.",
         )
 
 
@@ -117,11 +122,11 @@ def _topics(there: GroupThere) -> tuple[str, ...]:
 
 def _undo(there: GroupThere) -> str:
     if there.unseen is not None:
-        return "Offsets that are not told cannot be set again."
+        return "Offsets that cannot be read cannot be restored."
     if not there.offsets:
-        return "It has no offsets; it is there again as soon as somebody joins it."
+        return "The group has no offsets. It is recreated as soon as a consumer joins it."
     reset = "share.auto.offset.reset" if there.listed.type is GroupType.SHARE else "auto.offset.reset"
-    return f"none: the offsets are gone. Whoever reads with this name again begins by {reset}."
+    return f"not possible. New consumers in this group will start from the position set by {reset}."
 
 
 async def _is_gone(admin: AdminClient, group: str) -> bool:
@@ -135,5 +140,5 @@ async def _is_gone(admin: AdminClient, group: str) -> bool:
 
 def _refusal(change: DeleteGroup, told: ChangeResult) -> RequestError:
     undone = f"{change.group} was not deleted"
-    own = f"{undone}: it has members again." if told.code in LIVE else None
+    own = f"{undone}: it now has active members." if told.code in LIVE else None
     return refusal_error(told, undone, own, needs=f"Delete on group {change.group}")

@@ -37,7 +37,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
     api = ApiKey.OFFSET_DELETE
     uses = (
         DocumentedChange(
-            "delete offsets of a group",
+            "delete group offsets",
             "group delete-offsets",
             Grant(AclOperation.DELETE, SubjectKind.GROUP),
             Grant(AclOperation.READ, SubjectKind.TOPIC),
@@ -55,7 +55,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
 
     def check(self, change: DeleteGroupOffsets) -> None:
         if not change.topics:
-            raise ConfigError("Name the topics whose offsets are to be forgotten.")
+            raise ConfigError("Specify the topics whose offsets you want to delete.")
 
     def confirmation(self, change: DeleteGroupOffsets) -> Confirmation:
         return Confirmation.name(change.group)
@@ -83,8 +83,9 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         return Draft(
             replace(change, offsets=chosen),
             request=f"OffsetDelete: {change.group}, {counted(len(chosen), 'partition')}",
-            undo="The offsets of now are in the plan and in the audit file; set them again with group reset.",
-            facts=tuple(f"{topic} {index}   {offset:,} → nothing" for topic, index, offset in chosen[:200]),
+            undo="Restore the previous offsets with `ktui group reset`. They are listed in the plan and in the "
+            "audit log.",
+            facts=tuple(f"{topic} {index}   {offset:,} → none" for topic, index, offset in chosen[:200]),
             receiver=there.coordinator_text,
         )
 
@@ -108,15 +109,17 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         return there.offsets.keys().isdisjoint(self.keys(change))
 
     def sentence(self, change: DeleteGroupOffsets) -> str:
-        return f"{change.group} has forgotten {counted(len(change.offsets), 'offset')}."
+        return f"Deleted {counted(len(change.offsets), 'offset')} from group {change.group}."
 
     def why(self, key: TopicPartition, told: ChangeResult) -> str | None:
         is_read = told.code in (ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, ErrorCode.NON_EMPTY_GROUP)
-        return f"its members read {key[0]} now; stop them first" if is_read else None
+        return f"its members are consuming {key[0]}. Stop them first" if is_read else None
 
 
 def _refuse_read(there: GroupThere, change: DeleteGroupOffsets, undone: str) -> None:
     read = next((topic for topic in change.topics if there.seen.reads(topic)), None)
     if read is not None:
         code = ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC
-        raise RequestError(code, name_of(code), f"{undone}: its members read {read} now; stop them first.")
+        raise RequestError(
+            code, name_of(code), f"{undone}: its members are consuming {read}. Stop them first."
+        )

@@ -64,7 +64,7 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
         "NAME",
         "Confirm without a prompt by repeating the name, or 'default' for a default quota.",
     )
-    done = "freed of limits"
+    done = "changed"
     did = "Deleted"
 
     def asked(self, values: Values) -> DeleteQuota:
@@ -90,10 +90,10 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
     def _gone(self, change: DeleteQuota, before: Mapping[str, float]) -> Limits:
         """Raises RequestError if there is nothing to delete."""
         if not before:
-            raise RequestError(0, "NOT_FOUND", f"{self.undone(change)}: it has none.")
+            raise RequestError(0, "NOT_FOUND", f"{self.undone(change)}: it has no quotas.")
         missing = next((key for key in change.keys if key not in before), None)
         if missing is not None:
-            raise RequestError(0, "NOT_FOUND", f"{self.undone(change)}: it has no {name_of(missing)}.")
+            raise RequestError(0, "NOT_FOUND", f"{self.undone(change)}: it has no {name_of(missing)} quota.")
         return in_order(dict.fromkeys(change.keys or before))
 
     async def plan(self, context: PlanContext, change: DeleteQuota) -> Draft:

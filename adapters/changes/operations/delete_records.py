@@ -89,9 +89,9 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
 
     def check(self, change: DeleteRecords) -> None:
         if (change.offset is None) == (change.time_ms is None):
-            raise ConfigError("Give an offset or a time up to which records are deleted.")
+            raise ConfigError("Specify the offset or time before which to delete records.")
         if change.offset is not None and change.offset < 0:
-            raise ConfigError(f"An offset is 0 or more, not {change.offset}.")
+            raise ConfigError(f"The offset must be 0 or greater, not {change.offset}.")
 
     def subject(self, change: DeleteRecords) -> Subject:
         return Subject.topics(change.topic)
@@ -121,18 +121,18 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
         overrides = or_none(await best_effort(context.admin.overrides(change.topic))) or {}
         policy = overrides.get("cleanup.policy", "")
         if "compact" in policy and "delete" not in policy:
-            text = f"{change.topic} was not changed: it is compacted only, and Kafka deletes no records from such."
+            text = f"Cannot delete records from {change.topic}: its cleanup.policy is compact."
             raise RequestError(ErrorCode.POLICY_VIOLATION, "POLICY_VIOLATION", text)
         going = sum(before[index] - bounds[index][0] for index in before)
         if not going:
             limit = change.time_text or f"offset {change.offset}"
-            text = f"{change.topic} was not changed: there is no record before {limit}."
+            text = f"{change.topic} was not changed: it has no records before {limit}."
             raise NothingToDo(text)
         return Draft(
             replace(change, before=before, topic_id=topic.id),
             request=f"DeleteRecords: {change.topic}, {counted(going, 'offset')} in "
             f"{counted(len(before), 'partition')}",
-            undo="none: the records cannot be brought back.",
+            undo="not possible. Deleted records cannot be recovered.",
             receiver="the leader of each partition",
             facts=tuple(_facts(bounds)),
             warnings=tuple(_warnings(change, bounds)),
@@ -177,21 +177,21 @@ def _evidence(change: DeleteRecords, told: _Told, lost: str | None) -> Evidence:
     unsent = {index: one.why for index, one in told.items() if isinstance(one, _Missing) and not one.was_sent}
     unknown = [str(index) for index in told if index not in cuts and index not in unsent]
     done = len(cuts) - len(refused)
-    some = f"Records were deleted in {done} of {counted(len(told), 'partition')}"
+    some = f"Deleted records in {done} of {counted(len(told), 'partition')}"
     if unknown:
         named = f"partition{'s' if len(unknown) > 1 else ''} {', '.join(unknown[:10])}"
         rest = f" {some}." if len(told) > len(unknown) else ""
-        return Evidence(lost, False, unknown=f"Whether records of {named} were deleted is not known.{rest}")
+        return Evidence(lost, False, unknown=f"It is unknown whether records were deleted in {named}.{rest}")
     why_not = {index: f"{one.sentence}" for index, one in refused.items()} | unsent
     if why_not:
         index, why = next(iter(why_not.items()))
         if not done and refused:
             raise _refusal(change, next(iter(refused.values())))
         if not done:
-            raise NoResponseError(f"{change.topic} was not changed: partition {index}: {why}.")
-        return Evidence(lost, True, done=f"{some}; in partition {index} not: {why}.", is_whole=False)
+            raise NoResponseError(f"{change.topic} was not changed. Partition {index} failed: {why}.")
+        return Evidence(lost, True, done=f"{some}. Partition {index} failed: {why}.", is_whole=False)
     until = f", up to {change.time_text}" if change.time_text else ""
-    text = f"Deleted the oldest records of {change.topic} in {counted(len(cuts), 'partition')}{until}."
+    text = f"Deleted the oldest records from {counted(len(cuts), 'partition')} of {change.topic}{until}."
     return Evidence(lost, True, done=text)
 
 
@@ -205,10 +205,10 @@ def _partitions(topic: TopicDescription, change: DeleteRecords) -> list[TopicPar
     wanted = by_index if change.partitions is None else change.partitions
     for index in wanted:
         if index not in by_index:
-            text = f"{change.topic} has no partition {index}; nothing was deleted."
+            text = f"{change.topic} has no partition {index}. Nothing was deleted."
             raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
         if by_index[index].leader < 0:
-            text = f"{change.topic} was not changed: partition {index} has no leader now."
+            text = f"{change.topic} was not changed: partition {index} has no leader."
             raise RequestError(ErrorCode.LEADER_NOT_AVAILABLE, "LEADER_NOT_AVAILABLE", text)
     return [(topic.name, index) for index in wanted]
 
@@ -231,7 +231,7 @@ async def _bounds(admin: AdminClient, change: DeleteRecords, topic: TopicDescrip
 
 async def _cut_everywhere(context: ApplyContext, change: DeleteRecords) -> _Told:
     """What each leader says, asked again where another broker leads by now, and where an answer was lost."""
-    told: _Told = dict.fromkeys(change.before, _Missing("nobody tells which broker leads it"))
+    told: _Told = dict.fromkeys(change.before, _Missing("its leader is unknown"))
 
     def left() -> list[int]:
         return [
@@ -301,30 +301,30 @@ def _outcome(result: DeletedRecords | _Missing | AdapterError, leader: int) -> D
     if isinstance(result, RequestError):
         return DeletedRecords(ChangeResult(result.code, str(result)), None)
     if isinstance(result, AdapterError):
-        return _Missing(f"broker {leader} was not reached ({result})")
+        return _Missing(f"cannot reach broker {leader} ({result})")
     if isinstance(result, DeletedRecords) and result.told.code == ErrorCode.REQUEST_TIMED_OUT:
         # The leader has deleted the records, and is waiting for the other replicas.
-        return _Missing(f"Broker {leader} did not finish in the time it was given.", was_sent=True)
+        return _Missing(f"The request timed out on broker {leader}.", was_sent=True)
     return result
 
 
 def _facts(bounds: _Bounds) -> Iterator[str]:
     for index, (first, cut, end) in list(bounds.items())[:_MOST_FACTS]:
         if cut > first:
-            yield f"partition {index}   {first:,} → {cut:,}   {cut - first:,} of {end - first:,} offsets go"
+            yield f"partition {index}   {first:,} → {cut:,}   deletes {cut - first:,} of {end - first:,} offsets"
         else:
-            yield f"partition {index}   stays as it is, from {first:,}"
+            yield f"partition {index}   unchanged, starts at {first:,}"
     if len(bounds) > _MOST_FACTS:
-        yield f"and {len(bounds) - _MOST_FACTS:,} partitions more"
+        yield f"and {len(bounds) - _MOST_FACTS:,} more"
 
 
 def _warnings(change: DeleteRecords, bounds: _Bounds) -> Iterator[str]:
     if change.time_ms is not None:
-        yield f"Deletes what was written before {change.time_text}.{remark_of_future(change.time_ms)}"
+        yield f"Records written before {change.time_text} will be deleted.{remark_of_future(change.time_ms)}"
     emptied = [index for index, (first, cut, end) in bounds.items() if cut == end > first]
     if emptied:
-        yield f"{counted(len(emptied), 'partition')} will be empty afterwards."
-    yield "A group that has not read so far yet loses what it has not read, and jumps by its auto.offset.reset."
+        yield f"{counted(len(emptied), 'partition')} will be left empty."
+    yield "Consumer groups that have not read these records will miss them and fall back to auto.offset.reset."
 
 
 def _refusal(change: DeleteRecords, told: ChangeResult) -> RequestError:

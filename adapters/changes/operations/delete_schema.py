@@ -99,7 +99,7 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
 
     def check(self, change: DeleteSchema) -> None:
         if change.version == 0:
-            raise ConfigError("There is no version 0: the first one is 1.")
+            raise ConfigError("Version 0 does not exist. Versions start at 1.")
 
     def confirmation(self, change: DeleteSchema) -> Confirmation:
         return Confirmation.name(change.subject)
@@ -118,28 +118,34 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         if not kept:
             raise RequestError(404, "NOT_IN_REGISTRY", f"{undone}: it is not in the registry.")
         if not there and not change.for_good:
-            raise NothingToDo(f"{undone}: it was before, and can only be deleted for good.")
+            raise NothingToDo(f"{undone}: it is already soft-deleted and can only be deleted permanently.")
         user = await best_effort(change.user_of(kept), within_s=context.target.timeout_s)
         if user is not UNKNOWN and user is not None:
-            raise RequestError(422, "REFERENCE_EXISTS", f"{undone}: {user} refers to it.")
+            raise RequestError(422, "REFERENCE_EXISTS", f"{undone}: it is referenced by {user}.")
         if change.registry.deletes_for_good_only and not change.for_good:
             text = (
-                f"{undone}: this registry can only delete for good (--permanent), after which records written "
-                "with the schema can no longer be decoded."
+                f"{undone}: this registry only supports permanent deletion (--permanent), after which records "
+                "written with the schema can no longer be decoded."
             )
             raise RequestError(0, "ONLY_FOR_GOOD", text)
         if user is UNKNOWN and change.for_good:
-            text = f"{undone}: whether others refer to it is not known, for the registry does not tell."
+            text = f"{undone}: the registry did not report whether other schemas reference it."
             raise RequestError(0, "REFERENCES_UNKNOWN", text)
-        warnings = ["Records that were written by it cannot be decoded any more."] if change.for_good else []
+        warnings = (
+            ["Records written with this schema can no longer be decoded once it is deleted."]
+            if change.for_good
+            else []
+        )
         if user is UNKNOWN:
-            warnings.append("Whether others refer to it is not known: the registry does not tell.")
+            warnings.append("The registry did not report whether other schemas reference this schema.")
         plural = "s" if len(kept) > 1 else ""
         return Draft(
             replace(change, numbers=kept),
             request=f"DELETE /subjects/{change.subject}{'?permanent=true' if change.for_good else ''}",
             receiver=change.registry.url,
-            undo="none." if change.for_good else "register the same schema again: it gets the same id.",
+            undo="not possible."
+            if change.for_good
+            else "Register the same schema again. It will get the same ID.",
             facts=(f"{change.subject}   version{plural} {ranges_text(kept)}",),
             warnings=tuple(warnings),
         )
@@ -165,19 +171,23 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
             except AdapterError as error:
                 if not there:
                     raise
-                return acknowledged(f"{change.text} is deleted, but not for good: {error}", is_whole=False)
+                return acknowledged(
+                    f"{change.text} was soft-deleted, but permanent deletion failed: {error}", is_whole=False
+                )
 
-        for_good = " for good" if change.for_good else ""
+        for_good = " permanently" if change.for_good else ""
         more = sorted({*gone} - {*(change.numbers or gone)})
         return Evidence(
             lost,
             await context.sees(
                 Proof(none, lambda: in_thread(partial(change.left, with_deleted=change.for_good)))
             ),
-            done=f"{change.text} is deleted{for_good}.",
-            unknown=f"Whether {change.text} was deleted{for_good} is not known.",
-            unseen=f"The registry took it, but {change.text} is not gone{for_good} yet.",
-            notes=(f"Registered at that moment, and deleted too: {ranges_text(more)}.",) if more else (),
+            done=f"Deleted {change.text}{for_good}.",
+            unknown=f"It is unknown whether {change.text} was deleted{for_good}.",
+            unseen=f"The registry accepted the request, but has not yet deleted {change.text}{for_good}.",
+            notes=(f"Versions registered during the deletion were also deleted: {ranges_text(more)}.",)
+            if more
+            else (),
         )
 
 

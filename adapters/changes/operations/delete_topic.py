@@ -72,11 +72,11 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         offsets = None if extents is UNKNOWN else offsets_in(topic, extents)
         is_tiered = (overrides or {}).get("remote.storage.enable") == "true"
         known_id = topic_id_text(topic.id)
-        how = f"by id {known_id}" if known_id else "by name, for there are no topic ids"
+        how = f"by ID {known_id}" if known_id else "by name (the cluster has no topic IDs)"
         return Draft(
             DeleteTopic(topic.name, topic.id),
             request=f"DeleteTopics: {topic.name}, {how}",
-            undo="The records cannot be brought back. The topic can be created again, empty: "
+            undo="Deleted records cannot be recovered. To recreate the topic empty, run: "
             f"{create_line(definition.as_spec(), context.target)}",
             warnings=(
                 *reader_warnings(or_none(readers)),
@@ -126,26 +126,26 @@ async def send_deletion(context: ApplyContext, change: DeleteTopic, definition: 
     if answer is not None and answer.code:
         raise await _refusal(context.admin, change, answer)
     if lost is None:
-        context.waiting("Accepted; waiting until it is gone.")
+        context.waiting("Deletion accepted. Waiting for the topic to be removed.")
     holders = replica_brokers(definition.replicas)
     seen = await watch_deleted(context.admin, change.name, change.topic_id, holders, context.patience)
     return _evidence(change, seen, lost, context.patience.wait_s)
 
 
 def _evidence(change: DeleteTopic, seen: Deleted, lost: str | None, waited_s: float) -> Evidence:
-    name, after = change.name, f"after {waited_s:.0f} s {seen.reason}"
+    name, after = change.name, f"after {waited_s:.0f}s, {seen.reason}"
     if seen.is_queued:  # That shows that the controller has accepted it, with or without an answer.
-        text = f"The deletion of {name} is queued, and not done yet: {seen.reason}. It goes on by itself."
+        text = f"The deletion of {name} is queued: {seen.reason}. The cluster will complete it automatically."
         return Evidence(None, False, unseen=text, pending=OutcomeState.QUEUED, notes=(lost,) if lost else ())
     other = seen.successor
     return Evidence(
         lost,
         seen.is_gone,
         done=f"Deleted {name}.",
-        unknown=f"Whether {name} will be deleted is not known: {after}.",
-        unseen=f"The cluster took the deletion of {name}, but {after}.",
+        unknown=f"It is unknown whether {name} will be deleted: {after}.",
+        unseen=f"The cluster accepted the deletion of {name}, but {after}.",
         pending=OutcomeState.QUEUED,
-        notes=(f"Somebody has created another topic {name} since (id {id_text(other)}).",) if other else (),
+        notes=(f"A new topic named {name} has since been created (ID {id_text(other)}).",) if other else (),
         topic=other,
     )
 
@@ -163,14 +163,17 @@ def _sentence(change: DeleteTopic, answer: ChangeResult) -> str | None:
     match answer.code:
         case c if c in LACKS_RIGHT:
             return (
-                f"Not permitted: deleting {change.name} needs the rights Delete and Describe on the topic; "
-                "nothing was deleted."
+                f"Not authorized: deleting {change.name} requires Delete and Describe on the topic. Nothing "
+                "was deleted."
             )
         case c if c in (ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID):
-            return f"There is no topic {change.name} any more, or this principal may not see it; nothing was deleted."
+            return (
+                f"Topic {change.name} does not exist, or you are not authorized to describe it. Nothing was "
+                "deleted."
+            )
         case c if c in (ErrorCode.TOPIC_DELETION_DISABLED, ErrorCode.INVALID_REQUEST):
             return (
-                f"{change.name} was not deleted: the cluster has deletion switched off "
+                f"{change.name} was not deleted: topic deletion is disabled on this cluster "
                 f"(delete.topic.enable=false){words_of(answer) if answer.code == ErrorCode.INVALID_REQUEST else '.'}"
             )
     return None

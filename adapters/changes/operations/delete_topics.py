@@ -47,7 +47,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
 
     def check(self, change: DeleteTopics) -> None:
         if not 2 <= len(change.topics) <= MOST:
-            raise ConfigError(f"From 2 to {MOST} topics are deleted at once, not {len(change.topics)}.")
+            raise ConfigError(f"A bulk deletion requires 2 to {MOST} topics, not {len(change.topics)}.")
 
     def subject(self, change: DeleteTopics) -> Subject:
         return Subject.topics(*(topic.name for topic in change.topics))
@@ -67,8 +67,9 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         known = [size for size in sizes if size is not None]
         return Draft(
             DeleteTopics(topics),
-            request=f"DeleteTopics: {len(topics)} topics, one after the other",
-            undo="The records cannot be brought back. Each definition is saved, to create the topic again, empty.",
+            request=f"DeleteTopics: {len(topics)} topics, one request each",
+            undo="Deleted records cannot be recovered. Each topic's definition is saved, so you can recreate it "
+            "empty.",
             facts=tuple(map(_fact, topics, impacts)),
             warnings=tuple(
                 merged_warnings([topic.name for topic in topics], [draft.warnings for draft in drafts])
@@ -140,7 +141,7 @@ def _evidence(change: DeleteTopics, ended: list[Evidence | BaseException]) -> Ev
 
 
 def _fact(topic: DeleteTopic, impact: Impact) -> str:
-    size = "size not known" if impact.size_bytes is None else f"{impact.size_bytes:,} bytes"
-    held = "offsets not known" if impact.offsets is None else counted(impact.offsets, "offset")
+    size = "size unknown" if impact.size_bytes is None else f"{impact.size_bytes:,} bytes"
+    held = "offsets unknown" if impact.offsets is None else counted(impact.offsets, "offset")
     records = "no records" if impact.is_empty else held
     return f"{topic.name}   {counted(impact.partitions or 0, 'partition')}   {size}   {records}"

@@ -50,7 +50,7 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
     )  # fmt: skip
     typed_again = ("NAME", "Confirm without a prompt by repeating the user name.")
     done = "deleted"
-    unknown = "Whether {} was deleted is not known."
+    unknown = "It is unknown whether {} was deleted."
 
     def confirmation(self, change: DeleteUser) -> Confirmation:
         return Confirmation.name(change.user)
@@ -67,7 +67,11 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
         names = change.mechanisms or tuple(name for name in before if name in MECHANISMS)
         missing = [name for name in names if name not in before]
         if missing or not names:
-            text = f"it has no {missing[0]}" if before and missing else "there is no SCRAM user of this name"
+            text = (
+                f"it has no {missing[0]} credentials"
+                if before and missing
+                else "the SCRAM user does not exist"
+            )
             raise RequestError(
                 ErrorCode.RESOURCE_NOT_FOUND, "RESOURCE_NOT_FOUND", f"{change.user} was not deleted: {text}."
             )
@@ -76,7 +80,7 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
         return Draft(
             change,
             request=f"AlterUserScramCredentials: delete {change.user}",
-            undo=f"The password cannot be read from the cluster. With another one: {again}",
+            undo=f"The password cannot be read from the cluster. To set a new password, run: {again}",
             facts=tuple(f"{name}   {before[name]:,} iterations   → deleted" for name in change.mechanisms),
             warnings=tuple(_warnings(change, before, context.principal)),
         )
@@ -89,14 +93,18 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
 
     def told(self, change: DeleteUser, mechanisms: Collection[str]) -> str:
         kept = [name for name in change.before or {} if name not in mechanisms]
-        return f"{change.user} has {' and '.join(kept)} only now." if kept else f"Deleted user {change.user}."
+        return (
+            f"{change.user} now has only {' and '.join(kept)} credentials."
+            if kept
+            else f"Deleted user {change.user}."
+        )
 
 
 def _warnings(change: DeleteUser, before: Iterations, principal: str | None) -> Iterator[str]:
     kept = [name for name in before if name not in change.mechanisms]
-    how = f" by {' and '.join(change.mechanisms)}" if kept else ""
-    yield f"Clients are refused when they log in as {change.user}{how} again; open connections go on."
+    how = f" with {' and '.join(change.mechanisms)}" if kept else ""
+    yield f"Clients will no longer be able to authenticate as {change.user}{how}. Existing connections stay open."
     if principal == f"User:{change.user}":
-        yield "You log in as this user yourself."
+        yield "ktui itself is authenticated as this user."
     if not kept:
-        yield "Its access rules and quotas stay, for whoever gets this name."
+        yield "The user's ACLs and quotas are kept, and will apply to any new user with the same name."

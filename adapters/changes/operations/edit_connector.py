@@ -50,7 +50,7 @@ class EditConnector(ConnectorChange):
 class EditConnectorOperation(RunningOperation[EditConnector]):
     name = "edit-connector"
     change = EditConnector
-    uses = (DocumentedChange("change the configuration of a connector", "connector edit"),)
+    uses = (DocumentedChange("change connector configs", "connector edit"),)
     done = "changed"
     verb = "edit"
     request = ("PUT", "/config")
@@ -70,7 +70,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
 
     def check(self, change: EditConnector) -> None:
         if not change.sets and not change.deletes:
-            raise ConfigError("Nothing would change: give a setting another value, or take one away.")
+            raise ConfigError("No changes specified. Set or remove at least one config.")
 
     def confirmation(self, change: EditConnector) -> Confirmation:
         return YES
@@ -86,7 +86,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
         now = await worker.configuration(change.connector)
         after = now.changed(change.sets, change.deletes)
         if after == now.values:
-            raise NothingToDo(f"{undone}: it has these values.")
+            raise NothingToDo(f"{undone}: it already has these values.")
         await refuse_invalid(worker, change.connector, after, undone)
         sets = {name: value for name, value in after.items() if now.values.get(name) != value}
         deletes = tuple(name for name in now.values if name not in after)
@@ -94,7 +94,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
         return Draft(
             change,
             request=f"PUT /connectors/{change.connector}/config",
-            receiver=f"{worker.url}, which forwards it to the worker that leads",
+            receiver=f"{worker.url}, which forwards the request to the leader worker",
             undo=self.undo(change, context.target),
             facts=tuple(_differences(change)),
         )
@@ -109,7 +109,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
             elif str(before[name]) == change.before.values[name].reveal():
                 steps.append(f"set {name}={before[name]}")
             else:
-                steps.append(f"set {name} again, whose value of now is secret")
+                steps.append(f"set {name} back to its previous value (secret, not shown)")
         return "; ".join(steps) + "."
 
     async def recheck(self, admin: AdminClient, change: EditConnector) -> None:
@@ -117,7 +117,8 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
         await super().recheck(admin, change)
         if (await change.worker.configuration(change.connector)).values != change.before.values:
             text = (
-                f"{change.connector} was not changed: somebody else changed it meanwhile. Look at it again."
+                f"{change.connector} was not changed: someone else has modified it since the plan was made. "
+                "Review it and try again."
             )
             raise RequestError(0, "CHANGED_MEANWHILE", text)
 

@@ -48,7 +48,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
     change = ElectLeaders
     uses = (
         DocumentedChange(
-            "elect leaders",
+            "elect preferred leaders",
             "partition elect",
             Grant(AclOperation.ALTER, SubjectKind.CLUSTER),
             Grant(AclOperation.DESCRIBE, SubjectKind.TOPIC),
@@ -67,9 +67,11 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
     def check(self, change: ElectLeaders) -> None:
         count = sum(map(len, change.partitions.values()))
         if not count:
-            raise ConfigError("No partition is named, or all have their preferred leader already.")
+            raise ConfigError(
+                "No partitions were specified, or all are already led by their preferred leader."
+            )
         if count > MOST:
-            raise ConfigError(f"At most {MOST:,} partitions are elected for at once, not {count:,}.")
+            raise ConfigError(f"An election can include at most {MOST:,} partitions, not {count:,}.")
 
     def subject(self, change: ElectLeaders) -> Subject:
         return Subject.topics(*change.partitions)
@@ -92,7 +94,9 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         wanted = {key: row for key, row in rows.items() if row.leader != row.replicas[0]}
         off = {key: row for key, row in wanted.items() if row.replicas[0] in row.isr}
         if not wanted:
-            raise NothingToDo("Nothing to do: all of these partitions have their preferred leader.")
+            raise NothingToDo(
+                "Nothing to do: all of these partitions are already led by their preferred leader."
+            )
         if not off:
             raise RequestError(
                 ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE, "PREFERRED_LEADER_NOT_AVAILABLE", _why_none(wanted)
@@ -103,7 +107,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         return Draft(
             ElectLeaders({topic: tuple(indexes) for topic, indexes in chosen.items()}),
             request=f"ElectLeaders (preferred): {counted(len(off), 'partition')}",
-            undo="Leaders move again by themselves when brokers leave; there is no other way back.",
+            undo="not possible. Leadership moves again automatically when a broker goes down.",
             facts=tuple(_facts(off)),
             warnings=tuple(_warnings(wanted, off)),
         )
@@ -125,7 +129,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
             key, one = next(iter(refused.items()))
             raise RequestError(one.code, one.code_name, f"No leader was changed: {_why(key, one)}.")
         if lost is None:
-            context.waiting("Elected; waiting until the brokers tell of it.")
+            context.waiting("Election accepted. Waiting for the brokers to report the new leaders.")
         missing = await context.patience.until(
             lambda: _missing(context, asked - refused.keys()),
             lambda found: found is not UNKNOWN and not found,
@@ -136,17 +140,13 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
             if done == len(asked)
             else f"{done:,} of {counted(len(asked), 'partition')}"
         )
-        why = (
-            "the brokers do not say which of them lead now"
-            if missing is UNKNOWN
-            else "no leader has changed yet"
-        )
+        why = "the current leaders cannot be read" if missing is UNKNOWN else "no leader has changed yet"
         return Evidence(
             lost,
             done > 0,
-            done=f"{some} {'has its' if done == 1 else 'have their'} preferred leader now.",
-            unknown=f"Whether leaders will change is not known: {why}.",
-            unseen=f"The cluster took it, but {why}.",
+            done=f"Elected the preferred leader for {some}.",
+            unknown=f"It is unknown whether the leaders will change: {why}.",
+            unseen=f"The election was accepted, but {why}.",
             is_whole=done == len(asked),
             notes=tuple(f"{_why(key, one)}." for key, one in list(refused.items())[:10]),
         )
@@ -162,7 +162,7 @@ async def partitions_there(
         known = {p.index: p for p in topics[name].partitions} if name in topics else {}
         for index in indexes:
             if index not in known:
-                text = f"There is no partition {name}-{index}, or this principal may not see it."
+                text = f"Partition {name}-{index} does not exist, or you are not authorized to describe its topic."
                 raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
             rows[name, index] = known[index]
     return rows
@@ -184,7 +184,10 @@ async def _missing(context: ApplyContext, asked: set[tuple[str, int]]) -> list[t
 
 def _why_none(wanted: Mapping[tuple[str, int], Partition]) -> str:
     (topic, index), row = next(iter(wanted.items()))
-    return f"No leader was changed: the preferred replica of {topic}-{index}, broker {row.replicas[0]}, is not in sync."
+    return f"No leader was changed: the preferred leader of {topic}-{index}, broker {row.replicas[0]}, is not in "
+
+
+"sync."
 
 
 def _facts(off: Mapping[tuple[str, int], Partition]) -> Iterator[str]:
@@ -198,10 +201,10 @@ def _facts(off: Mapping[tuple[str, int], Partition]) -> Iterator[str]:
 def _warnings(
     wanted: Mapping[tuple[str, int], Partition], off: Mapping[tuple[str, int], Partition]
 ) -> Iterator[str]:
-    yield "Producers and consumers of these partitions turn to another broker; a short pause is normal."
+    yield "Producers and consumers of these partitions will switch to another broker. Expect a short pause."
     left_out = len(wanted) - len(off)
     if left_out:
-        yield f"{counted(left_out, 'partition')} left out: the preferred replica is not in sync."
+        yield f"Skipping {counted(left_out, 'partition')} whose preferred leader is not in sync."
 
 
 def _why(key: tuple[str, int], told: ChangeResult) -> str:

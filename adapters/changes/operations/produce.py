@@ -13,6 +13,7 @@ from ktui.adapters.changes.endings import Evidence, acknowledged
 from ktui.adapters.changes.extras import best_effort
 from ktui.adapters.changes.operation import ApplyContext, Operation, PlanContext
 from ktui.adapters.changes.plan import ChangeStage, Draft, Impact, Plan
+from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.types import TopicDescription
@@ -120,7 +121,7 @@ class Produce(Change):
 class ProduceOperation(Operation[Produce]):
     name = "produce"
     change = Produce
-    uses = (DocumentedChange("write records", "produce", Grant(AclOperation.WRITE, SubjectKind.TOPIC)),)
+    uses = (DocumentedChange("produce records", "produce", Grant(AclOperation.WRITE, SubjectKind.TOPIC)),)
     done = "written to"
     fields = (
         Field("topic", "Topic", metavar="TOPIC", is_needed=True, is_here=True),
@@ -142,12 +143,15 @@ class ProduceOperation(Operation[Produce]):
     async def plan(self, context: PlanContext, change: Produce) -> Draft:
         topic = await _topic_there(context.admin, change)
         leaderless = len(topic.leaderless)
-        warning = f"{leaderless} of its {len(topic.partitions)} partitions have no leader now."
+        warning = (
+            f"{leaderless} of {counted(len(topic.partitions), 'partition')} {'is' if leaderless == 1 else 'are'} "
+            "offline (no leader)."
+        )
         return Draft(
             replace(change, seen=topic),
             request=f"Produce to {topic.name}, acknowledged by all in-sync replicas",
-            undo="Records cannot be taken back.",
-            receiver="the leaders of its partitions",
+            undo="not possible. Produced records cannot be withdrawn.",
+            receiver="the partition leaders",
             warnings=(warning,) if leaderless else (),
             impact=Impact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
         )
@@ -159,7 +163,7 @@ class ProduceOperation(Operation[Produce]):
         """A topic of that name that was made meanwhile is another one."""
         topic = await _topic_there(admin, change)
         if change.seen is not None and topic.id != change.seen.id:
-            text = f"Somebody has deleted {change.topic} meanwhile and made another topic of that name."
+            text = f"Topic {change.topic} has been deleted and recreated since the plan was made."
             raise RequestError(
                 ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
                 "UNKNOWN_TOPIC_OR_PARTITION",
@@ -219,13 +223,15 @@ async def _write(change: Produce, writer: TopicWriter, limit: SizeLimit) -> None
 def _check_partition(topic: str, record: NewRecord, count: int) -> None:
     if record.partition is not None and record.partition >= count:
         known = f"{count} partitions (0 to {count - 1})" if count > 1 else "one partition (0)"
-        raise ConfigError(f"{at_line(record.number)}{topic} has {known}, not {record.partition}")
+        raise ConfigError(
+            f"{at_line(record.number)}partition {record.partition} does not exist: {topic} has {known}"
+        )
 
 
 def _ended_early(change: Produce, error: AdapterError) -> Evidence:
     """Raise it, with how far it came; what the cluster did not refuse is an outcome when records are stored."""
     tally, first = change.tally, change.tally.first_unwritten
-    far = [f"{_written(tally)} before that"] if tally.records else []
+    far = [f"{_written(tally)} before the error"] if tally.records else []
     far += [_from(first)] if first is not None and first > 1 else []
     text = f"{str(error).rstrip('.')}. {'; '.join(far)}." if far else str(error)
     match error:
@@ -242,7 +248,7 @@ def _ended_early(change: Produce, error: AdapterError) -> Evidence:
 
 
 def _from(first: int) -> str:
-    return f"line {first} is the first that is not known to be stored"
+    return f"line {first} is the first unacknowledged record"
 
 
 def _written(tally: Tally) -> str:
@@ -252,6 +258,6 @@ def _written(tally: Tally) -> str:
 async def _topic_there(admin: AdminClient, change: Produce) -> TopicDescription:
     topic = await admin.topic(change.topic)
     if topic is None:
-        text = f"There is no topic {change.topic}, or this principal may not see it; nothing was written."
+        text = f"Topic {change.topic} does not exist, or you are not authorized to describe it. Nothing was written."
         raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
     return topic

@@ -54,8 +54,8 @@ _MOST_FACTS: Final = 400
 _GIGABYTE: Final = 1_000_000_000
 _SLOW: Final = 100_000
 """Bytes a second below which a unit may have been forgotten."""
-_NOTHING: Final = "Nothing is to be moved: all is as it should be."
-_STAYS_ON: Final = f"The throttle stays on until it is taken off: {CLEAR}"
+_NOTHING: Final = "Nothing to reassign: all replicas are already in place."
+_STAYS_ON: Final = f"The throttle stays in place until you run: {CLEAR}"
 
 
 @frozen
@@ -80,7 +80,7 @@ class ReassignOperation(Operation[Reassign]):
     change = Reassign
     uses = (
         DocumentedChange(
-            "move partitions",
+            "reassign partitions",
             "partition reassign",
             Grant(AclOperation.ALTER, SubjectKind.CLUSTER),
             Grant(AclOperation.DESCRIBE, SubjectKind.TOPIC),
@@ -90,12 +90,12 @@ class ReassignOperation(Operation[Reassign]):
     reads_snapshot = True
     spares_internal = False
     fields = MOVE_FIELDS
-    intro = "Brokers are chosen by rack, then by load; you see the plan first."
+    intro = "Brokers are chosen by rack, then by load. You review the plan first."
 
     def asked(self, values: Values) -> Reassign:
         wanted = WantedMoves(values["topics"], **dict([values["how"]]))
         if wanted.factor is not None and not wanted.topics:
-            raise ConfigError("Another replication factor needs a topic: name at least one.")
+            raise ConfigError("Specify at least one topic to change the replication factor.")
         return Reassign({}, values["throttle"], wanted=wanted)
 
     def check(self, change: Reassign) -> None:
@@ -103,13 +103,16 @@ class ReassignOperation(Operation[Reassign]):
             raise ConfigError(_NOTHING)
         if len(change.moves) > MOST:
             raise ConfigError(
-                f"At most {MOST:,} partitions are moved at once, not {len(change.moves):,}: name topics, part by part."
+                f"At most {MOST:,} partitions can be reassigned at once, not {len(change.moves):,}. Reassign "
+                "a few topics at a time."
             )
         if change.throttle is not None and change.throttle < 1:
-            raise ConfigError(f"The throttle is 1 byte a second or more, not {change.throttle}.")
+            raise ConfigError(f"The throttle must be at least 1 byte per second, not {change.throttle}.")
         for (topic, index), brokers in change.moves.items():
             if not brokers or len(set(brokers)) != len(brokers):
-                raise ConfigError(f"{topic}-{index} needs at least one broker, and none twice.")
+                raise ConfigError(
+                    f"The assignment for {topic}-{index} must list at least one broker, with no duplicates."
+                )
 
     def subject(self, change: Reassign) -> Subject:
         return Subject.topics(*dict.fromkeys(topic for topic, _ in change.moves))
@@ -154,7 +157,9 @@ class ReassignOperation(Operation[Reassign]):
             b for b in down if any(b in new and b not in now[key] for key, new in change.moves.items())
         ]
         if new_and_down:
-            text = f"Nothing was moved: {named_brokers(new_and_down)} not up and can take no replica."
+            text = (
+                f"Nothing was reassigned: {named_brokers(new_and_down)} not up and cannot receive replicas."
+            )
             raise RequestError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, "INVALID_REPLICA_ASSIGNMENT", text)
         running = await best_effort(running_moves(context.admin, context.target.timeout_s))
         throttled = await best_effort(look_at(context.admin, ())) if change.throttle is not None else UNKNOWN
@@ -162,7 +167,8 @@ class ReassignOperation(Operation[Reassign]):
         return Draft(
             replace(change, before=now),
             request=f"AlterPartitionReassignments: {counted(len(change.moves), 'partition')}{_rate(change)}",
-            undo="While it runs: cancel it. Afterwards: move the partitions back to what stands before the arrows.",
+            undo="Cancel the reassignment while it is running. After it completes, reassign the partitions to the "
+            "brokers shown before the arrows.",
             facts=tuple(_facts(change, now)),
             warnings=(
                 *(() if hidden is None else (hidden.sentence,)),
@@ -202,13 +208,13 @@ class ReassignOperation(Operation[Reassign]):
             refused = {} if told is None else {key: one for key, one in told.items() if one.code}
             if len(refused) == len(change.moves):
                 key, one = next(iter(refused.items()))
-                raise RequestError(one.code, one.code_name, f"Nothing was moved: {_why(key, one)}.")
+                raise RequestError(one.code, one.code_name, f"Nothing was reassigned: {_why(key, one)}.")
         except AdapterError as error:
             notes = (await throttle.take_off()).notes
             if notes:
                 raise with_sentence(error, " ".join((f"{str(error).rstrip('.')}.", *notes))) from error
             raise
-        notes = tuple(f"Not moved: {_why(*item)}." for item in refused.items())
+        notes = tuple(f"Could not reassign {_why(*item)}." for item in refused.items())
         asked = {key: new for key, new in change.moves.items() if key not in refused}
         if change.waits:
             evidence = await _arrival(context, change, asked, throttle, lost)
@@ -234,7 +240,7 @@ def _nothing(hidden: Hidden | None) -> RequestError:
     """Of a broker from which nothing is left to move, as far as one sees."""
     if hidden is None:
         return NothingToDo(_NOTHING)
-    text = f"Nothing was moved: nothing that this login sees is there. {hidden.sentence}"
+    text = f"Nothing was reassigned: the broker has no replicas of topics that you can describe. {hidden.sentence}"
     if hidden.is_down:
         return NothingToDo(text)
     return AuthorizationError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "TOPIC_AUTHORIZATION_FAILED", text)
@@ -252,20 +258,22 @@ async def _arrival(
         left = await watch_moves(context, asked, throttle)
     except NoResponseError as silence:
         notes = () if change.throttle is None else (_STAYS_ON,)
-        return Evidence(str(silence), False, unknown="They go on by themselves.", notes=notes)
+        return Evidence(
+            str(silence), False, unknown="The reassignments continue on the cluster.", notes=notes
+        )
     ended = await throttle.take_off()
     if left is UNKNOWN:
-        text = "Nothing is being moved any more, but where the partitions are now cannot be seen."
+        text = "The reassignments are no longer running, but the current replica assignments cannot be read."
         return Evidence(text, False, notes=ended.notes)  # An accepted move may have been cancelled since.
     hidden, moved = None, {topic for topic, _ in change.moves}
     if change.drained is not None:
         hidden = await hidden_on(context.admin, change.drained, moved.__contains__)
-    text = f"Moved {counted(len(asked) - len(left), 'partition')}."
+    text = f"Reassigned {counted(len(asked) - len(left), 'partition')}."
     return Evidence(
         lost,
         not left,
         done=text,
-        unknown="Whether partitions will move is not known: none is being moved.",
+        unknown="It is unknown whether the partitions will be reassigned: no reassignment is in progress.",
         unseen=text,
         is_whole=not ended.is_left and (hidden is None or hidden.is_down),
         notes=(
@@ -285,8 +293,8 @@ def _started(change: Reassign, count: int, lost: str | None) -> Evidence:
     return Evidence(
         lost,
         False,
-        unknown="Whether partitions are being moved is not known.",
-        unseen=f"{counted(count, 'partition')} {'is' if count == 1 else 'are'} being moved.",
+        unknown="It is unknown whether the reassignment has started.",
+        unseen=f"Started reassigning {counted(count, 'partition')}.",
         pending=OutcomeState.STARTED,
         notes=() if change.throttle is None else (_STAYS_ON,),
     )
@@ -307,15 +315,21 @@ def _warnings(
 ) -> Iterator[str]:
     copies = sum(len(set(new) - set(now[key])) for key, new in change.moves.items())
     if copies and change.throttle is None:
-        yield f"{counted(copies, 'replica')} will be copied as fast as it goes; a throttle leaves room for clients."
+        yield (
+            f"{counted(copies, 'replica')} will be copied at full speed. Set a throttle to leave bandwidth for "
+            "clients."
+        )
     fewer = sum(len(new) < len(now[key]) for key, new in change.moves.items())
     if fewer:
-        yield f"{counted(fewer, 'partition')} will have fewer replicas than now."
+        yield f"{counted(fewer, 'partition')} will end up with fewer replicas."
     already = 0 if running is UNKNOWN else len(change.moves.keys() & running.keys())
     if running is UNKNOWN:
-        yield "Whether partitions are being moved already is not known; such a move would be replaced by this one."
+        yield (
+            "It is unknown whether these partitions are already being reassigned. If so, this reassignment "
+            "replaces the running one."
+        )
     elif already:
-        yield f"{counted(already, 'partition')} being moved already: that move is replaced by this one."
+        yield f"This replaces the running reassignment of {counted(already, 'partition')}."
 
 
 def _down_warnings(change: Reassign, down: list[int]) -> Iterator[str]:
@@ -323,11 +337,13 @@ def _down_warnings(change: Reassign, down: list[int]) -> Iterator[str]:
     if down:
         count = sum(not set(down).isdisjoint(new) for new in change.moves.values())
         named = named_brokers(down).capitalize()
-        yield f"{named} down: replicas of {counted(count, 'partition')} stay there and are out of sync."
+        yield f"{named} down: replicas of {counted(count, 'partition')} will stay there, out of sync."
 
 
 def _rate(change: Reassign) -> str:
-    return "" if change.throttle is None else f", at most {change.throttle:,} bytes a second for each broker"
+    return (
+        "" if change.throttle is None else f", throttled to {change.throttle:,} bytes per second per broker"
+    )
 
 
 def _why(key: TopicPartition, told: ChangeResult) -> str:
@@ -342,20 +358,29 @@ def _throttle_warnings(
         return
     if change.throttle < _SLOW:
         hours = round(_GIGABYTE / change.throttle / 3_600)
-        yield f"At {counted(change.throttle, 'byte')} a second a gigabyte takes {hours:,} hours; 20M is 20 MB a second."
+        yield (
+            f"At {counted(change.throttle, 'byte')} per second, copying 1 GB takes {hours:,} hours. For 20 MB per "
+            "second, use 20M."
+        )
     brokers = {} if now is UNKNOWN else now.brokers
     if now is UNKNOWN:
-        yield "Whether these brokers are throttled already is not known; this throttle would replace that one."
+        yield (
+            "It is unknown whether these brokers are already throttled. If so, this throttle replaces the "
+            "existing one."
+        )
     replaced = sorted(involved & brokers.keys())
     if replaced:
-        yield f"Now {named_brokers(replaced)} throttled already: this throttle takes the place of that one."
+        yield f"{named_brokers(replaced).capitalize()} already throttled. This throttle replaces the existing one."
     if not change.waits:
         return
     standing = [broker for broker in replaced if broker not in busy]
     lost = [broker for broker in standing if brokers[broker] is None]
     if lost:
         named = named_brokers(lost).capitalize()
-        yield f"{named} throttled to a rate that is not told, so it is not set again at the end."
+        yield f"{named} throttled to an unknown rate, which cannot be restored afterwards."
     elif standing:
-        yield "At the end the throttle of before is set again."
-    yield f"The throttle is taken off at the end, by this ktui: leave it running, or take it off then: {CLEAR}"
+        yield "The previous throttle will be restored afterwards."
+    yield (
+        "Keep ktui running so that it can remove the throttle when the reassignment completes. Otherwise, run: "
+        f"{CLEAR}"
+    )

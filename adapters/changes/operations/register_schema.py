@@ -74,7 +74,7 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
     def asked(self, values: Values) -> RegisterSchema:
         kind = kind_of(values)
         if kind is None:
-            raise ConfigError("Say with --type what kind of schema this is: AVRO, JSON or PROTOBUF.")
+            raise ConfigError("Specify the schema type with --type: AVRO, JSON or PROTOBUF.")
         return super().asked({**values, "kind": kind, "text": ""})
 
     def with_files(self, change: RegisterSchema) -> RegisterSchema:
@@ -94,17 +94,19 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         newest = await _newest(change)
         there = await _find(change, newest)
         if there is not None:
-            raise NothingToDo(f"{undone}: it is version {there} of {change.subject}.")
+            raise NothingToDo(f"{undone}: it is already version {there} of {change.subject}.")
         candidate = Candidate(change.text, change.kind, change.uses)
         found = await in_thread(partial(check, change.registry, change.subject, candidate))
         if found.reason is not None:
-            raise RequestError(409, "INCOMPATIBLE", f"{undone}: it breaks {found.rule}: {found.reason}.")
-        told = "a new subject" if newest is None else f"follows version {newest.number} ({found.rule})"
+            raise RequestError(
+                409, "INCOMPATIBLE", f"{undone}: it violates {found.rule} compatibility: {found.reason}."
+            )
+        told = "new subject" if newest is None else f"follows version {newest.number} ({found.rule})"
         return Draft(
             change,
             request=f"POST /subjects/{change.subject}/versions",
             receiver=change.registry.url,
-            undo="none by ktui: producers may use it at once.",
+            undo="not possible. Producers may start using the schema immediately.",
             facts=(f"{change.subject}   {told}",),
         )
 
@@ -133,9 +135,9 @@ class RegisterSchemaOperation(SchemaOperation[RegisterSchema]):
         return Evidence(
             lost,
             is_seen,
-            done=f"{change.file} is version {found[-1]} of {change.subject}." if is_seen else "",
-            unknown=f"Whether {change.file} was registered is not known.",
-            unseen=f"The registry took {change.file}, and does not show it yet.",
+            done=f"Registered {change.file} as version {found[-1]} of {change.subject}." if is_seen else "",
+            unknown=f"It is unknown whether {change.file} was registered.",
+            unseen=f"The registry accepted {change.file}, but does not report it yet.",
         )
 
 

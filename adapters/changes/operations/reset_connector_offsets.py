@@ -21,8 +21,8 @@ class ResetConnectorOffsets(ConnectorOffsetsChange):
 class ResetConnectorOffsetsOperation(ConnectorOffsetsOperation[ResetConnectorOffsets]):
     name = "reset-connector-offsets"
     change = ResetConnectorOffsets
-    uses = (DocumentedChange("forget the offsets of a stopped connector", "connector reset-offsets"),)
-    done = "reset to no offsets"
+    uses = (DocumentedChange("reset a stopped connector's offsets", "connector reset-offsets"),)
+    done = "reset"
     verb = "reset-offsets"
     request = ("DELETE", "/offsets")
 

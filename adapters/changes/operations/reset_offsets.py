@@ -61,10 +61,10 @@ from ktui.frozen import frozen
 _NOT_FOUND: Final = -1
 """The offset of a time after which no record was written."""
 _MOST_FACTS: Final = 200
-_UNDO: Final = "The offsets of now are in the plan and in the audit file; set them again with --to-offset."
-_HIDDEN_STAY: Final = (
-    "Offsets on topics that you may not describe stay as they are; whether there are any is not known."
+_UNDO: Final = (
+    "Restore the previous offsets with --to-offset. They are listed in the plan and in the audit log."
 )
+_HIDDEN_STAY: Final = "Any offsets on topics that you are not authorized to describe will not be reset."
 _NEW_UNDO: Final = "Delete the group."
 
 
@@ -74,15 +74,15 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
     api = ApiKey.OFFSET_COMMIT
     uses = (
         DocumentedChange(
-            "set the offsets of a group",
+            "reset offsets",
             "group reset",
             Grant(AclOperation.READ, SubjectKind.GROUP),
             Grant(AclOperation.READ, SubjectKind.TOPIC),
         ),
     )
-    did = "set"
+    did = "reset"
     fields = FIELDS
-    intro = "You see each offset first, as soon as the group has no members."
+    intro = "You review the new offsets first, once the group has no active members."
 
     def asked(self, values: Values) -> ResetOffsets:
         (way, value), only = values["aim"], values["only"]
@@ -102,13 +102,13 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
 
     def check(self, change: ResetOffsets) -> None:
         if not change.group:
-            raise ConfigError("A group needs a name.")
+            raise ConfigError("Specify a group name.")
         if change.aim is not ResetTarget.SHIFT and change.value < 0:
-            raise ConfigError(f"An offset or a time is 0 or more, not {change.value}.")
+            raise ConfigError(f"The offset or time must be 0 or greater, not {change.value}.")
         if change.aim is ResetTarget.SKIP and not (
             change.only and all(indexes for _, indexes in change.only)
         ):
-            raise ConfigError("Say in which partition a record is skipped, as orders:0.")
+            raise ConfigError("Specify the partition in which to skip a record, e.g. orders:0.")
 
     def confirmation(self, change: ResetOffsets) -> Confirmation:
         return YES
@@ -134,8 +134,8 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         topics = await _topics(context.admin, change, there.offsets)
         keys, warnings = _scope(change, there.offsets, topics)
         if not keys:
-            known = there.unseen or "it has committed nothing"
-            text = f"{undone}: {known}; name a topic to give it offsets there."
+            known = there.unseen or "it has no committed offsets"
+            text = f"{undone}: {known}. Specify a topic to set offsets for."
             raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
         aimed = await _aimed(context.admin, change, keys, topics, there.offsets)
         if change.aim is ResetTarget.OFFSET:
@@ -152,8 +152,8 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
         words = partial(record_words, masks=LetterMasks(context.target.mask_rules), zone=change.zone)
         unread = await unread_words(context.admin, topics, places, aimed.ends, words)
         skipped = (
-            f"{change.group} will not read {part_text(key)} offset {record.offset:,}: {words(record)}."
-            f"{_gap(there.offsets[key], record.offset)}"
+            f"{change.group} will skip {part_text(key)} offset {record.offset:,}: "
+            f"{words(record)}.{_gap(there.offsets[key], record.offset)}"
             for key, record in aimed.skipped.items()
         )
         return Draft(
@@ -195,11 +195,11 @@ class ResetOffsetsOperation(OffsetsOperation[ResetOffsets]):
 
     def sentence(self, change: ResetOffsets) -> str:
         to = f" to {change.time_text}" if change.time_text else ""
-        return f"Set the offsets of {change.group} in {counted(len(change.moves), 'partition')}{to}."
+        return f"Reset the offsets of {change.group} in {counted(len(change.moves), 'partition')}{to}."
 
     def why(self, key: TopicPartition, told: ChangeResult) -> str | None:
         del key
-        return "it has members again" if told.code in LIVE else None
+        return "it now has active members" if told.code in LIVE else None
 
 
 def _wanted(change: ResetOffsets) -> dict[TopicPartition, int]:
@@ -246,7 +246,7 @@ def _scope(
     keys = [key for key in dict.fromkeys(wanted) if leaders.get(key, -1) >= 0]
     left_out = [part_text(key) for key in dict.fromkeys(wanted) if leaders.get(key, -1) < 0]
     shown = ", ".join(left_out[:5]) + (", …" if len(left_out) > 5 else "")
-    return keys, [f"Left as they are, without a topic or a leader now: {shown}."] if left_out else []
+    return keys, [f"Skipping partitions that have no leader or no longer exist: {shown}."] if left_out else []
 
 
 @frozen
@@ -299,14 +299,18 @@ async def _aimed(
         if aimed[key] != wanted:
             clamped.append(part_text(key))
     shown = ", ".join(clamped[:5]) + (", …" if len(clamped) > 5 else "")
-    warnings = (f"Out of what the partition holds, so the nearest is taken: {shown}.",) if clamped else ()
+    warnings = (
+        (f"The offset is out of range for {shown}. The nearest valid offset will be used.",)
+        if clamped
+        else ()
+    )
     return _Aimed(aimed, end, skipped, warnings)
 
 
 def _gap(committed: int, skipped: int) -> str:
     """Why the offset moves by more than one: markers of transactions, and what was aborted, compacted or deleted."""
     return (
-        f" From offset {committed:,} up to it there is no other record to read."
+        f" There are no other readable records between offset {committed:,} and this record."
         if committed < skipped
         else ""
     )
@@ -319,15 +323,15 @@ def _facts(
     next_records: Mapping[TopicPartition, str],
 ) -> Iterator[str]:
     for move in moves[:_MOST_FACTS]:
-        before = "nothing" if move.before is None else f"{move.before:,}"
+        before = "none" if move.before is None else f"{move.before:,}"
         key = (move.topic, move.index)
         lag, record = ends[key] - move.after, next_records.get(key)
         then = "" if record is None else f"   next: {record}"
-        yield f"{move.topic} {move.index}   {before} → {move.after:,}   lag {lag:,} afterwards{then}"
+        yield f"{move.topic} {move.index}   {before} → {move.after:,}   new lag {lag:,}{then}"
     if len(moves) > _MOST_FACTS:
-        yield f"and {len(moves) - _MOST_FACTS:,} partitions more"
+        yield f"and {len(moves) - _MOST_FACTS:,} more"
     if len(moves) < scope:
-        yield f"{counted(scope - len(moves), 'partition')} there already"
+        yield f"{counted(scope - len(moves), 'partition')} already at the target offset"
 
 
 async def _group(admin: AdminClient, change: ResetOffsets) -> GroupThere:
@@ -339,15 +343,18 @@ async def _group(admin: AdminClient, change: ResetOffsets) -> GroupThere:
     except RequestError as refused:
         if refused.code != ErrorCode.GROUP_ID_NOT_FOUND:
             raise
-        text = f"{refused} To set the offsets of a new group, name its topics."
+        text = f"{refused} To set offsets for a new group, specify its topics."
         raise RequestError(refused.code, refused.name, text) from None
 
 
 def _told_first(change: ResetOffsets, there: GroupThere) -> Iterator[str]:
     if there.is_new:
-        yield f"There is no group {change.group} yet: this makes it. Check its name."
+        yield f"Group {change.group} does not exist and will be created. Check that the name is correct."
     if change.aim is ResetTarget.TIME:
-        yield f"To the first record of {change.time_text} or later.{remark_of_future(change.value)}"
+        yield (
+            "Offsets will be reset to the first record at or after "
+            f"{change.time_text}.{remark_of_future(change.value)}"
+        )
 
 
 def _aim_words(change: ResetOffsets) -> tuple[str, ...]:

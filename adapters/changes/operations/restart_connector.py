@@ -24,16 +24,16 @@ class RestartConnector(ConnectorChange):
 class RestartConnectorOperation(RunningOperation[RestartConnector]):
     name = "restart-connector"
     change = RestartConnector
-    uses = (DocumentedChange("restart what failed of a connector", "connector restart"),)
+    uses = (DocumentedChange("restart a failed connector or its failed tasks", "connector restart"),)
     done = "restarted"
     fails = "failed again"
     verb = "restart"
     request = ("POST", "/restart?includeTasks=true&onlyFailed=true")
-    no_undo = "none is needed: it goes on from its last offsets."
+    no_undo = "not needed. The connector resumes from its last offsets."
 
     def refuse(self, found: Connector) -> None:
         if not found.can_restart:
-            text = f"Nothing was restarted: nothing of {found.name} has failed."
+            text = f"Nothing was restarted: neither {found.name} nor any of its tasks has failed."
             raise NothingToDo(text)
 
     async def send(self, context: ApplyContext, plan: Plan, change: RestartConnector) -> str | None:
@@ -46,7 +46,7 @@ class RestartConnectorOperation(RunningOperation[RestartConnector]):
             return lost
         found = await best_effort(worker.connector(name))
         if found is UNKNOWN:
-            return "The worker does not tell which tasks have failed."
+            return "The Connect worker did not report which tasks have failed."
         for task in found.failed:
             try:
                 _, lost = await context.told(worker.send(method, name, f"/tasks/{task.id}/restart"))

@@ -12,7 +12,7 @@ from ktui.adapters.changes.operation import ApplyContext
 from ktui.adapters.changes.plan import Plan
 from ktui.adapters.connectors.model import BETWEEN, PAUSED, STOPPED, Connector
 
-_STILL_FAILED: Final = "Something of it has failed, and does not run until it is restarted."
+_STILL_FAILED: Final = "The connector or one of its tasks has failed and will not run until it is restarted."
 
 
 class ResumeConnector(ConnectorChange):
@@ -45,7 +45,7 @@ class ResumeConnectorOperation(ConnectorOperation[ResumeConnector]):
             lost,
             self.has_taken_effect(found),
             done=f"{change.connector} is resumed.",
-            unknown=f"Whether {change.connector} was resumed is not known.",
-            unseen=f"The worker took it, but {change.connector} is not resumed yet.",
+            unknown=f"It is unknown whether {change.connector} was resumed.",
+            unseen=f"The Connect worker accepted the request, but {change.connector} has not resumed yet.",
             notes=(_STILL_FAILED,) if found is not None and found.can_restart else (),
         )

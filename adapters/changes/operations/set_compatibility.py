@@ -46,7 +46,7 @@ class SetCompatibility(SchemaChange):
 class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
     name = "set-compatibility"
     change = SetCompatibility
-    uses = (DocumentedChange("set the compatibility of schemas", "schema compatibility"),)
+    uses = (DocumentedChange("set the compatibility level", "schema compatibility"),)
     done = "changed"
     fields = (
         Field("subject", "Subject", metavar="[SUBJECT]", is_here=True),
@@ -69,10 +69,14 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
     def check(self, change: SetCompatibility) -> None:
         known = RULES if change.subject is None else (*RULES, INHERITED)
         if change.rule not in known:
-            raise ConfigError(f"{change.rule} is not a rule for {change.text}: {', '.join(known)}.")
+            raise ConfigError(
+                f"{change.rule} is not a valid compatibility level for {change.text}. Use one of: "
+                f"{', '.join(known)}."
+            )
         if change.subject is not None and change.rule == NO_RULE and change.registry.is_apicurio:
             raise ConfigError(
-                f"Apicurio knows {NO_RULE} for all subjects only; {INHERITED} is that of the registry."
+                f"Apicurio supports {NO_RULE} only as the global level. Use {INHERITED} to inherit the global "
+                "level."
             )
 
     def confirmation(self, change: SetCompatibility) -> Confirmation:
@@ -93,23 +97,28 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
     async def plan(self, context: PlanContext, change: SetCompatibility) -> Draft:
         now = await in_thread(change.now)
         if now == change.rule:
-            raise NothingToDo(f"Nothing was changed: {change.text} has {now} already.")
+            raise NothingToDo(
+                f"Nothing was changed: the compatibility level of {change.text} is already {now}."
+            )
         if change.rule == INHERITED:
             await _refuse_to_lose(change)
         general = await in_thread(change.registry.general_rule)
         warnings = []
         if change.rule == NO_RULE:
-            warnings.append("Any schema can be registered then, also one that breaks consumers.")
+            warnings.append(
+                "This allows any schema to be registered, including schemas that break consumers."
+            )
         if change.subject is not None and not await _is_there(change):
             warnings.append(f"{change.subject} is not in the registry yet.")
         if change.subject is None and context.target.protected_topics:
             topics = ", ".join(context.target.protected_topics)
             warnings.append(
-                f"It holds for schemas of protected topics ({topics}) too, where they have no rule of their own."
+                f"This also applies to subjects of protected topics ({topics}) that have no compatibility "
+                "level of their own."
             )
 
         def told(rule: str) -> str:
-            return f"{general}, as the registry" if rule == INHERITED else rule
+            return f"{general} (global level)" if rule == INHERITED else rule
 
         return Draft(
             replace(change, before=now),
@@ -133,16 +142,17 @@ class SetCompatibilityOperation(SchemaOperation[SetCompatibility]):
             hint = (
                 ""
                 if own
-                else " Before Confluent 7 no rule can be taken away: name the one that it shall have."
+                else " Before Confluent 7, a subject's compatibility level cannot be removed. Set an explicit "
+                "level instead."
             )
             raise RequestError(0, "REFUSED", f"{change.text} was not changed: {error}.{hint}") from None
 
         return Evidence(
             lost,
             await context.sees(Proof(change.rule, lambda: in_thread(change.now))),
-            done=f"The rule of {change.text} is {own or 'that of the registry'} now.",
-            unknown=f"Whether {change.text} was changed is not known.",
-            unseen=f"The registry took {change.rule}, and does not show it yet.",
+            done=f"Set the compatibility level of {change.text} to {own or 'the global level'}.",
+            unknown=f"It is unknown whether {change.text} was changed.",
+            unseen=f"The registry accepted {change.rule}, but does not report it yet.",
         )
 
 
@@ -151,8 +161,8 @@ async def _refuse_to_lose(change: SetCompatibility) -> None:
     beside = await in_thread(partial(change.registry.beside_rule, change.subject or ""))
     if beside and not await in_thread(change.registry.resets_rules):
         text = (
-            f"{change.text} was not changed: before Confluent 8 a registry forgets {', '.join(beside)} too when it "
-            "takes a rule away. Name the rule that it shall have."
+            f"{change.text} was not changed: before Confluent 8, removing a compatibility level also removes "
+            f"{', '.join(beside)}. Set an explicit level instead."
         )
         raise RequestError(0, "MORE_THAN_A_RULE", text)
 

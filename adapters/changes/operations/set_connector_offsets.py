@@ -27,7 +27,7 @@ class SetConnectorOffsets(ConnectorOffsetsChange):
 class SetConnectorOffsetsOperation(ConnectorOffsetsOperation[SetConnectorOffsets]):
     name = "set-connector-offsets"
     change = SetConnectorOffsets
-    uses = (DocumentedChange("set offsets of a stopped connector", "connector set-offsets"),)
+    uses = (DocumentedChange("set a stopped connector's offsets", "connector set-offsets"),)
     done = "set to these offsets"
     verb = "set-offsets"
     request = ("PATCH", "/offsets")
@@ -46,7 +46,7 @@ class SetConnectorOffsetsOperation(ConnectorOffsetsOperation[SetConnectorOffsets
 
     def check(self, change: SetConnectorOffsets) -> None:
         if not change.offsets:
-            raise ConfigError("No offset is given: name a FILE, or --offset TOPIC:PARTITION=OFFSET.")
+            raise ConfigError("No offsets specified. Pass a FILE or --offset TOPIC:PARTITION=OFFSET.")
 
     def words(self, change: SetConnectorOffsets) -> tuple[str, ...]:
         own = [word for each in change.offsets for word in ("--offset", f"{each.where}={each.told}")]

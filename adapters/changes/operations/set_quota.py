@@ -52,10 +52,10 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
     name = "set-quota"
     change = SetQuota
     uses = (
-        DocumentedChange("set limits", "quota set", Grant(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER)),
+        DocumentedChange("set quotas", "quota set", Grant(AclOperation.ALTER_CONFIGS, SubjectKind.CLUSTER)),
     )
     fields = (*WHOSE, *TO_SET)
-    done = "given limits"
+    done = "changed"
     did = "Set"
 
     def asked(self, values: Values) -> SetQuota:
@@ -64,12 +64,12 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
     def check(self, change: SetQuota) -> None:
         super().check(change)
         if not change.limits:
-            raise ConfigError("Give at least one new limit.")
+            raise ConfigError("Specify at least one quota to set.")
         is_address = ADDRESS in change.entity
         for key in change.limits:
             if key in BY_KEY and BY_KEY[key].is_of_addresses is not is_address:
-                whose = "addresses have" if is_address else "users and clients have"
-                raise ConfigError(f"There is no {name_of(key)} here: {whose} other limits.")
+                whose = "IP addresses" if is_address else "users or clients"
+                raise ConfigError(f"The {name_of(key)} quota does not apply to {whose}.")
 
     def confirmation(self, change: SetQuota) -> Confirmation:
         return YES
@@ -91,7 +91,7 @@ class SetQuotaOperation(QuotaOperation[SetQuota]):
         before = limits_now(quotas, change.entity)
         new = {key: value for key, value in change.limits.items() if before.get(key) != value}
         if not new:
-            raise NothingToDo(f"{self.undone(change)}: it has these already.")
+            raise NothingToDo(f"{self.undone(change)}: it already has these quotas.")
         planned = replace(change, limits=new, before=before)
         back = replace(change, limits={key: before.get(key) for key in new})
         reach = reach_text(change.entity)
@@ -114,11 +114,11 @@ def _warnings(
 ) -> Iterator[str]:
     user = entity.get(USER) or ""
     if user.startswith(_PRINCIPAL):
-        yield f"Nobody is called {user} here: quotas name users without {_PRINCIPAL}"
+        yield f"{user} will not match any user: quotas use user names without the {_PRINCIPAL} prefix."
     for key, value in new.items():
         others = [] if value is None else list(closer(entity, key, quotas))
         if others:
-            yield f"A closer {name_of(key)} wins over it: {quotas_text(key, others)}."
+            yield f"A more specific {name_of(key)} quota takes precedence: {quotas_text(key, others)}."
     if any(value is not None and value < before.get(key, value + 1) for key, value in new.items()):
-        yield "Whoever does more than that now is slowed down at once."
+        yield "Clients that exceed the new quota will be throttled immediately."
     yield from what_holds_then(entity, new, quotas)

@@ -61,9 +61,7 @@ class SetUserOperation(CredentialsOperation[SetUser]):
     name = "set-user"
     change = SetUser
     uses = (
-        DocumentedChange(
-            "set a SCRAM user and its password", "user set", Grant(AclOperation.ALTER, SubjectKind.CLUSTER)
-        ),
+        DocumentedChange("set SCRAM credentials", "user set", Grant(AclOperation.ALTER, SubjectKind.CLUSTER)),
     )
     fields = (
         USER,
@@ -78,14 +76,14 @@ class SetUserOperation(CredentialsOperation[SetUser]):
               option="--iterations", metavar="N", read=iterations, hint="empty: unchanged, or 4096 for a new user"),
     )  # fmt: skip
     done = "changed"
-    unknown = "Whether {} has the new password is not known. Set it again: twice the same does no harm."
+    unknown = "It is unknown whether the password of {} was set. It is safe to set it again."
 
     def check(self, change: SetUser) -> None:
         super().check(change)
         if not change.password:
-            raise ConfigError("A user needs a password.")
+            raise ConfigError("A password is required.")
         if change.iterations is not None and not LEAST <= change.iterations <= MOST:
-            raise ConfigError(f"The iterations {_BOUNDS}, not {change.iterations:,}.")
+            raise ConfigError(f"The iteration count {_BOUNDS}, not {change.iterations:,}.")
 
     def confirmation(self, change: SetUser) -> Confirmation:
         return YES
@@ -125,7 +123,7 @@ class SetUserOperation(CredentialsOperation[SetUser]):
         return await set_credential(link, change.user, credential)
 
     def told(self, change: SetUser, mechanisms: Collection[str]) -> str:
-        return f"Set the password of {change.user}." if change.before else f"Made user {change.user}."
+        return f"Set the password of {change.user}." if change.before else f"Created user {change.user}."
 
 
 def _facts(before: Iterations, after: Iterations) -> Iterator[str]:
@@ -133,32 +131,35 @@ def _facts(before: Iterations, after: Iterations) -> Iterator[str]:
         if name not in before:
             yield f"{name}   new, {count:,} iterations"
         elif before[name] == count:
-            yield f"{name}   another password, {count:,} iterations as before"
+            yield f"{name}   password replaced, {count:,} iterations (unchanged)"
         else:
-            yield f"{name}   another password, {before[name]:,} → {count:,} iterations"
+            yield f"{name}   password replaced, {before[name]:,} → {count:,} iterations"
 
 
 def _warnings(change: SetUser, before: Iterations, principal: str | None) -> Iterator[str]:
     if not before:
         name = f"{_PRINCIPAL}{change.user}"
         if change.user.startswith(_PRINCIPAL):
-            yield f"Access rules will call it {name}: SCRAM users are named without {_PRINCIPAL}"
+            yield f"This user's principal will be {name}. SCRAM user names normally omit the {_PRINCIPAL} prefix."
         yield (
-            f"Where the cluster has access rules, {change.user} may do nothing before one allows it "
-            f"(ktui acl create --allow-principal {shlex.quote(name)} …)."
+            f"If the cluster uses ACLs, {change.user} has no access until an ACL grants it (ktui acl create "
+            f"--allow-principal {shlex.quote(name)} …)."
         )
         return
     if kept := [name for name in before if name not in change.mechanisms]:
-        yield f"The old password still works by {' and '.join(kept)}."
+        yield f"The old password will still work with {' and '.join(kept)}."
     if any(name in before for name in change.mechanisms):
-        yield "Clients with the old password are refused when they log in again; open connections go on."
+        yield (
+            "Clients will no longer be able to authenticate with the old password. Existing connections stay "
+            "open."
+        )
         if principal == f"{_PRINCIPAL}{change.user}":
-            yield "You log in as this user yourself: give ktui the new password, too."
+            yield "ktui itself is authenticated as this user. Update the password in its configuration too."
 
 
 def _undo(change: SetUser, context: PlanContext) -> str:
     before = change.before or {}
     if any(name in before for name in change.mechanisms):
-        return "The old password cannot be read from the cluster; who knows it can set it again."
+        return "Set the old password again, if you know it. It cannot be read from the cluster."
     made = mechanism_words(change.mechanisms) if before else ()
     return ktui_line(("user", "delete", change.user, *made, "--confirm", change.user), context.target)

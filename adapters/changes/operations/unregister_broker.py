@@ -39,7 +39,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
     change = UnregisterBroker
     uses = (
         DocumentedChange(
-            "unregister a broker that is gone (KRaft)",
+            "unregister a broker (KRaft)",
             "broker unregister",
             Grant(AclOperation.ALTER, SubjectKind.CLUSTER),
         ),
@@ -66,7 +66,7 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
         return Draft(
             change,
             request=f"UnregisterBroker: {change.broker}",
-            undo=f"Start or restart broker {change.broker}: it registers itself.",
+            undo=f"Start or restart broker {change.broker}. It will register again automatically.",
             facts=(f"broker {change.broker}   not up   → not registered",),
             warnings=tuple(_warnings(change, context.snapshot.shares.get(change.broker))),
         )
@@ -79,10 +79,10 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
         identity = await admin.identity()
         undone = f"Broker {change.broker} was not unregistered"
         if identity.mode is Mode.ZOOKEEPER:
-            text = f"{undone}: with ZooKeeper a broker is registered only as long as it lives."
+            text = f"{undone}: in ZooKeeper mode, a broker is unregistered automatically when it stops."
             raise RequestError(ErrorCode.UNSUPPORTED_VERSION, "UNSUPPORTED_VERSION", text)
         if change.broker in identity.brokers:
-            text = f"{undone}: it is up. Stop it first, after its partitions have been moved off it."
+            text = f"{undone}: it is still up. Reassign its partitions and stop it first."
             raise RequestError(ErrorCode.INVALID_REQUEST, "INVALID_REQUEST", text)
         if await best_effort(_is_registered(admin, change.broker)) is False:
             raise RequestError(
@@ -108,8 +108,9 @@ class UnregisterBrokerOperation(Operation[UnregisterBroker]):
             lost,
             is_registered is False or (is_registered is None and lost is None),
             done=f"Unregistered broker {change.broker}.",
-            unknown=f"Whether broker {change.broker} is still registered is not known.",
-            unseen=f"The cluster took it, but does not show yet that broker {change.broker} is forgotten.",
+            unknown=f"It is unknown whether broker {change.broker} is still registered.",
+            unseen=f"The request was accepted, but the cluster does not report broker {change.broker} as "
+            "unregistered yet.",
         )
 
 
@@ -122,9 +123,12 @@ async def _is_registered(admin: AdminClient, broker: int) -> bool | None:
 
 
 def _warnings(change: UnregisterBroker, share: BrokerShare | None) -> Iterator[str]:
-    yield f"If broker {change.broker} is only starting or cut off, it must be restarted after this to come back."
+    yield (
+        f"If broker {change.broker} is only starting up or disconnected, you will have to restart it before it "
+        "can rejoin the cluster."
+    )
     if share is not None and share.replicas:
         yield (
-            f"{counted(share.replicas, 'replica')} still named on broker {change.broker}: they stay out of sync until "
-            "it is back or they are moved to other brokers."
+            f"Broker {change.broker} still has {counted(share.replicas, 'replica')} assigned, which will stay "
+            "out of sync until the broker returns or you reassign the partitions."
         )

@@ -111,7 +111,7 @@ async def test_connection_lost_and_nothing_to_be_seen_is_unknown(stage: Stage, n
     plan = await stage.operator.plan(EXAMPLES[name].change)
     stage.admin.takes_effect = False
     stage.admin.link.breaks = {REQUESTS[name]}
-    with pytest.raises(UnknownOutcome, match="not known"):
+    with pytest.raises(UnknownOutcome, match="is unknown"):
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
     assert phases(stage.paths)[-1] == ("result", "unknown")
 
@@ -190,7 +190,7 @@ async def test_several_topics_are_all_or_none(stage: Stage) -> None:
     with pytest.raises(RequestError, match="left alone"):
         await stage.operator.apply(plan, typed="delete 2 topics")
     assert stage.admin.sent == []
-    with pytest.raises(ConfigError, match="From 2 to 50 topics"):
+    with pytest.raises(ConfigError, match="requires 2 to 50 topics"):
         await stage.operator.plan(DeleteTopics((DeleteTopic("orders"),) * 51))
 
 
@@ -200,7 +200,7 @@ async def test_what_deletes_the_records_of_all_topics_is_warned_of(
     stage: Stage, owner: ConfigOwner, key: str
 ) -> None:
     plan = await stage.operator.plan(AlterConfig(owner, {key: "5"}))
-    assert any(warning.startswith(f"{key}: ") and "for good" in warning for warning in plan.warnings)
+    assert any(warning.startswith(f"{key}: ") and "permanently" in warning for warning in plan.warnings)
 
 
 async def test_a_broker_that_is_not_up_may_still_live(stage: Stage) -> None:
@@ -208,9 +208,10 @@ async def test_a_broker_that_is_not_up_may_still_live(stage: Stage) -> None:
     stage.operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("held", 4, brokers=(9,))]))
     plan = await stage.operator.plan(UnregisterBroker(9))
     assert plan.warnings == (
-        "If broker 9 is only starting or cut off, it must be restarted after this to come back.",
-        "4 replicas still named on broker 9: they stay out of sync until it is back or they are moved to other "
-        "brokers.",
+        "If broker 9 is only starting up or disconnected, you will have to restart it before it can rejoin "
+        "the cluster.",
+        "Broker 9 still has 4 replicas assigned, which will stay out of sync until the broker returns or you "
+        "reassign the partitions.",
     )
 
 
@@ -226,20 +227,20 @@ async def test_secret_values_are_neither_shown_nor_written_down(stage: Stage) ->
 @pytest.mark.parametrize(
     ("change", "part"),
     [
-        (AddPartitions("orders", 2), "as many already"),
-        (AddPartitions("orders", 1), "cannot shrink"),
+        (AddPartitions("orders", 2), "it already has"),
+        (AddPartitions("orders", 1), "partitions cannot be removed"),
         (AddPartitions("nope", 9), "no topic nope"),
-        (AlterConfig(ConfigOwner.topic("orders"), {"no.such": "1"}), "no setting no.such"),
-        (AlterConfig(ConfigOwner.broker(1), {"node.id": "1"}), "file only"),
-        (DeleteRecords("orders", 0), "no record before offset 0"),
-        (DeleteRecords("orders", time_ms=0), "no record before 1970-01-01 00:00:00 UTC"),
+        (AlterConfig(ConfigOwner.topic("orders"), {"no.such": "1"}), "no.such is not a topic config"),
+        (AlterConfig(ConfigOwner.broker(1), {"node.id": "1"}), "is read-only"),
+        (DeleteRecords("orders", 0), "no records before offset 0"),
+        (DeleteRecords("orders", time_ms=0), "no records before 1970-01-01 00:00:00 UTC"),
         (DeleteRecords("orders", 5, partitions=(7,)), "no partition 7"),
         (ElectLeaders({"orders": (0,)}), "preferred leader"),
-        (ElectLeaders({"orders": (9,)}), "no partition orders-9"),
+        (ElectLeaders({"orders": (9,)}), "Partition orders-9 does not exist"),
         (Reassign({("orders", 0): (1, 77)}), "broker 77 is not up"),
-        (Reassign({("orders", 9): (1, 2)}), "no partition orders-9"),
-        (CancelReassignment({"orders": (0,)}), "none of these partitions is being moved"),
-        (UnregisterBroker(1), "it is up"),
+        (Reassign({("orders", 9): (1, 2)}), "Partition orders-9 does not exist"),
+        (CancelReassignment({"orders": (0,)}), "none of these partitions is being reassigned"),
+        (UnregisterBroker(1), "it is still up"),
         (UnregisterBroker(77), "not registered"),
     ],
 )
@@ -280,7 +281,7 @@ async def test_records_up_to_a_time(stage: Stage) -> None:
     assert plan.change.before == {0: 4, 1: 4}  # type: ignore[attr-defined]
     everything = await stage.operator.plan(DeleteRecords("orders", time_ms=99))
     assert everything.change.before == {0: 10, 1: 10}  # type: ignore[attr-defined]
-    assert any("empty afterwards" in warning for warning in everything.warnings)
+    assert any("will be left empty" in warning for warning in everything.warnings)
 
 
 async def test_a_time_in_the_future_is_called_so(stage: Stage) -> None:
@@ -288,14 +289,14 @@ async def test_a_time_in_the_future_is_called_so(stage: Stage) -> None:
     LittleCluster(stage.admin)
     tomorrow = round(time.time() * 1000) + DAY_MS
     plan = await stage.operator.plan(DeleteRecords("orders", time_ms=tomorrow))
-    assert plan.warnings[0].endswith(" UTC. That time is in the future.")
+    assert plan.warnings[0].endswith(" UTC will be deleted. That time is in the future.")
 
 
 async def test_the_time_up_to_which_records_go_is_named_with_its_zone(stage: Stage) -> None:
     with_orders(stage.admin)
     LittleCluster(stage.admin)
     plan = await stage.operator.plan(DeleteRecords("orders", time_ms=4, zone=timezone(timedelta(hours=-5))))
-    assert plan.warnings[0] == "Deletes what was written before 1969-12-31 19:00:00.004 UTC-05:00."
+    assert plan.warnings[0] == "Records written before 1969-12-31 19:00:00.004 UTC-05:00 will be deleted."
     assert " --before 1970-01-01T00:00:00.004Z " in plan.command
     outcome = await stage.operator.apply(plan, typed="orders")
     assert outcome.sentence.endswith("in 2 partitions, up to 1969-12-31 19:00:00.004 UTC-05:00.")
@@ -314,7 +315,7 @@ async def test_records_are_deleted_unless_a_topic_is_compacted_only(
     if is_taken:
         assert (await stage.operator.plan(DeleteRecords("orders", 5))).facts
     else:
-        with pytest.raises(RequestError, match="compacted only"):
+        with pytest.raises(RequestError, match=r"cleanup\.policy is compact"):
             await stage.operator.plan(DeleteRecords("orders", 5))
 
 
@@ -383,5 +384,5 @@ async def test_a_throttle_that_brokers_call_read_only_is_changed_all_the_same(
     assert little.brokers["1"] == {LEADER_RATE: "2000000"}
     assert (await stage.run(AlterConfig(broker, deletes=(LEADER_RATE,)))).is_done
     assert little.brokers["1"] == {}
-    with pytest.raises(RequestError, match="in the broker's file only"):
+    with pytest.raises(RequestError, match="Set it in the broker's properties file"):
         await stage.run(AlterConfig(broker, {"node.id": "2"}))

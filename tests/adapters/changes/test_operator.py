@@ -67,12 +67,12 @@ async def test_a_plan_says_everything_and_sends_nothing(
 async def test_defaults_are_named_as_such(admin: FakeAdmin, operator_of: Make) -> None:
     plan = await operator_of().plan(CreateTopic("orders"))
     assert plan.request == (
-        "CreateTopics: orders, partitions by the cluster's default (1), "
-        "replication factor by the cluster's default (3)"
+        "CreateTopics: orders, partitions from the cluster default (1), replication factor from the cluster "
+        "default (3)"
     )
     admin.broker_defaults = Defaults()
     plan = await operator_of().plan(CreateTopic("orders"))
-    assert plan.request.endswith("replication factor by the cluster's default")
+    assert plan.request.endswith("replication factor from the cluster default")
 
 
 async def test_created_and_watched_until_every_partition_has_a_leader(
@@ -122,7 +122,9 @@ async def test_created_without_the_right_to_look(admin: FakeAdmin, operator_of: 
     assert (outcome.state, outcome.sentence) == (OutcomeState.DONE, "Created orders.")
     assert "needs the right Describe" in outcome.notes[0]
     admin.error = ConnectionBroke("it broke")
-    with pytest.raises(UnknownOutcome, match="is not known: its partitions may not be seen"):
+    with pytest.raises(
+        UnknownOutcome, match="unknown whether orders was created: its partitions may not be seen"
+    ):
         await operator.apply(plan)
 
 
@@ -145,7 +147,7 @@ async def test_bad_values_and_taken_names_are_refused_before_anything(
     with pytest.raises(ConfigError):
         await operator.plan(CreateTopic("a b"))
     admin.put("orders", ((1,),))
-    with pytest.raises(RequestError, match="exists already") as caught:
+    with pytest.raises(RequestError, match="already exists") as caught:
         await operator.plan(CreateTopic("orders"))
     assert caught.value.code == 36
     operator.snapshot = lambda: ClusterSnapshot(topics=TopicMap.of([topic("a.b")]))
@@ -169,7 +171,7 @@ async def test_a_name_taken_between_plan_and_apply(admin: FakeAdmin, operator_of
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 1, 1))
     admin.put("orders", ((1,),), topic_id=SECOND_ID)
-    with pytest.raises(RequestError, match="exists already"):
+    with pytest.raises(RequestError, match="already exists"):
         await operator.apply(plan)
     assert admin.sent == []
 
@@ -179,11 +181,11 @@ async def test_a_name_taken_between_plan_and_apply(admin: FakeAdmin, operator_of
     [
         (
             ChangeResult(17, "Topic name is bad"),
-            "does not take the name orders: Topic name",
+            "rejected the topic name orders: Topic name",
         ),
-        (ChangeResult(29), "needs the right Create"),
-        (ChangeResult(31), "needs the right Create"),
-        (ChangeResult(36), "exists already"),
+        (ChangeResult(29), "requires Create"),
+        (ChangeResult(31), "requires Create"),
+        (ChangeResult(36), "already exists"),
         (
             ChangeResult(36, "Topic 'x' is marked for deletion."),
             "still being deleted",
@@ -191,12 +193,12 @@ async def test_a_name_taken_between_plan_and_apply(admin: FakeAdmin, operator_of
         (ChangeResult(37), "number of partitions"),
         (
             ChangeResult(38, "only 3 brokers"),
-            "factor 5 is refused: only 3 brokers.",
+            "factor 5 is invalid: only 3 brokers.",
         ),
         (ChangeResult(39), "replica assignment"),
         (
             ChangeResult(40, "Unknown topic config name: x"),
-            "refused: Unknown topic config name: x.",
+            "invalid: Unknown topic config name: x.",
         ),
         (ChangeResult(41), "controller is moving"),
         (ChangeResult(44, "too many"), "the request violates a cluster policy: too many."),
@@ -290,7 +292,7 @@ async def test_deleted_by_id_with_its_definition_saved(
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
     assert plan.confirmation.kind is ConfirmKind.NAME
-    assert plan.request == "DeleteTopics: orders, by id AAECAwQFBgcICQoLDA0ODw"
+    assert plan.request == "DeleteTopics: orders, by ID AAECAwQFBgcICQoLDA0ODw"
     assert (impact_of(plan).partitions, impact_of(plan).replication_factor, impact_of(plan).size_bytes) == (
         2,
         2,
@@ -333,14 +335,14 @@ async def test_a_topic_made_anew_right_after_is_told_of(admin: FakeAdmin, operat
     assert outcome.is_done
     assert outcome.topic is not None
     assert outcome.topic.id == SECOND_ID
-    assert "another topic orders" in outcome.notes[0]
+    assert "A new topic named orders" in outcome.notes[0]
 
 
 @pytest.mark.parametrize(
     ("answer", "part"),
     [
-        (ChangeResult(3), "no topic orders any more"),
-        (ChangeResult(29), "needs the rights Delete and Describe"),
+        (ChangeResult(3), "Topic orders does not exist"),
+        (ChangeResult(29), "requires Delete and Describe"),
         (ChangeResult(42, "Topic deletion is disabled."), "delete.topic.enable=false"),
         (ChangeResult(73), "delete.topic.enable=false"),
         (ChangeResult(44), "was not deleted: a policy"),

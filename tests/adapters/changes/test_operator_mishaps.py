@@ -43,7 +43,7 @@ async def test_connection_lost_and_nothing_to_be_seen(
     operator = operator_of()
     plan = await operator.plan(CreateTopic("orders", 2, 2))
     admin.error, admin.takes_effect = ConnectionBroke("gone"), False
-    with pytest.raises(UnknownOutcome, match="not known"):
+    with pytest.raises(UnknownOutcome, match="is unknown"):
         await operator.apply(plan)
     assert phases(paths)[-1] == ("result", "unknown")
 
@@ -53,7 +53,7 @@ async def test_connection_lost_and_a_different_topic_is_there(admin: FakeAdmin, 
     plan = await operator.plan(CreateTopic("orders", 2, 2))
     admin.error, admin.takes_effect = ConnectionBroke("gone"), False
     admin.on_change = lambda: admin.put("orders", ((1,),))
-    with pytest.raises(UnknownOutcome, match="not with the partitions"):
+    with pytest.raises(UnknownOutcome, match="without the requested partitions"):
         await operator.apply(plan)
 
 

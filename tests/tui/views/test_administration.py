@@ -37,7 +37,7 @@ async def test_more_partitions_by_keyboard(stage: Stage) -> None:
         await ui.type("4")
         await ui.press("ctrl+s")
         await ui.until(lambda: "partitions   12 → 14" in ui.text)
-        assert "Keys will move" in ui.text
+        assert "Adding partitions changes which partition" in ui.text
         assert "Type yes to confirm:" in ui.text
         assert stage.sent(ApiKey.CREATE_PARTITIONS) == []
         await ui.type("yes")
@@ -142,7 +142,7 @@ async def test_several_marked_topics_are_listed_and_deleted_by_phrase(stage: Sta
         await ui.press("G", "space", "k", "space")
         await ui.until(lambda: "2 marked" in ui.text)
         await opened(ui, "ctrl+d")
-        await ui.until(lambda: "Each definition is saved" in ui.text)
+        await ui.until(lambda: "Each topic's definition is saved" in ui.text)
         assert "Delete 2 topics" in ui.text
         assert "payments   12 partitions" in ui.text
         assert "delete 2 topics" in ui.text
@@ -193,7 +193,7 @@ async def test_records_deleted_up_to_an_offset_by_the_typed_name(stage: Stage) -
         await ui.until(lambda: "0 → 4" in ui.text)
         await ui.type("payments")
         await ui.press("enter")
-        await ui.until(lambda: "Deleted the oldest records of payments" in ui.text)
+        await ui.until(lambda: "Deleted the oldest records from" in ui.text)
         assert stage.sent(ApiKey.DELETE_RECORDS) != []
 
 
@@ -241,7 +241,7 @@ async def test_a_marked_partition_is_given_back_to_its_preferred_leader(stage: S
         assert "payments-2" not in ui.text
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "2 partitions have their preferred leader now." in ui.text)
+        await ui.until(lambda: "Elected the preferred leader for 2 partitions." in ui.text)
 
 
 @pytest.mark.parametrize("screen", ["1", "2"])
@@ -283,7 +283,7 @@ async def test_partitions_move_by_a_plan_that_is_shown_first(stage: Stage) -> No
         assert stage.sent(ApiKey.ALTER_PARTITION_REASSIGNMENTS) == []
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "Moved 12 partitions." in ui.text)
+        await ui.until(lambda: "Reassigned 12 partitions." in ui.text)
 
 
 async def test_only_the_marked_partitions_move(stage: Stage) -> None:
@@ -298,7 +298,7 @@ async def test_only_the_marked_partitions_move(stage: Stage) -> None:
         await ui.until(lambda: "payments-1   2,3,1 → " in ui.text or "payments-1   1,2,3 → " in ui.text)
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "Moved 1 partition." in ui.text)
+        await ui.until(lambda: "Reassigned 1 partition." in ui.text)
 
 
 async def test_a_setting_of_marked_topics_is_one_change(stage: Stage) -> None:
@@ -340,10 +340,10 @@ async def test_moves_are_shown_and_cancelled(stage: Stage) -> None:
         await ui.press("enter")
         await ui.until(lambda: "2 partitions" in ui.lines[2])
         await opened(ui, "X")
-        await ui.until(lambda: "payments-0   no more to 3" in ui.text)
+        await ui.until(lambda: "payments-0   stops copying to 3" in ui.text)
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "Cancelled the move of 1 partition." in ui.text)
+        await ui.until(lambda: "Cancelled the reassignment of 1 partition." in ui.text)
         assert list(stage.little.moving) == [("payments", 1)]
 
 

@@ -25,7 +25,7 @@ async def test_settings_of_a_broker_with_where_they_come_from(stage: Stage) -> N
         await opened(ui, "e")
         assert "> log.retention.ms" in ui.text
         await ui.press("tab", "right", "ctrl+s")
-        await ui.until(lambda: "log.retention.ms   7 (broker) → what it inherits" in ui.text)
+        await ui.until(lambda: "log.retention.ms   7 (broker) → inherited value" in ui.text)
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Changed broker 1" in ui.text)
@@ -56,7 +56,7 @@ async def test_a_setting_of_all_brokers_is_changed_from_that_of_one(stage: Stage
         await ui.press("tab", "right")
         assert "all brokers" in ui.text
         await ui.press("ctrl+s")
-        await ui.until(lambda: "log.retention.ms   not set for all → 9" in ui.text)
+        await ui.until(lambda: "log.retention.ms   no cluster-wide default → 9" in ui.text)
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Changed all brokers: log.retention.ms=9." in ui.text)
@@ -80,7 +80,7 @@ async def test_a_dead_broker_is_unregistered_by_its_typed_id(stage: Stage) -> No
         await ui.press("colon")
         await ui.type("unregister 9")
         await opened(ui, "enter")
-        await ui.until(lambda: "it registers itself" in ui.text)
+        await ui.until(lambda: "It will register again" in ui.text)
         assert "Unregister (locked" in ui.text, "by the word that opened it"
         await ui.type("9")
         await ui.press("enter")

@@ -161,7 +161,7 @@ async def test_pausing_acts_at_once_and_deleting_asks_for_the_name(stub: StubWor
     await go(ui, "connectors", CAUSE)
     await go(ui, "pause-connector", "bad is paused.")
     await ui.press("ctrl+d")
-    await ui.until(lambda: "Delete a connector" in ui.text and "its configuration is gone" in ui.text)
+    await ui.until(lambda: "Delete a connector" in ui.text and "The configuration is deleted" in ui.text)
     assert set(stub.connectors) == {"good", "bad"}
     await ui.type("bad")
     await ui.press("enter")

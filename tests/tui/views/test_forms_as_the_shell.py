@@ -22,7 +22,7 @@ async def test_single_partitions_move_as_they_are_told(tmp_path: Path) -> None:
         await ui.until(lambda: "payments-4   1,2,3 → 3,1" in ui.text)
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "Moved 1 partition." in ui.text)
+        await ui.until(lambda: "Reassigned 1 partition." in ui.text)
 
 
 async def test_several_settings_are_one_change(tmp_path: Path) -> None:

@@ -68,7 +68,7 @@ async def opened(ui: Console, *keys: str) -> None:
 async def test_offsets_are_set_after_each_was_shown(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "R")
-        assert "Set the offsets of a group: billing" in ui.text
+        assert "Reset offsets: billing" in ui.text
         await ui.press("left", "left", "left", "tab")
         await ui.type("7x")
         await ui.press("tab")
@@ -79,7 +79,7 @@ async def test_offsets_are_set_after_each_was_shown(stage: Stage) -> None:
         assert list(stage.groups.offsets["billing"].values()) == [3, 4]
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "Set the offsets of billing in 2 partitions." in ui.text)
+        await ui.until(lambda: "Reset the offsets of billing in 2 partitions." in ui.text)
         assert list(stage.groups.offsets["billing"].values()) == [7, 7]
 
 
@@ -120,7 +120,7 @@ async def test_what_the_form_opens_on_rewinds_nothing(stage: Stage) -> None:
         await opened(ui, "R")
         assert "skip one record" in ui.line_with("To  ")
         await ui.press("ctrl+s")
-        await ui.until(lambda: "Say in which partition" in ui.text)
+        await ui.until(lambda: "Specify the partition" in ui.text)
 
 
 async def test_on_a_partition_only_this_one_is_meant(stage: Stage) -> None:
@@ -190,7 +190,12 @@ async def test_offsets_are_set_to_a_time_of_the_zone_that_is_shown(stage: Stage)
         await ui.press("right", "right", "tab")
         await ui.type("2025-01-31 09:00")
         await ui.press("ctrl+s")
-        await ui.until(lambda: "To the first record of 2025-01-31 09:00:00 UTC-05:00 or later." in ui.text)
+        await ui.until(
+            lambda: (
+                "Offsets will be reset to the first record at or after 2025-01-31 09:00:00 UTC-05:00."
+                in ui.text
+            )
+        )
 
 
 @pytest.mark.thorough
@@ -202,13 +207,13 @@ async def test_a_time_is_counted_from_when_it_is_sent(stage: Stage) -> None:
         await ui.type("5m ago")
         await ui.press("ctrl+s")
         sent = datetime.fromtimestamp(NOW + 300, UTC)
-        await ui.until(lambda: f"To the first record of {sent:%Y-%m-%d %H:%M:%S} UTC" in ui.text)
+        await ui.until(lambda: f"first record at or after {sent:%Y-%m-%d %H:%M:%S} UTC" in ui.text)
 
 
 async def test_a_group_is_deleted_by_its_typed_name(stage: Stage) -> None:
     async with on_billing(stage) as ui:
         await opened(ui, "ctrl+d")
-        await ui.until(lambda: "2 offsets of 1 topic will be forgotten" in ui.text)
+        await ui.until(lambda: "2 offsets on 1 topic will be deleted" in ui.text)
         await ui.type("billing")
         await ui.press("enter")
         await ui.until(lambda: "Deleted group billing." in ui.text)
@@ -241,7 +246,7 @@ async def test_all_that_an_application_needs_is_one_form(stage: Stage) -> None:
         await ui.until(lambda: "+ Allow User:app Read on Group the billing, new" in ui.text)
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "Made 5 rules." in ui.text)
+        await ui.until(lambda: "Created 5 rules." in ui.text)
         topics = [rule.name for rule in stage.groups.rules if rule.kind == "Topic"]
         assert topics == ["orders", "orders", "payments", "payments"]
 
@@ -261,10 +266,10 @@ async def test_a_rule_is_made_and_deleted(stage: Stage) -> None:
         await ui.type("payments")
         await ui.press("ctrl+s")
         await ui.until(lambda: "+ Allow User:bob Read on Topic payments" in ui.text)
-        assert "It is the first rule about Topic payments" in ui.text
+        assert "This is the first ACL on Topic payments" in ui.text
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "Made 1 rule." in ui.text)
+        await ui.until(lambda: "Created 1 rule." in ui.text)
         assert len(stage.groups.rules) == 2
         await ui.press("enter")
         await opened(ui, "ctrl+d")

@@ -94,7 +94,7 @@ async def test_the_limits_of_the_one_under_the_cursor_stand_in_the_form(
 ) -> None:
     async with on_quotas(quotas, tmp_path) as ui:
         await opened(ui, "e")
-        assert "Set limits: user alice" in ui.text
+        assert "Set quotas: user alice" in ui.text
         assert "5M" in ui.line_with("Producer rate")
         assert "Client ID" not in ui.text
         await ui.press("end", "backspace", "backspace", "tab")
@@ -114,7 +114,7 @@ async def test_what_was_left_alone_in_the_form_is_not_set_back(quotas: LittleQuo
         await opened(ui, "e")
         quotas.quotas[ALICE] = {"producer_byte_rate": 1e6}
         await ui.press("ctrl+s")
-        assert "Give at least one new limit." in ui.text
+        assert "Specify at least one quota to set." in ui.text
         await ui.press("tab")
         await ui.type("2M")
         await ui.press("ctrl+s")

@@ -171,10 +171,12 @@ async def test_the_rule_is_set_by_a_key(cluster: SimpleNamespace) -> None:
             await ui.until(lambda: "Set the compatibility level" in ui.text)
             assert "DEFAULT" in ui.line_with("Compatibility"), "it begins with the rule in force"
             await ui.press("tab", "right", "right", "enter")
-            await ui.until(lambda: "BACKWARD, as the registry → BACKWARD_TRANSITIVE" in ui.text)
+            await ui.until(lambda: "BACKWARD (global level) → BACKWARD_TRANSITIVE" in ui.text)
             await ui.type("yes")
             await ui.press("enter")
-            await ui.until(lambda: "The rule of orders-value is BACKWARD_TRANSITIVE now." in ui.text)
+            await ui.until(
+                lambda: "Set the compatibility level of orders-value to BACKWARD_TRANSITIVE." in ui.text
+            )
             await ui.pass_time(1)
             await ui.until(lambda: "BACKWARD_TRANSITIVE" in ui.line_with(" orders-value "))
 
@@ -188,9 +190,9 @@ async def test_a_subject_is_deleted_by_a_key_behind_its_name(cluster: SimpleName
             await ui.press("ctrl+d")
             await ui.until(lambda: "Delete orders-value" in ui.text)
             await ui.press("tab", "right", "enter")
-            await ui.until(lambda: "cannot be decoded any more" in ui.text)
+            await ui.until(lambda: "Records written with this schema" in ui.text)
             await ui.type("orders-value")
             await ui.press("enter")
-            await ui.until(lambda: "orders-value is deleted for good." in ui.text)
+            await ui.until(lambda: "Deleted orders-value permanently." in ui.text)
             await ui.pass_time(1)
             await ui.until(lambda: "The registry has no subjects." in ui.text)

@@ -79,7 +79,7 @@ async def test_a_user_is_made_where_there_is_none(stage: Stage) -> None:
         await ui.until(lambda: "SCRAM-SHA-512   new, 4,096 iterations" in ui.text)
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "Made user bob." in ui.text)
+        await ui.until(lambda: "Created user bob." in ui.text)
         assert stage.users.users == {"bob": {"SCRAM-SHA-512": (4096, NEW)}}
 
 
@@ -88,13 +88,13 @@ async def test_a_user_gets_a_new_password_and_goes(stage: Stage) -> None:
         await go(ui, "users")
         await ui.until(lambda: "SCRAM-SHA-256 (8,192)" in ui.text)
         await opened(ui, "e")
-        assert "Set a SCRAM user and its password: ann" in ui.text
+        assert "Set SCRAM credentials: ann" in ui.text
         assert "Mechanism" not in ui.text.partition("╭")[2]
         await ui.type(NEW)
         await ui.press("tab")
         await ui.type(NEW)
         await ui.press("enter")
-        await ui.until(lambda: "another password, 8,192 iterations as before" in ui.text)
+        await ui.until(lambda: "password replaced, 8,192 iterations (unchanged)" in ui.text)
         await ui.type("yes")
         await ui.press("enter")
         await ui.until(lambda: "Set the password of ann." in ui.text)

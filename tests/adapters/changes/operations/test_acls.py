@@ -57,9 +57,9 @@ async def test_new_rules_are_made_and_old_ones_left(stage: Stage) -> None:
         "ktui acl delete --allow-principal User:alice --operation Write --topic orders"
     )
     outcome = await stage.operator.apply(plan, typed="yes")
-    assert outcome.sentence == "Made 1 rule."
+    assert outcome.sentence == "Created 1 rule."
     assert stage.groups.rules == [READ, WRITE]
-    assert "has these rules already" in await stage.refused(CreateAcls((READ, WRITE)))
+    assert "these ACLs already exist" in await stage.refused(CreateAcls((READ, WRITE)))
 
 
 @pytest.mark.parametrize(
@@ -85,7 +85,7 @@ async def test_a_rule_that_is_about_nobody_or_nothing(
 
 async def test_the_first_rule_of_a_resource_locks_others_out(stage: Stage) -> None:
     plan = await stage.plan(CreateAcls((replace(READ, name="others"),)))
-    assert "It is the first rule about Topic others" in plan.warnings[0]
+    assert "This is the first ACL on Topic others" in plan.warnings[0]
     plan = await stage.plan(CreateAcls((DENY_ALL,)))
     assert "every Group that begins with g" in plan.warnings[0]
     assert "denies everybody from 10.0.0.1 but super users All on every Group" in plan.warnings[1]
@@ -219,7 +219,7 @@ async def test_what_consumers_and_producers_share_may_be_gone_already(stage: Sta
     stage.groups.rules = [READ, replace(READ, kind="Group", name="billing")]
     plan = await stage.plan(DeleteAcls(asked(words)))
     assert len(plan.facts) == 2
-    assert plan.warnings[0] == "There is no rule Allow User:alice Describe on Topic orders."
+    assert plan.warnings[0] == "This ACL does not exist: Allow User:alice Describe on Topic orders."
     assert plan.command == f"ktui acl delete {words} --confirm User:alice"
     assert (await stage.operator.apply(plan, typed="User:alice")).sentence == "Deleted 2 rules."
     assert stage.groups.rules == []
@@ -252,7 +252,7 @@ async def test_blanks_at_the_end_of_a_principal_are_seen_and_kept(stage: Stage) 
 async def test_a_prefix_is_new_where_there_are_rules_for_single_names_only(stage: Stage) -> None:
     prefix = replace(READ, pattern="prefixed")
     assert (
-        "first rule about every Topic that begins with orders"
+        "first ACL on every Topic that begins with orders"
         in (await stage.plan(CreateAcls((prefix,)))).warnings[0]
     )
     stage.groups.rules = [replace(prefix, name="ord")]
@@ -262,24 +262,24 @@ async def test_a_prefix_is_new_where_there_are_rules_for_single_names_only(stage
 async def test_rules_are_deleted(stage: Stage) -> None:
     plan = await stage.plan(DeleteAcls((READ,)))
     assert plan.confirmation.expected == "User:alice"
-    assert "No rule about Topic orders is left" in plan.warnings[0]
+    assert "No ACLs will remain on Topic orders" in plan.warnings[0]
     outcome = await stage.operator.apply(plan, typed="User:alice")
     assert outcome.sentence == "Deleted 1 rule."
     assert stage.groups.rules == []
-    assert "there is no rule Allow User:alice" in await stage.refused(DeleteAcls((READ,)))
+    assert "This ACL does not exist: Allow User:alice" in await stage.refused(DeleteAcls((READ,)))
 
 
 async def test_rules_of_several_principals_need_a_phrase(stage: Stage) -> None:
     stage.groups.rules = [READ, DENY_ALL]
     plan = await stage.plan(DeleteAcls((READ, DENY_ALL)))
     assert plan.confirmation.expected == "delete 2 rules"
-    assert "What it denied is allowed then where another rule allows it." in plan.warnings
+    assert "Deleting a Deny ACL restores any access that another ACL allows." in plan.warnings
 
 
 async def test_a_rule_that_went_meanwhile(stage: Stage) -> None:
     plan = await stage.plan(DeleteAcls((READ,)))
     stage.groups.rules = []
-    with pytest.raises(RequestError, match="there is no rule"):
+    with pytest.raises(RequestError, match="This ACL does not exist"):
         await stage.operator.apply(plan, typed="User:alice")
     assert stage.admin.link.changes == []
 

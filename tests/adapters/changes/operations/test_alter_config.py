@@ -36,10 +36,15 @@ async def test_what_keeps_all_records_is_not_warned_of(
 @pytest.mark.parametrize(
     ("owner", "key", "value", "limit"),
     [
-        (ConfigOwner.topic("orders"), "retention.ms", "7", "older than 7ms are"),
-        (ConfigOwner.topic("orders"), "retention.ms", "518400000", "older than 6d are"),
-        (ConfigOwner.topic("orders"), "retention.bytes", "5000000", "beyond 5,000,000 bytes a partition are"),
-        (ConfigOwner.all_brokers(), "log.retention.hours", "36", "older than 36h are"),
+        (ConfigOwner.topic("orders"), "retention.ms", "7", "older than 7ms will be"),
+        (ConfigOwner.topic("orders"), "retention.ms", "518400000", "older than 6d will be"),
+        (
+            ConfigOwner.topic("orders"),
+            "retention.bytes",
+            "5000000",
+            "beyond 5,000,000 bytes per partition will be",
+        ),
+        (ConfigOwner.all_brokers(), "log.retention.hours", "36", "older than 36h will be"),
     ],
 )
 async def test_what_is_deleted_from_then_on_is_told_with_its_unit(
@@ -58,7 +63,7 @@ async def test_a_default_that_reaches_protected_topics_names_them(
     operator = operator_of(ConnectionConfig(protected_topics=("pay*", "audit")))
     everyone = ConfigOwner.all_brokers()
     warnings = (await operator.plan(AlterConfig(everyone, {"log.retention.ms": "5"}))).warnings
-    assert warnings[-1].startswith("It holds for protected topics (pay*, audit) too")
+    assert warnings[-1].startswith("This also applies to protected topics (pay*, audit)")
     assert (await operator.plan(AlterConfig(everyone, {"num.io.threads": "5"}))).warnings == ()
 
 
@@ -82,10 +87,10 @@ async def test_the_defaults_of_all_brokers_are_not_those_of_one(admin: FakeAdmin
     assert (values[key].value, values[key].source) == ("2", ConfigSource.BROKER_DEFAULT)
     assert (values[other].value, values[other].source) == (None, ConfigSource.UNKNOWN)
     plan = await operator_of().plan(AlterConfig(everyone, deletes=(key,)))
-    assert plan.facts == (f"{key}   2 (broker-default) → what each has",)
+    assert plan.facts == (f"{key}   2 (broker-default) → each broker's own value",)
     assert (plan.warnings, plan.undo) == ((), f"set {key}=2.")
     plan = await operator_of().plan(AlterConfig(everyone, {other: "4"}))
-    assert (plan.facts, plan.undo) == ((f"{other}   not set for all → 4",), f"delete {other}.")
+    assert (plan.facts, plan.undo) == ((f"{other}   no cluster-wide default → 4",), f"delete {other}.")
     assert (await operator_of().apply(plan, typed="yes")).is_done
     assert little.brokers[""] == {key: "2", other: "4"}
 
@@ -112,7 +117,7 @@ async def test_without_the_settings_of_now_there_is_no_way_back_to_tell(
     LittleCluster(admin)
     del admin.link.answers[ApiKey.DESCRIBE_CONFIGS]
     plan = await operator_of().plan(AlterConfig(ConfigOwner.topic("orders"), {"retention.ms": "5"}))
-    assert plan.undo == "not known: what is set now cannot be read."
+    assert plan.undo == "unknown, because the current configs cannot be read."
 
 
 @pytest.mark.parametrize(
@@ -144,7 +149,7 @@ async def test_a_value_that_was_not_known_before_proves_nothing(admin: FakeAdmin
         if progress.stage is ChangeStage.LOST:
             admin.link.breaks.clear()
 
-    with pytest.raises(UnknownOutcome, match="Whether orders was changed is not known"):
+    with pytest.raises(UnknownOutcome, match="It is unknown whether orders was changed"):
         await operator.apply(plan, typed="yes", report=recover)
     assert cluster.topics["orders"] == {"retention.ms": "604800000"}
 

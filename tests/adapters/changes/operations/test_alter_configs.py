@@ -41,7 +41,7 @@ async def test_one_request_and_each_gets_its_own_value_back(
         "payments   retention.ms   1s (topic) → 1d",
         "refunds   retention.ms   7d (default) → 1d",
     )
-    assert plan.warnings == ("refunds: retention.ms: Records older than 1d are deleted, for good.",)
+    assert plan.warnings == ("refunds: retention.ms: Records older than 1d will be permanently deleted.",)
     assert plan.undo == (
         "ktui config set --topic orders --topic payments retention.ms=1000; "
         "ktui config delete --topic refunds retention.ms"
@@ -73,7 +73,8 @@ async def test_all_are_refused(operator_of: Make, little: LittleCluster) -> None
     plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
     little.refusing = dict.fromkeys(NAMES, 29)
     with pytest.raises(
-        AuthorizationError, match=r"^Not permitted: orders was not changed; .*\. Nor were the others\.$"
+        AuthorizationError,
+        match=r"^Not permitted: orders was not changed; .*\. The other topics were not changed either\.$",
     ):
         await operator_of().apply(plan, typed="yes")
 
@@ -87,7 +88,7 @@ async def test_a_lost_answer_is_looked_up_for_each(
     with pytest.raises(UnknownOutcome) as caught:
         await operator_of().apply(plan, typed="yes")
     assert str(caught.value).endswith("Changed 2 of 3 topics: retention.ms=1d.")
-    assert "What became of payments is not known" in str(caught.value)
+    assert "The outcome for payments is unknown" in str(caught.value)
     little.refusing = {}
     plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
     outcome = await operator_of().apply(plan, typed="yes")
@@ -101,9 +102,9 @@ async def test_where_none_is_seen_it_is_not_said_that_none_was_changed(
     plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
     outcome = await operator_of().apply(plan, typed="yes")
     assert (outcome.is_done, outcome.notes) == (False, ())
-    assert outcome.sentence.startswith("The cluster took the change of orders, ")
+    assert outcome.sentence.startswith("The change to orders, ")
     admin.link.breaks = {ApiKey.INCREMENTAL_ALTER_CONFIGS}
-    with pytest.raises(UnknownOutcome, match="What became of orders, ") as caught:
+    with pytest.raises(UnknownOutcome, match="The outcome for orders, ") as caught:
         await operator_of().apply(plan, typed="yes")
     assert "Changed" not in str(caught.value)
 

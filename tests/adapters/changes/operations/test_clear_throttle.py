@@ -35,7 +35,7 @@ def operator(operator_of: Callable[..., Operator], cluster: LittleCluster) -> Op
 async def test_a_rate_that_is_not_told_is_a_throttle(operator: Operator, cluster: LittleCluster) -> None:
     cluster.brokers, cluster.untold = {"1": {LEADER_RATE: "777"}}, {LEADER_RATE}
     plan = await operator.plan(CLEAR)
-    assert plan.facts == ("broker 1   a rate that it does not tell → none",)
+    assert plan.facts == ("broker 1   unknown rate → none",)
     assert (await operator.apply(plan, typed="yes")).is_done
     assert cluster.brokers == {"1": {}}
 
@@ -44,7 +44,7 @@ async def test_a_broker_that_is_down_may_still_be_throttled(
     operator: Operator, cluster: LittleCluster
 ) -> None:
     operator.snapshot = lambda: ClusterSnapshot(brokers=tuple(map(broker, (1, 2, 3, 9))))
-    down = "Broker 9 is down; its throttle may still be on."
+    down = "Broker 9 is down and may still be throttled."
     with pytest.raises(NoResponseError, match=down) as caught:
         await operator.plan(CLEAR)
     assert exit_code_of(caught.value) == Exit.NO_CONNECTION
@@ -63,9 +63,7 @@ async def test_who_may_not_ask_is_told_the_rights(
         raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs DescribeConfigs on Cluster")
 
     admin.link.answer(ApiKey.DESCRIBE_CONFIGS, refuse)
-    with pytest.raises(
-        AuthorizationError, match="To take a throttle off it takes AlterConfigs on Cluster and"
-    ):
+    with pytest.raises(AuthorizationError, match="To remove a throttle it takes AlterConfigs on Cluster and"):
         await operator.plan(CLEAR)
 
 
@@ -74,7 +72,8 @@ async def test_a_damaged_list_is_said_and_taken_off(operator: Operator, cluster:
     plan = await operator.plan(CLEAR)
     (fact,) = plan.facts
     assert fact.startswith(
-        "topic orders   throttled replicas → none   ,0:1: brokers from 2.6 to 3.2 do not start"
+        "topic orders   throttled replicas → none   ,0:1: an empty entry prevents Kafka 2.6 to 3.2 brokers "
+        "from starting"
     )
     await operator.apply(plan, typed="yes")
     assert cluster.topics == {"orders": {}, "others": {LEADER_REPLICAS: "*"}}

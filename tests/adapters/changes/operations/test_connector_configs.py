@@ -70,7 +70,7 @@ async def test_one_value_changes_and_secrets_are_sent_as_they_were(stub: StubWor
     assert stub.sent[-1] == config
     await make(partial(EditConnector, deletes=("url",), sets={"pin": Secret("hunter5")}))
     assert stub.sent[-1] == {"connector.class": KIND, "topics": "new", "pin": "hunter5"}
-    with pytest.raises(RequestError, match="it has these values"):
+    with pytest.raises(RequestError, match="it already has these values"):
         await make(partial(EditConnector, sets={"pin": Secret("***")}))
 
 
@@ -101,7 +101,7 @@ async def test_what_somebody_else_changed_meanwhile_is_not_lost(stub: StubWorker
     worker = Worker(parse_web_address(stub.url, ""), timeout_s=2)
     plan = await operator.plan(EditConnector(worker, "to-s3", {"topics": Secret("a")}))
     stub.connectors["to-s3"]["info"]["config"]["topics"] = "theirs"
-    with pytest.raises(RequestError, match="somebody else changed it"):
+    with pytest.raises(RequestError, match="someone else has modified it"):
         await operator.apply(plan, typed=plan.confirmation.expected)
     assert stub.changes == []
 
@@ -136,7 +136,7 @@ async def test_a_new_connector_may_begin_stopped(stub: StubWorker, make: Make) -
 
 
 async def test_a_new_connector_is_made_of_its_configuration(stub: StubWorker, make: Make) -> None:
-    with pytest.raises(RequestError, match="There is a connector to-s3 at"):
+    with pytest.raises(RequestError, match="Connector to-s3 already exists at"):
         await make(partial(CreateConnector, values=NEW))
     del stub.connectors["to-s3"]
     with pytest.raises(ConfigError, match=r"pin holds \*\*\*"):
@@ -195,5 +195,5 @@ async def test_offsets_are_changed_of_a_stopped_connector_only(stub: StubWorker,
     ]
     with pytest.raises(RequestError, match="are these already"):
         await make(partial(SetConnectorOffsets, offsets=wanted))
-    assert await make(ResetConnectorOffsets) == "to-s3 is reset to no offsets."
+    assert await make(ResetConnectorOffsets) == "to-s3 is reset."
     assert stub.offsets == []

@@ -53,7 +53,7 @@ async def test_only_what_failed_is_restarted(stub: StubWorker, make: Make) -> No
     outcome = await make(RestartConnector)
     assert outcome == Outcome(OutcomeState.DONE, "to-s3 is restarted and runs.")
     assert stub.changes == ["POST /connectors/to-s3/restart?includeTasks=true&onlyFailed=true"]
-    with pytest.raises(RequestError, match="nothing of to-s3 has failed"):
+    with pytest.raises(RequestError, match="neither to-s3 nor any of its tasks has failed"):
         await make(RestartConnector)
 
 
@@ -92,7 +92,9 @@ async def test_what_had_failed_before_a_pause_is_told_when_it_ends(stub: StubWor
     stub.put("to-s3", "RUNNING", "FAILED")
     outcome = await making
     assert (outcome.sentence, outcome.is_done) == ("to-s3 is resumed.", True)
-    assert outcome.notes == ("Something of it has failed, and does not run until it is restarted.",)
+    assert outcome.notes == (
+        "The connector or one of its tasks has failed and will not run until it is restarted.",
+    )
 
 
 async def test_each_is_done_when_the_worker_says_so(stub: StubWorker, make: Make) -> None:

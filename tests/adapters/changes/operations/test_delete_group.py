@@ -29,7 +29,9 @@ async def test_offsets_on_another_topic_that_were_set_meanwhile(admin: FakeAdmin
     operator = operator_of()
     plan = await operator.plan(DeleteGroup("billing"))
     groups.offsets["billing"]["others", 0] = 7
-    with pytest.raises(RequestError, match="billing was not deleted: it has offsets on others by now"):
+    with pytest.raises(
+        RequestError, match="billing was not deleted: it has gained offsets on others since the plan was made"
+    ):
         await operator.apply(plan, typed="billing")
     assert "billing" in groups.offsets
 
@@ -39,12 +41,10 @@ async def test_the_plan_says_that_there_may_be_offsets_which_are_not_told(
 ) -> None:
     groups, operator = with_groups(admin), operator_of()
     (told, *_) = (await operator.plan(DeleteGroup("billing"))).facts
-    assert told == "2 offsets of 1 topic will be forgotten"
+    assert told == "2 offsets on 1 topic will be deleted"
     groups.hidden = {"__consumer_offsets"}
     (told, *_) = (await operator.plan(DeleteGroup("billing"))).facts
-    there_may_be = (
-        "forgotten, and those on topics that you may not describe; whether there are any is not known"
-    )
+    there_may_be = "deleted, along with any offsets on topics that you are not authorized to describe"
     assert told.endswith(there_may_be)
 
     async def silent(*_: object, **__: object) -> frozenset[str]:

@@ -70,7 +70,7 @@ async def test_topics_of_which_one_was_not_deleted_are_not_called_queued(
 @pytest.mark.parametrize(
     ("change", "sentence", "left"),
     [
-        (CreateAcls((WRITE, ALTER)), "Made 1 of 2 rules.", [READ, WRITE]),
+        (CreateAcls((WRITE, ALTER)), "Created 1 of 2 rules.", [READ, WRITE]),
         (DeleteAcls((READ, ALTER)), "Deleted 1 of 2 rules.", [ALTER]),
     ],
 )
@@ -89,7 +89,7 @@ async def test_rules_of_which_one_was_refused(
 RECORDS = DeleteRecords("orders", 5)
 
 
-@pytest.mark.parametrize("why", ["it has no leader", "broker 2 was not reached"])
+@pytest.mark.parametrize("why", ["it has no leader", "cannot reach broker 2"])
 async def test_records_of_a_partition_that_nobody_was_asked_about_are_there(
     admin: FakeAdmin, operator_of: Make, why: str
 ) -> None:
@@ -104,11 +104,9 @@ async def test_records_of_a_partition_that_nobody_was_asked_about_are_there(
         admin.dead = {2}
     outcome = await operator.apply(plan, typed="orders")
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert outcome.sentence.startswith(
-        f"Records were deleted in 1 of 2 partitions; in partition 1 not: {why}"
-    )
+    assert outcome.sentence.startswith(f"Deleted records in 1 of 2 partitions. Partition 1 failed: {why}")
     admin.dead = {1, 2}
-    with pytest.raises(NoResponseError, match="orders was not changed: partition 0: "):
+    with pytest.raises(NoResponseError, match=r"orders was not changed\. Partition 0 failed: "):
         await operator.apply(later, typed="orders")
 
 
@@ -128,7 +126,7 @@ async def test_records_of_a_partition_whose_answer_was_lost(admin: FakeAdmin, op
     admin.link.answer(ApiKey.DELETE_RECORDS, told)  # type: ignore[arg-type]
     with pytest.raises(
         UnknownOutcome,
-        match=r"Whether records of partition 1 were deleted is not known\. Records were deleted in 1 of 2 partitions",
+        match=r"It is unknown whether records were deleted in partition 1\. Deleted records in 1 of 2 partitions",
     ):
         await run(operator_of, RECORDS)
     assert asked.count(1) > 1

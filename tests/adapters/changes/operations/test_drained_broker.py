@@ -27,7 +27,7 @@ async def test_what_is_not_seen_is_told_before_and_after(little: LittleCluster, 
     plan = await operator.plan(OFF_2)
     assert plan.warnings[0] == REMAIN
     outcome = await operator.apply(plan, typed="yes")
-    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Moved 1 partition.")
+    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
     assert outcome.notes == (REMAIN,)
 
 
@@ -36,7 +36,7 @@ async def test_nothing_that_one_sees_is_not_nothing(little: LittleCluster, opera
     with pytest.raises(AuthorizationError, match=REMAIN):
         await operator.plan(nothing)
     little.hidden = {}
-    with pytest.raises(NothingToDo, match="all is as it should be"):
+    with pytest.raises(NothingToDo, match="all replicas are already in place"):
         await operator.plan(nothing)
 
 
@@ -65,7 +65,7 @@ async def test_moves_that_were_made_stay_made_when_nobody_answers_afterwards(
     plan = await operator.plan(OFF_2)
     admin.on_change = lambda: monkeypatch.setattr(admin, "identity", silence)
     outcome = await operator.apply(plan, typed="yes")
-    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Moved 1 partition.")
+    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
 
 
 async def test_a_broker_without_secrets_is_empty(little: LittleCluster, operator_of: Make) -> None:

@@ -106,13 +106,16 @@ async def test_where_offsets_are_set_to(
     assert stage.admin.link.changes == []
     assert plan.facts[0] == f"orders 0   3 → {after[0]}   lag {10 - after[0]} afterwards"
     outcome = await stage.operator.apply(plan, typed="yes")
-    assert outcome.sentence.startswith("Set the offsets of billing in 2 partitions")
+    assert outcome.sentence.startswith("Reset the offsets of billing in 2 partitions")
     assert tuple(stage.offsets.values()) == after
 
 
 async def test_a_time_is_named_with_its_zone(stage: Stage) -> None:
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.TIME, 6_000, zone=AN_HOUR_AHEAD))
-    assert plan.warnings[0] == "To the first record of 1970-01-01 01:00:06 UTC+01:00 or later."
+    assert (
+        plan.warnings[0]
+        == "Offsets will be reset to the first record at or after 1970-01-01 01:00:06 UTC+01:00."
+    )
     assert plan.command.startswith("ktui group reset billing --to-time 1970-01-01T00:00:06.000Z")
     outcome = await stage.operator.apply(plan, typed="yes")
     assert outcome.sentence.endswith("in 2 partitions to 1970-01-01 01:00:06 UTC+01:00.")
@@ -121,7 +124,7 @@ async def test_a_time_is_named_with_its_zone(stage: Stage) -> None:
 async def test_a_time_in_the_future_is_called_so(stage: Stage) -> None:
     tomorrow = round(time.time() * 1000) + DAY_MS
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.TIME, tomorrow))
-    assert plan.warnings[0].endswith(" or later. That time is in the future.")
+    assert plan.warnings[0].endswith(" UTC. That time is in the future.")
 
 
 async def test_only_some_partitions_and_topics_without_offsets(stage: Stage) -> None:
@@ -133,7 +136,7 @@ async def test_only_some_partitions_and_topics_without_offsets(stage: Stage) -> 
     assert plan.command.startswith(
         "ktui group reset billing --to-latest --topic orders:1 --topic others --execute"
     )
-    assert "others 0   nothing → 10   lag 0 afterwards" in plan.facts
+    assert "others 0   none → 10   new lag 0" in plan.facts
 
 
 async def test_the_records_that_would_be_read_next_are_told(
@@ -145,21 +148,21 @@ async def test_the_records_that_would_be_read_next_are_told(
 
     monkeypatch.setattr(partition_reads, "unread_record", unread_record)
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.OFFSET, 5, only=(("orders", (0,)),)))
-    assert plan.facts == ("orders 0   3 → 5   lag 5 afterwards   next: 1970-01-01 00:00:06 UTC, key c42",)
+    assert plan.facts == ("orders 0   3 → 5   new lag 5   next: 1970-01-01 00:00:06 UTC, key c42",)
     stage.operator = Operator(stage.admin, ConnectionConfig(mask_rules=(MaskRule("*", part=RecordPart.KEY),)))
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.SKIP, only=(("orders", (0,)),)))
     assert isinstance(plan.change, ResetOffsets)
     # The record at offset 3 is gone by compaction: the next one is at 4.
     assert plan.change.moves == (Move("orders", 0, 3, 5),)
     assert plan.warnings[0] == (
-        "billing will not read orders 0 offset 4: 1970-01-01 00:00:04 UTC, key ***."
-        " From offset 3 up to it there is no other record to read."
+        "billing will skip orders 0 offset 4: 1970-01-01 00:00:04 UTC, key ***. There are no other readable "
+        "records between offset 3 and this record."
     )
     assert "--skip-record --topic orders:0 --execute" in plan.command
 
 
 async def test_a_record_is_skipped_only_where_there_is_one(stage: Stage) -> None:
-    with pytest.raises(ConfigError, match="in which partition"):
+    with pytest.raises(ConfigError, match="Specify the partition"):
         await stage.plan(ResetOffsets("billing", ResetTarget.SKIP))
     stage.offsets["orders", 0] = 10
     assert "it has read all of orders 0" in await stage.refused(
@@ -194,7 +197,7 @@ async def test_partitions_without_a_leader_or_a_topic_stay_as_they_are(stage: St
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.EARLIEST))
     assert isinstance(plan.change, ResetOffsets)
     assert [(move.topic, move.index) for move in plan.change.moves] == [("orders", 0)]
-    assert plan.warnings == ("Left as they are, without a topic or a leader now: gone 0, orders 1.",)
+    assert plan.warnings == ("Skipping partitions that have no leader or no longer exist: gone 0, orders 1.",)
 
 
 CHANGES = [
@@ -209,9 +212,9 @@ EACH = pytest.mark.parametrize("change", CHANGES, ids=lambda change: type(change
 async def test_refused_while_members_are_there(stage: Stage, change: Change) -> None:
     stage.groups.members["billing"] = [MEMBER]
     told = await stage.refused(change)
-    assert f"stop {'them' if isinstance(change, DeleteGroupOffsets) else 'it'} first" in told
+    assert f"stop {'them' if isinstance(change, DeleteGroupOffsets) else 'it'} first" in told.lower()
     stage.groups.members["billing"] = [MEMBER, MEMBER]
-    assert "stop them first" in await stage.refused(change)
+    assert "stop them first" in (await stage.refused(change)).lower()
     assert stage.admin.link.changes == []
 
 
@@ -219,7 +222,7 @@ async def test_refused_while_members_are_there(stage: Stage, change: Change) -> 
 async def test_refused_when_members_come_between_plan_and_apply(stage: Stage, change: Change) -> None:
     plan = await stage.plan(change)
     stage.groups.members["billing"] = [MEMBER]
-    with pytest.raises(RequestError, match=r"stop (it|them) first"):
+    with pytest.raises(RequestError, match=r"[Ss]top (it|them) first"):
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
     assert stage.admin.link.changes == []
 
@@ -229,16 +232,18 @@ async def test_a_group_that_is_not_there(stage: Stage, change: Change) -> None:
     del stage.groups.offsets["billing"]
     told = await stage.refused(change)
     assert told.startswith("There is no group billing, or this principal may not Describe it.")
-    assert ("name its topics" in told) is isinstance(change, ResetOffsets)
+    assert ("specify its topics" in told) is isinstance(change, ResetOffsets)
 
 
 async def test_a_group_gets_offsets_before_it_starts(stage: Stage, monkeypatch: pytest.MonkeyPatch) -> None:
     stage.groups.errors[ApiKey.FIND_COORDINATOR] = [15]  # the topic of the offsets is only being made
     plan = await stage.plan(ResetOffsets("later", ResetTarget.OFFSET, 7, only=(("orders", (1,)),)))
-    assert plan.warnings[0] == "There is no group later yet: this makes it. Check its name."
-    assert plan.facts == ("orders 1   nothing → 7   lag 3 afterwards",)
+    assert (
+        plan.warnings[0] == "Group later does not exist and will be created. Check that the name is correct."
+    )
+    assert plan.facts == ("orders 1   none → 7   new lag 3",)
     outcome = await stage.operator.apply(plan, typed="yes")
-    assert outcome.sentence == "Set the offsets of later in 1 partition."
+    assert outcome.sentence == "Reset the offsets of later in 1 partition."
     assert stage.groups.offsets["later"] == {("orders", 1): 7}
 
 
@@ -280,14 +285,14 @@ async def test_a_lost_answer_is_found_out(stage: Stage, change: Change) -> None:
 async def test_a_lost_answer_that_cannot_be_found_out(stage: Stage, change: Change) -> None:
     stage.groups.breaks[API[type(change)]] = ConnectionBroke("it broke")
     stage.groups.takes_effect = False
-    with pytest.raises(UnknownOutcome, match="is not known"):
+    with pytest.raises(UnknownOutcome, match="is not known|is unknown"):
         await stage.do(change)
 
 
 async def test_a_group_and_some_offsets_are_gone(stage: Stage) -> None:
     stage.offsets["others", 0] = 1
     outcome = await stage.do(DeleteGroupOffsets("billing", ("others",)))
-    assert outcome.sentence == "billing has forgotten 1 offset."
+    assert outcome.sentence == "Deleted 1 offset from group billing."
     assert stage.offsets == {("orders", 0): 3, ("orders", 1): 4}
     assert (await stage.do(DeleteGroup("billing"))).sentence == "Deleted group billing."
     assert stage.groups.offsets == {}
@@ -322,10 +327,12 @@ async def test_values_that_cannot_be(stage: Stage) -> None:
 
 async def test_what_is_lost_with_a_group(stage: Stage) -> None:
     plan = await stage.plan(DeleteGroup("billing"))
-    assert plan.undo.endswith("Whoever reads with this name again begins by auto.offset.reset.")
+    assert plan.undo.endswith(
+        "New consumers in this group will start from the position set by auto.offset.reset."
+    )
     stage.groups.offsets["billing"] = {}
     plan = await stage.plan(DeleteGroup("billing"))
-    assert plan.undo == "It has no offsets; it is there again as soon as somebody joins it."
+    assert plan.undo == "The group has no offsets. It is recreated as soon as a consumer joins it."
 
 
 async def test_who_reads_a_topic(stage: Stage) -> None:
@@ -389,6 +396,6 @@ async def test_offsets_that_may_not_be_told_are_not_taken_for_none(stage: Stage)
     assert "its offsets on secret are not told; needs Describe on topic secret." in said
     plan = await stage.plan(DeleteGroup("billing"))
     assert (plan.facts, plan.undo) == (
-        (f"What will be forgotten: {told}",),
-        "Offsets that are not told cannot be set again.",
+        (f"The offsets to be deleted cannot all be listed: {told}",),
+        "Offsets that cannot be read cannot be restored.",
     )

@@ -69,11 +69,11 @@ async def test_a_pause_waits_for_the_acknowledgement(state: Producing) -> None:
 
 
 async def test_no_topic_no_record(state: Producing) -> None:
-    with pytest.raises(RequestError, match="There is no topic gone"):
+    with pytest.raises(RequestError, match="Topic gone does not exist"):
         await state.operator.plan(Produce("gone", Given(*numbered(1))))
     plan = await state.operator.plan(Produce("orders", Given(*numbered(1))))
     state.admin.put("orders", ((1, 2),), topic_id=SECOND_ID)
-    with pytest.raises(RequestError, match="made another topic of that name"):
+    with pytest.raises(RequestError, match="has been deleted and recreated"):
         await state.operator.apply(plan)
     assert state.writer.stored == []
 
@@ -82,7 +82,10 @@ async def test_what_stands_before_a_bad_record_is_written(state: Producing) -> N
     records = [*numbered(2), NewRecord(b"v", partition=2, number=3), NewRecord(b"v", number=4)]
     change, outcome = await state.write(Given(*records))
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert outcome.sentence == "line 3: orders has 2 partitions (0 to 1), not 2. Wrote 2 records before that."
+    assert (
+        outcome.sentence
+        == "line 3: partition 2 does not exist: orders has 2 partitions (0 to 1). Wrote 2 records before the error."
+    )
     assert isinstance(change.tally.stopped_by, ConfigError)
     assert state.writer.stored == records[:2]
     assert state.results() == [("incomplete", outcome.sentence)]
@@ -92,7 +95,8 @@ async def test_a_record_that_the_topic_would_not_take_is_not_sent(state: Produci
     state.writer.largest_batch = 1_000
     records = [*numbered(2), NewRecord(os.urandom(2_000), number=3), NewRecord(b"v", number=4)]
     told = (
-        r"^line 3: a record of 2,070 bytes is too large.* at most 1,000 .*\. Wrote 2 records before that\.$"
+        r"^line 3: a record of 2,070 bytes is too large.* at most 1,000 .*\. Wrote 2 records before the "
+        r"error\.$"
     )
     with pytest.raises(RequestError, match=told):
         await state.write(Given(*records))
@@ -113,7 +117,7 @@ async def test_a_refusal_says_how_far_it_came(state: Producing, error: AdapterEr
     state.writer.fails_at, state.writer.error = 3, error
     with pytest.raises(type(error)) as caught:
         await state.write(Given(*numbered(5)))
-    told = "too large. Wrote 2 records before that; line 3 is the first that is not known to be stored."
+    told = "too large. Wrote 2 records before the error; line 3 is the first unacknowledged record."
     assert str(caught.value) == told
     assert state.results()[0][0] == ended
     assert state.results()[0][1].endswith(told)
@@ -137,7 +141,7 @@ async def test_nothing_was_written(state: Producing) -> None:
 async def test_a_plan_warns_of_partitions_without_a_leader(state: Producing) -> None:
     state.admin.put("orders", ((1, 2), (2, 3)), leaderless=(1,))
     plan = await state.operator.plan(Produce("orders", Given()))
-    assert plan.warnings == ("1 of its 2 partitions have no leader now.",)
+    assert plan.warnings == ("1 of 2 partitions is offline (no leader).",)
     assert plan.command == "ktui produce orders"
 
 
@@ -164,7 +168,7 @@ async def test_an_interrupt_tells_how_much_was_written(state: Producing) -> None
     assert state.results() == [("unknown", told[-1].sentence)]
     change.tally.first_unwritten = 2
     sentence = operation_of(change).interrupted(change, ChangeStage.SENT)
-    assert sentence.endswith("; line 2 is the first that is not known to be stored.")
+    assert sentence.endswith("; line 2 is the first unacknowledged record.")
 
 
 async def test_an_interrupt_after_the_last_record_forgets_none(

@@ -73,7 +73,7 @@ async def test_limits_are_set_one_by_one(operator: Operator, quotas: LittleQuota
     line = audit_lines(paths)[0]
     assert line["subject"] == {"kind": "quota", "names": ["user alice"]}
     assert line["parameters"] == {"limits": asked, "before": {PRODUCER: 5e6}}
-    with pytest.raises(NothingToDo, match="has these already"):
+    with pytest.raises(NothingToDo, match="already has these quotas"):
         await operator.plan(SetQuota(OF_ALICE, asked))
 
 
@@ -94,13 +94,13 @@ async def test_whom_it_reaches(operator: Operator, entity: dict[str, str | None]
 
 async def test_what_to_know(operator: Operator, quotas: LittleQuotas) -> None:
     plan = await operator.plan(SetQuota({"user": None}, {PRODUCER: 1e6}))
-    assert "A closer producer rate wins over it: user alice (5 MB/s)." in plan.warnings
-    assert "Whoever does more than that now is slowed down at once." in plan.warnings
+    assert "A more specific producer rate quota takes precedence: user alice (5 MB/s)." in plan.warnings
+    assert "Clients that exceed the new quota will be throttled immediately." in plan.warnings
     assert "Each broker counts on its own: 3 of them let 3 times as much through." in plan.facts
     higher = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 6e6}))
     assert higher.warnings == ()
     named = await operator.plan(SetQuota({"user": "User:alice"}, {PRODUCER: 1e6}))
-    assert "quotas name users without User:" in named.warnings[0]
+    assert "quotas use user names without the User: prefix" in named.warnings[0]
 
 
 async def test_what_holds_when_a_limit_is_gone(operator: Operator, quotas: LittleQuotas) -> None:
@@ -125,7 +125,7 @@ async def test_some_limits_are_deleted_or_all(operator: Operator, quotas: Little
     outcome = await operator.apply(plan, typed="alice")
     assert outcome.sentence == "Deleted limits of user alice: producer rate, request percentage."
     assert quotas.quotas == {}
-    with pytest.raises(RequestError, match="it has none"):
+    with pytest.raises(RequestError, match="it has no quotas"):
         await operator.plan(DeleteQuota(OF_ALICE))
 
 
@@ -138,10 +138,13 @@ async def test_a_limit_that_is_not_there_is_not_deleted(operator: Operator) -> N
     ("change", "sentence"),
     [
         (SetQuota({}, {PRODUCER: 1.0}), "Say whom it is for"),
-        (SetQuota(OF_ALICE), "at least one new limit"),
+        (SetQuota(OF_ALICE), "at least one quota"),
         (SetQuota({"ip": "10.0.0.1", "user": "a"}, {PRODUCER: 1.0}), "not for both"),
-        (SetQuota({"ip": "10.0.0.1"}, {PRODUCER: 1.0}), "There is no producer rate here"),
-        (SetQuota(OF_ALICE, {"connection_creation_rate": 1.0}), "There is no connection rate here"),
+        (SetQuota({"ip": "10.0.0.1"}, {PRODUCER: 1.0}), "producer rate quota does not apply to IP addresses"),
+        (
+            SetQuota(OF_ALICE, {"connection_creation_rate": 1.0}),
+            "connection rate quota does not apply to users",
+        ),
         (DeleteQuota({"user": "alice", "cell": "7"}), "Quotas for 'cell' are not known here"),
     ],
 )
@@ -154,7 +157,7 @@ async def test_it_is_refused_without_the_right(operator: Operator, quotas: Littl
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
     quotas.errors[ApiKey.ALTER_CLIENT_QUOTAS] = (31, None)
     with pytest.raises(
-        AuthorizationError, match="user alice was not given limits; needs the right AlterConfigs on Cluster"
+        AuthorizationError, match="user alice was not changed; needs the right AlterConfigs on Cluster"
     ):
         await operator.apply(plan, typed="yes")
 
@@ -167,7 +170,7 @@ async def test_a_lost_answer_is_found_out(operator: Operator, admin: FakeAdmin, 
     assert "The connection was lost" in outcome.notes[0]
     admin.takes_effect = False
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 2e6}))
-    with pytest.raises(UnknownOutcome, match="Whether user alice was given limits is not known"):
+    with pytest.raises(UnknownOutcome, match="Whether user alice was changed is not known"):
         await operator.apply(plan, typed="yes")
 
 
@@ -186,7 +189,7 @@ async def test_an_answer_about_nothing_is_a_lost_one(
 ) -> None:
     admin.link.answer(ApiKey.ALTER_CLIENT_QUOTAS, lambda request: {"entries": []})
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
-    with pytest.raises(UnknownOutcome, match="Whether user alice was given limits is not known"):
+    with pytest.raises(UnknownOutcome, match="Whether user alice was changed is not known"):
         await operator.apply(plan, typed="yes")
 
 

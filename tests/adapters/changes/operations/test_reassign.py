@@ -119,7 +119,7 @@ async def test_moves_outlast_controllers_that_do_not_answer(
     monkeypatch.setattr(arrival, "_BLIND", 0)
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (1, 2)}, throttle=RATE))
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
-    with pytest.raises(UnknownOutcome, match=r"does not tell of its moves.*throttle stays on"):
+    with pytest.raises(UnknownOutcome, match=r"does not tell of its moves.*throttle stays in place"):
         await task
     assert throttled(cluster) == {"1", "2", "3"}
 
@@ -133,23 +133,23 @@ async def test_a_move_without_a_throttle_that_is_lost_from_sight_names_none(
     monkeypatch.setattr(arrival, "_BLIND", 0)
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}))
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
-    with pytest.raises(UnknownOutcome, match=r"They go on by themselves\.$"):
+    with pytest.raises(UnknownOutcome, match=r"The reassignments continue on the cluster\.$"):
         await task
 
 
 async def test_the_plan_says_what_becomes_of_throttles(operator: Operator, cluster: SlowCluster) -> None:
     cluster.brokers = {"1": {"leader.replication.throttled.rate": "777"}}
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=RATE))).warnings
-    assert "Now broker 1 is throttled already: this throttle takes the place of that one." in warnings
-    assert any("taken off at the end, by this ktui: leave it running" in warning for warning in warnings)
+    assert "Broker 1 is already throttled. This throttle replaces the existing one." in warnings
+    assert any("Keep ktui running so that it can remove the throttle" in warning for warning in warnings)
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}))).warnings
-    assert not any("throttled already" in warning for warning in warnings)
+    assert not any("already throttled" in warning for warning in warnings)
 
 
 async def test_the_plan_names_a_broker_that_is_down_and_stays(operator: Operator, admin: FakeAdmin) -> None:
     del admin.brokers[2]
     warnings = (await operator.plan(Reassign({ORDERS: (2,), OTHERS: (1,)}))).warnings
-    assert "Broker 2 is down: replicas of 1 partition stay there and are out of sync." in warnings
+    assert "Broker 2 is down: replicas of 1 partition will stay there, out of sync." in warnings
 
 
 def silent(_request: Any) -> Any:
@@ -161,10 +161,10 @@ async def test_a_plan_does_not_guess_what_is_moving(
 ) -> None:
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}))).warnings
-    assert warnings[-1].startswith("Whether partitions are being moved already is not known")
+    assert warnings[-1].startswith("It is unknown whether these partitions are already being reassigned")
     cluster.brokers = {"1": {LEADER_RATE: "777"}}
     (warning,) = (await operator.plan(ClearThrottle())).warnings
-    assert warning.startswith("Whether partitions are being moved is not known")
+    assert warning.startswith("It is unknown whether any reassignments are running")
 
 
 async def test_a_throttle_that_others_may_need_stays_on(
@@ -181,7 +181,7 @@ async def test_a_throttle_that_others_may_need_stays_on(
     admin.topics_named = last_look  # type: ignore[method-assign]
     cluster.arrive(*ORDERS)
     outcome = await task
-    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Moved 1 partition.")
+    assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
     assert "so the throttle stays on; to end it: ktui partition reassign" in outcome.notes[0]
     assert throttled(cluster) == {"1", "2", "3"}
 
@@ -191,13 +191,14 @@ async def test_a_throttle_without_its_unit_is_told(
     operator: Operator, cluster: SlowCluster, throttle: int, is_told: bool
 ) -> None:
     warnings = (await operator.plan(Reassign({ORDERS: (2, 3)}, throttle=throttle))).warnings
-    text = "At 20 bytes a second a gigabyte takes 13,889 hours; 20M is 20 MB a second."
+    text = "At 20 bytes per second, copying 1 GB takes 13,889 hours. For 20 MB per second, use 20M."
     assert (text in warnings) is is_told
-    assert any("a gigabyte takes" in warning for warning in warnings) is is_told
+    assert any("copying 1 GB takes" in warning for warning in warnings) is is_told
 
 
 @pytest.mark.parametrize(
-    ("refused", "sentence"), [({OTHERS}, "Cancelled the move of 2 partitions."), ({ORDERS, OTHERS}, "1 part")]
+    ("refused", "sentence"),
+    [({OTHERS}, "Cancelled the reassignment of 2 partitions."), ({ORDERS, OTHERS}, "1 part")],
 )
 async def test_a_cancellation_that_is_refused_in_part_tells_of_the_rest(
     operator: Operator, cluster: SlowCluster, paths: Paths, refused: set[tuple[str, int]], sentence: str
@@ -213,7 +214,7 @@ async def test_a_cancellation_that_is_refused_in_part_tells_of_the_rest(
 
 @pytest.mark.parametrize(
     ("arrives", "sentence"),
-    [(True, "Nothing was cancelled."), (False, "Cancelled the move of 1 partition.")],
+    [(True, "Nothing was cancelled."), (False, "Cancelled the reassignment of 1 partition.")],
 )
 async def test_a_move_that_ended_by_itself_is_not_said_to_be_cancelled(
     operator: Operator, cluster: SlowCluster, admin: FakeAdmin, arrives: bool, sentence: str
@@ -227,20 +228,20 @@ async def test_a_move_that_ended_by_itself_is_not_said_to_be_cancelled(
     outcome = await operator.apply(plan, typed="yes")
     assert outcome.sentence == sentence
     assert "connection was lost" in outcome.notes[0]
-    assert [("arrived" in note) for note in outcome.notes[1:]] == [True] * arrives
+    assert [("already completed" in note) for note in outcome.notes[1:]] == [True] * arrives
     await asyncio.gather(*moving)
 
 
 async def test_what_has_arrived_holds_up_no_cancellation(operator: Operator, cluster: SlowCluster) -> None:
     both = CancelReassignment({"orders": (0, 1), "others": (0,)})
-    with pytest.raises(NothingToDo, match="none of these partitions is being moved"):
+    with pytest.raises(NothingToDo, match="none of these partitions is being reassigned"):
         await operator.plan(both)
-    with pytest.raises(RequestError, match="There is no partition orders-7"):
+    with pytest.raises(RequestError, match="Partition orders-7 does not exist"):
         await operator.plan(CancelReassignment({"orders": (7,)}))
     cluster.moving = {OTHERS: ((3,), (1,))}
     plan = await operator.plan(both)
-    assert plan.warnings[0] == "2 partitions left out: not being moved."
-    assert (await operator.apply(plan, typed="yes")).sentence == "Cancelled the move of 1 partition."
+    assert plan.warnings[0] == "Skipping 2 partitions with no reassignment in progress."
+    assert (await operator.apply(plan, typed="yes")).sentence == "Cancelled the reassignment of 1 partition."
 
 
 async def test_a_cancellation_that_is_refused_as_a_whole(operator: Operator, cluster: SlowCluster) -> None:
@@ -267,7 +268,7 @@ async def test_a_move_that_nobody_carries_out_is_not_said_to_be_cancelled(
     admin.takes_effect = False
     outcome = await operator.apply(plan, typed="yes")
     assert outcome.state is OutcomeState.INCOMPLETE
-    assert outcome.sentence == "Moved 0 partitions."
+    assert outcome.sentence == "Reassigned 0 partitions."
     assert outcome.notes == (
         "orders-0 is on 1, 2 and not being moved any more: the move was cancelled, or not carried out.",
     )
@@ -279,7 +280,7 @@ async def test_a_topic_that_is_deleted_on_the_way_has_not_arrived(
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (2, 3)}))
     del admin.topics["orders"], cluster.moving[ORDERS]
     outcome = await task
-    assert outcome.sentence == "Moved 0 partitions."
+    assert outcome.sentence == "Reassigned 0 partitions."
     assert outcome.notes == ("orders-0 is not there any more, or this principal may not see it.",)
 
 
@@ -293,7 +294,7 @@ async def test_where_partitions_are_is_not_guessed(
 
     monkeypatch.setattr(admin, "topics_named", silent)
     cluster.arrive(*ORDERS)
-    with pytest.raises(UnknownOutcome, match="where the partitions are now cannot be seen"):
+    with pytest.raises(UnknownOutcome, match="the current replica assignments cannot be read"):
         await task
     assert throttled(cluster) == set()
 
@@ -308,4 +309,4 @@ async def test_an_interrupted_move_tells_of_its_throttle(operator: Operator, clu
     with pytest.raises(asyncio.CancelledError):
         await task
     assert throttled(cluster)
-    assert "goes on with it. The throttle stays on until" in told[-1].sentence
+    assert "goes on with it. The throttle stays in place until" in told[-1].sentence

@@ -47,18 +47,20 @@ async def test_it_is_the_next_version(stub: StubRegistry, operator: Operator) ->
     assert plan.facts == ("orders-value   follows version 1 (BACKWARD)",)
     stub.answers[LOOK_UP] = {"version": 2}
     outcome = await operator.apply(plan)
-    assert outcome == Outcome(OutcomeState.DONE, "order.avsc is version 2 of orders-value.")
-    with pytest.raises(RequestError, match="it is version 2 of orders-value"):
+    assert outcome == Outcome(OutcomeState.DONE, "Registered order.avsc as version 2 of orders-value.")
+    with pytest.raises(RequestError, match="it is already version 2 of orders-value"):
         await operator.plan(change(stub))
 
 
 async def test_a_new_subject(stub: StubRegistry, operator: Operator) -> None:
-    assert (await operator.plan(change(stub, "new-value"))).facts == ("new-value   a new subject",)
+    assert (await operator.plan(change(stub, "new-value"))).facts == ("new-value   new subject",)
 
 
 async def test_one_that_breaks_the_rule_is_not_sent(stub: StubRegistry, operator: Operator) -> None:
     stub.answers["/compatibility/subjects/orders-value/versions/1"] = {"is_compatible": False}
-    with pytest.raises(RequestError, match="it breaks BACKWARD: shop is new and has no default"):
+    with pytest.raises(
+        RequestError, match="it violates BACKWARD compatibility: shop is new and has no default"
+    ):
         await operator.plan(change(stub))
 
 
@@ -72,5 +74,5 @@ async def test_the_registry_refuses(stub: StubRegistry, operator: Operator) -> N
 async def test_an_answer_that_never_comes_leaves_it_open(stub: StubRegistry, operator: Operator) -> None:
     plan = await operator.plan(change(stub))
     stub.unanswered = {f"POST {REGISTER}"}
-    with pytest.raises(UnknownOutcome, match=r"Whether order\.avsc was registered is not known"):
+    with pytest.raises(UnknownOutcome, match=r"It is unknown whether order\.avsc was registered"):
         await operator.apply(plan)

@@ -69,7 +69,7 @@ async def test_a_subject_is_deleted(
     change = DeleteSchema(registry, "orders-value")
     plan = await operator.plan(change)
     assert plan.facts == ("orders-value   versions 1-3",)
-    assert await delete(operator, change) == "orders-value is deleted."
+    assert await delete(operator, change) == "Deleted orders-value."
     assert server.changes == ["DELETE /subjects/orders-value"]
     with pytest.raises(RequestError, match="orders-value was not deleted: it "):
         await operator.plan(change)
@@ -80,7 +80,7 @@ async def test_and_for_good(
     server: LivingRegistry, registry: SubjectRegistry, operator: Operator, release: Release
 ) -> None:
     change = DeleteSchema(registry, "orders-value", for_good=True)
-    assert await delete(operator, change) == "orders-value is deleted for good."
+    assert await delete(operator, change) == "Deleted orders-value permanently."
     assert server.changes == [
         "DELETE /subjects/orders-value",
         "DELETE /subjects/orders-value?permanent=true",
@@ -94,7 +94,7 @@ async def test_and_for_good(
 async def test_a_registry_that_forgets_at_once_is_not_asked_for_less(
     server: LivingRegistry, registry: SubjectRegistry, operator: Operator
 ) -> None:
-    with pytest.raises(RequestError, match=r"can only delete for good.*can no longer be decoded"):
+    with pytest.raises(RequestError, match=r"only supports permanent deletion.*can no longer be decoded"):
         await operator.plan(DeleteSchema(registry, "orders-value"))
     assert server.changes == []
 
@@ -103,13 +103,13 @@ async def test_one_version_and_later_for_good(
     server: LivingRegistry, registry: SubjectRegistry, operator: Operator
 ) -> None:
     change = DeleteSchema(registry, "orders-value", 2)
-    assert await delete(operator, change) == "version 2 of orders-value is deleted."
+    assert await delete(operator, change) == "Deleted version 2 of orders-value."
     assert registry.numbers("orders-value") == (1, 3)
-    with pytest.raises(RequestError, match="it was before, and can only be deleted for good"):
+    with pytest.raises(RequestError, match="it is already soft-deleted and can only be deleted permanently"):
         await operator.plan(change)
     server.changes.clear()
     for_good = DeleteSchema(registry, "orders-value", 2, for_good=True)
-    assert await delete(operator, for_good) == "version 2 of orders-value is deleted for good."
+    assert await delete(operator, for_good) == "Deleted version 2 of orders-value permanently."
     assert server.changes == ["DELETE /subjects/orders-value/versions/2?permanent=true"]
 
 
@@ -118,7 +118,7 @@ async def test_what_others_refer_to_stays(
     server: LivingRegistry, registry: SubjectRegistry, operator: Operator
 ) -> None:
     server.add("cart-value", '"Order"', "AVRO", ("Order", "orders-value", 2))
-    with pytest.raises(RequestError, match="was not deleted: version 1 of cart-value refers to it"):
+    with pytest.raises(RequestError, match="was not deleted: it is referenced by version 1 of cart-value"):
         await operator.plan(DeleteSchema(registry, "orders-value"))
     unused = DeleteSchema(registry, "orders-value", 1, for_good=registry.deletes_for_good_only)
     assert (await operator.plan(unused)).refusals == ()
@@ -151,7 +151,7 @@ async def test_a_lost_answer_on_the_way_does_not_end_a_deletion_for_good(
     monkeypatch.setattr(registry, "delete", delete)
     plan = await operator.plan(DeleteSchema(registry, "orders-value", for_good=True))
     outcome = await operator.apply(plan, typed="orders-value")
-    assert outcome == Outcome(OutcomeState.DONE, "orders-value is deleted for good.")
+    assert outcome == Outcome(OutcomeState.DONE, "Deleted orders-value permanently.")
     assert server.versions == []
 
 
@@ -162,10 +162,10 @@ async def test_nothing_is_deleted_for_good_while_it_is_not_known_who_refers_to_i
         raise Failed("no answer from the registry")
 
     monkeypatch.setattr(registry, "referring", is_silent)
-    with pytest.raises(RequestError, match="whether others refer to it is not known"):
+    with pytest.raises(RequestError, match="did not report whether other schemas reference it"):
         await operator.plan(DeleteSchema(registry, "orders-value", for_good=True))
     plan = await operator.plan(DeleteSchema(registry, "orders-value"))
-    assert plan.warnings == ("Whether others refer to it is not known: the registry does not tell.",)
+    assert plan.warnings == ("The registry did not report whether other schemas reference this schema.",)
 
 
 @pytest.mark.parametrize("subject", ["payments-value", "payments-Order", ":.eu:payments-shop.order"])
@@ -183,14 +183,14 @@ async def test_the_subjects_of_a_protected_topic_are_protected(
 async def test_a_rule_is_set(server: LivingRegistry, registry: SubjectRegistry, operator: Operator) -> None:
     change = SetCompatibility(registry, "orders-value", "FULL")
     plan = await operator.plan(change)
-    assert plan.facts == ("orders-value   BACKWARD, as the registry → FULL",)
+    assert plan.facts == ("orders-value   BACKWARD (global level) → FULL",)
     assert "schema compatibility orders-value --set DEFAULT" in plan.undo
     outcome = await operator.apply(plan, typed="yes")
     assert (outcome.sentence, registry.rule("orders-value")) == (
-        "The rule of orders-value is FULL now.",
+        "Set the compatibility level of orders-value to FULL.",
         "FULL",
     )
-    with pytest.raises(RequestError, match="orders-value has FULL already"):
+    with pytest.raises(RequestError, match="orders-value is already FULL"):
         await operator.plan(change)
 
 
@@ -201,7 +201,7 @@ async def test_a_rule_is_taken_away(
     server.rules["orders-value"] = "FULL"
     plan = await operator.plan(SetCompatibility(registry, "orders-value", "DEFAULT"))
     outcome = await operator.apply(plan, typed="yes")
-    assert outcome.sentence == "The rule of orders-value is that of the registry now."
+    assert outcome.sentence == "Set the compatibility level of orders-value to the global level."
     assert server.rules == {None: "BACKWARD"}
 
 
@@ -213,7 +213,10 @@ async def test_a_rule_is_taken_away_without_what_else_is_set(
     server.beside["orders-value"] = {"normalize": True, "alias": "orders"}
     change = SetCompatibility(registry, "orders-value", "DEFAULT")
     if release is CONFLUENT_7:
-        with pytest.raises(RequestError, match="before Confluent 8 a registry forgets alias, normalize too"):
+        with pytest.raises(
+            RequestError,
+            match="before Confluent 8, removing a compatibility level also removes alias, normalize",
+        ):
             await operator.plan(change)
     else:
         plan = await operator.plan(change)
@@ -241,7 +244,7 @@ async def test_what_was_registered_is_seen_with_what_it_took_over(
     server.versions[-1].schema["metadata"] = {"properties": {"owner": "shop"}}
     plan = await operator.plan(RegisterSchema(registry, "orders-value", "order.avsc", '"string"', "AVRO"))
     outcome = await operator.apply(plan)
-    assert outcome == Outcome(OutcomeState.DONE, "order.avsc is version 4 of orders-value.")
+    assert outcome == Outcome(OutcomeState.DONE, "Registered order.avsc as version 4 of orders-value.")
 
 
 @pytest.mark.parametrize("release", [CONFLUENT_5_4, CONFLUENT_6], ids=lambda release: release.name)
@@ -250,7 +253,10 @@ async def test_an_older_registry_cannot_take_it_away(
 ) -> None:
     server.rules["orders-value"] = "FULL"
     plan = await operator.plan(SetCompatibility(registry, "orders-value", "DEFAULT"))
-    with pytest.raises(RequestError, match=r"HTTP 405.* Before Confluent 7 no rule can be taken away"):
+    with pytest.raises(
+        RequestError,
+        match=r"HTTP 405.* Before Confluent 7, a subject's compatibility level cannot be removed",
+    ):
         await operator.apply(plan, typed="yes")
 
 
@@ -258,14 +264,19 @@ async def test_a_rule_for_all_names_the_protected_topics(registry: SubjectRegist
     paths = Paths(tmp_path / "audit.jsonl", tmp_path / "deleted")
     operator = Operator(FakeAdmin(), ConnectionConfig(protected_topics=("pay*", "audit")), paths=paths)
     (warning,) = (await operator.plan(SetCompatibility(registry, None, "FULL"))).warnings
-    assert warning.startswith("It holds for schemas of protected topics (pay*, audit) too")
+    assert warning.startswith("This also applies to subjects of protected topics (pay*, audit)")
 
 
 async def test_the_rule_of_all(server: LivingRegistry, registry: SubjectRegistry, operator: Operator) -> None:
     plan = await operator.plan(SetCompatibility(registry, None, "NONE"))
     assert plan.facts == ("all subjects   BACKWARD → NONE",)
-    assert plan.warnings == ("Any schema can be registered then, also one that breaks consumers.",)
+    assert plan.warnings == (
+        "This allows any schema to be registered, including schemas that break consumers.",
+    )
     outcome = await operator.apply(plan, typed="all subjects")
-    assert (outcome.sentence, server.rules) == ("The rule of all subjects is NONE now.", {None: "NONE"})
-    with pytest.raises(ConfigError, match="DEFAULT is not a rule for all subjects"):
+    assert (outcome.sentence, server.rules) == (
+        "Set the compatibility level of all subjects to NONE.",
+        {None: "NONE"},
+    )
+    with pytest.raises(ConfigError, match="DEFAULT is not a valid compatibility level for all subjects"):
         await operator.plan(SetCompatibility(registry, None, "DEFAULT"))

@@ -51,10 +51,10 @@ async def do(operator: Operator, change: Change) -> Outcome:
 async def test_a_new_user(users: LittleUsers, operator: Operator) -> None:
     plan = await operator.plan(BOB)
     assert plan.facts == ("SCRAM-SHA-512   new, 4,096 iterations",)
-    assert "bob may do nothing before one allows it" in plan.warnings[0]
+    assert "bob has no access until an ACL grants it" in plan.warnings[0]
     assert plan.undo == "ktui user delete bob --confirm bob"
     outcome = await operator.apply(plan, typed="yes")
-    assert (outcome.state, outcome.sentence) == (OutcomeState.DONE, "Made user bob.")
+    assert (outcome.state, outcome.sentence) == (OutcomeState.DONE, "Created user bob.")
     assert users.users["bob"] == {"SCRAM-SHA-512": (4096, NEW)}
 
 
@@ -62,9 +62,10 @@ async def test_a_new_password_is_for_the_mechanisms_that_the_user_has(
     users: LittleUsers, operator: Operator
 ) -> None:
     plan = await operator.plan(ANN)
-    assert plan.facts == ("SCRAM-SHA-256   another password, 8,192 iterations as before",)
+    assert plan.facts == ("SCRAM-SHA-256   new password, 8,192 iterations (unchanged)",)
     assert plan.warnings == (
-        "Clients with the old password are refused when they log in again; open connections go on.",
+        "Clients will no longer be able to authenticate with the old password. Existing connections stay "
+        "open.",
     )
     assert "cannot be read" in plan.undo
     outcome = await operator.apply(plan, typed="yes")
@@ -75,7 +76,7 @@ async def test_a_new_password_is_for_the_mechanisms_that_the_user_has(
 async def test_an_old_password_that_still_works_is_told(users: LittleUsers, operator: Operator) -> None:
     plan = await operator.plan(replace(ANN, mechanisms=("SCRAM-SHA-512",), iterations=5000))
     assert plan.facts == ("SCRAM-SHA-512   new, 5,000 iterations",)
-    assert plan.warnings == ("The old password still works by SCRAM-SHA-256.",)
+    assert plan.warnings == ("The old password will still work with SCRAM-SHA-256.",)
     assert plan.undo == "ktui user delete ann --mechanism SCRAM-SHA-512 --confirm ann"
     assert plan.command == "ktui user set ann --mechanism SCRAM-SHA-512 --iterations 5000"
     await operator.apply(plan, typed="yes")
@@ -86,7 +87,8 @@ async def test_who_logs_in_as_the_user_is_told(users: LittleUsers, admin: FakeAd
     operator = Operator(admin, ConnectionConfig(), principal="User:ann")
     for change in (ANN, DeleteUser("ann")):
         assert any(
-            "You log in as this user yourself" in one for one in (await operator.plan(change)).warnings
+            "ktui itself is authenticated as this user" in one
+            for one in (await operator.plan(change)).warnings
         )
 
 
@@ -123,11 +125,11 @@ async def test_a_user_and_one_mechanism_are_deleted(users: LittleUsers, operator
     await do(operator, replace(ANN, mechanisms=BOTH))
     plan = await operator.plan(DeleteUser("ann", ("SCRAM-SHA-256",)))
     assert plan.facts == ("SCRAM-SHA-256   8,192 iterations   → deleted",)
-    assert plan.undo.endswith("With another one: ktui user set ann --mechanism SCRAM-SHA-256")
+    assert plan.undo.endswith("To set a new password, run: ktui user set ann --mechanism SCRAM-SHA-256")
     assert plan.kafka_command is not None
     assert plan.kafka_command.endswith("--entity-name ann --delete-config SCRAM-SHA-256")
     outcome = await operator.apply(plan, typed="ann")
-    assert outcome.sentence == "ann has SCRAM-SHA-512 only now."
+    assert outcome.sentence == "ann now has only SCRAM-SHA-512 credentials."
     await do(operator, DeleteUser("ann"))
     assert users.users == {}
 
@@ -135,9 +137,9 @@ async def test_a_user_and_one_mechanism_are_deleted(users: LittleUsers, operator
 @pytest.mark.parametrize(
     ("change", "why"),
     [
-        (DeleteUser("bob"), "bob was not deleted: there is no SCRAM user of this name."),
-        (DeleteUser("bob", BOTH), "bob was not deleted: there is no SCRAM user of this name."),
-        (DeleteUser("ann", BOTH), "ann was not deleted: it has no SCRAM-SHA-512."),
+        (DeleteUser("bob"), "bob was not deleted: the SCRAM user does not exist."),
+        (DeleteUser("bob", BOTH), "bob was not deleted: the SCRAM user does not exist."),
+        (DeleteUser("ann", BOTH), "ann was not deleted: it has no SCRAM-SHA-512 credentials."),
     ],
 )
 async def test_who_is_not_there_is_not_deleted(
@@ -175,7 +177,9 @@ async def test_a_password_that_may_be_replaced_is_never_told_as_done(
 ) -> None:
     """It looks the same with the old one."""
     users.admin.link.breaks = {ALTER}
-    with pytest.raises(UnknownOutcome, match=r"ann has the new password is not known\. Set it again"):
+    with pytest.raises(
+        UnknownOutcome, match=r"whether the password of ann was set\. It is safe to set it again"
+    ):
         await do(operator, ANN)
 
 
@@ -193,15 +197,15 @@ async def test_what_was_refused_is_told_beside_a_lost_answer(
         return answer
 
     monkeypatch.setattr(users.admin.link, "request", request)
-    with pytest.raises(
-        UnknownOutcome, match=r"is not known.*SCRAM-SHA-512: ann was not changed: unacceptable"
-    ):
+    with pytest.raises(UnknownOutcome, match=r"is unknown.*SCRAM-SHA-512: ann was not changed: unacceptable"):
         await do(operator, ANN)
 
 
 async def test_a_name_is_written_as_rules_and_shells_take_it(users: LittleUsers, operator: Operator) -> None:
     warnings = (await operator.plan(replace(BOB, user="User:bob b"))).warnings
-    assert warnings[0] == "ACLs will call it User:User:bob b: SCRAM users are named without User:"
+    assert warnings[0] == (
+        "This user's principal will be User:User:bob b. SCRAM user names normally omit the User: prefix."
+    )
     assert "--allow-principal 'User:User:bob b' …" in warnings[1]
 
 

@@ -60,7 +60,10 @@ def test_the_list_for_people_and_for_scripts(stub: StubWorker) -> None:
 @pytest.mark.thorough
 def test_scripts_get_their_json_where_nothing_is_to_be_done(stub: StubWorker, tmp_path: Path) -> None:
     done = ktui("connector", "restart", "good", "--json", "--kafka-connect", stub.url, home=tmp_path)
-    assert (done.returncode, done.stderr) == (0, "ktui: Nothing was restarted: nothing of good has failed.\n")
+    assert (done.returncode, done.stderr) == (
+        0,
+        "ktui: Nothing was restarted: neither good nor any of its tasks has failed.\n",
+    )
     assert [each["name"] for each in json.loads(done.stdout)["connectors"]] == ["good"]
 
 

@@ -105,7 +105,7 @@ async def test_that_some_offsets_may_not_be_told_is_said(
     assert "if audit has offsets on topics that you are not authorized to describe, they are not" in told.err
     changes = resets_of(["audit"], **{**NOWHERE, "to_offset": 9})
     assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=True) == 0
-    assert "topics that you may not describe stay as they are" in capsys.readouterr().err
+    assert "topics that you are not authorized to describe will not be reset" in capsys.readouterr().err
 
 
 async def test_offsets_that_are_exported_while_they_are_set_can_be_set_again(
@@ -115,7 +115,7 @@ async def test_offsets_that_are_exported_while_they_are_set_can_be_set_again(
     assert await reset_groups(ConnectionConfig(), changes, exports=True, executes=True) == 0
     printed = capsys.readouterr()
     assert printed.out == "orders,0,9\norders,1,9\n"
-    assert printed.err.startswith("ktui: Set the offsets of audit")
+    assert printed.err.startswith("ktui: Reset the offsets of audit")
     saved = tmp_path / "saved.csv"
     saved.write_text(printed.out)
     (again,) = resets_of(["audit"], **{**NOWHERE, "from_file": str(saved)})
@@ -127,7 +127,7 @@ async def test_no_group_is_set_when_one_has_members(
 ) -> None:
     changes = resets_of(["audit", "billing"], **{**NOWHERE, "to_offset": 9})
     assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=False) == 0
-    assert capsys.readouterr().out.splitlines()[:2] == ["audit:", "orders 0   3 → 9   lag 1 afterwards"]
+    assert capsys.readouterr().out.splitlines()[:2] == ["audit:", "orders 0   3 → 9   new lag 1"]
     groups.members["billing"] = [MEMBER]
     with pytest.raises(RequestError, match="stop it first"):
         await reset_groups(ConnectionConfig(), changes, exports=False, executes=True)

@@ -51,7 +51,7 @@ async def test_a_partition_that_has_arrived_is_left_out(
     cluster.moving = {("orders", 0): ((3,), (1,))}
     assert await partition_changing.cancel(ConnectionConfig(), named) == 0
     assert cluster.moving == {}
-    assert "Cancelled the move of 1 partition." in "".join(capsys.readouterr())
+    assert "Cancelled the reassignment of 1 partition." in "".join(capsys.readouterr())
 
 
 @pytest.mark.parametrize("named", [("orders", "orders:1"), ("orders:1", "orders")])
@@ -102,7 +102,7 @@ async def test_of_told_moves_only_those_of_the_topic_are_made(
         else WantedMoves(("orders",), moves=("orders:0=3:1", "others:0=3:1"))
     )
     await partition_changing.reassign(ConnectionConfig(), wanted, throttle=None, is_real=True, waits=False)
-    assert "1 partition is being moved." in capsys.readouterr().out
+    assert "Started reassigning 1 partition." in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(
@@ -144,8 +144,8 @@ async def test_moves_that_are_not_waited_for_and_refused_in_part_do_not_end_as_d
         == 4
     )
     said = "".join(capsys.readouterr())
-    assert "1 partition is being moved." in said
-    assert "Not moved: others-0" in said
+    assert "Started reassigning 1 partition." in said
+    assert "Could not reassign others-0" in said
 
 
 async def test_a_file_without_moves_moves_nothing(

@@ -243,7 +243,7 @@ def test_no_registry_is_named() -> None:
 def test_what_is_registered_has_a_type(stub: StubRegistry, tmp_path: Path) -> None:
     done = run(stub, "register", "new-value", str(tmp_path / "order.txt"), "-b", "127.0.0.1:1")
     assert done.returncode == 2
-    assert "Say with --type what kind of schema this is" in done.stderr
+    assert "Specify the schema type with --type" in done.stderr
     done = run(stub, "register", "new-value", str(tmp_path / "order.avsc"))
     assert "cannot be read" in done.stderr
 

@@ -241,7 +241,7 @@ async def test_create_validate_only(stage: Stage, capsys: pytest.CaptureFixture[
     stage.admin.answer = ChangeResult(partitions=6, replication_factor=3)
     assert await create(stage, "new --validate-only") == 0
     assert stage.admin.sent == []
-    assert "could be created with 6 partitions and replication factor 3; nothing" in capsys.readouterr().out
+    assert "can be created with 6 partitions and replication factor 3. Nothing" in capsys.readouterr().out
 
 
 async def test_create_checks_collisions_with_the_topics_there_are(stage: Stage) -> None:
