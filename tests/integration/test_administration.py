@@ -39,7 +39,7 @@ def real(cluster: Sandbox, tmp_path: Path) -> Real:
 
 def test_partitions_are_added_and_never_taken_away(real: Real) -> None:
     real.client.create("grown", 2, 2)
-    assert real.done("topic", "alter", "grown", "--partitions", "4") == "grown has 4 partitions now.\n"
+    assert real.done("topic", "alter", "grown", "--partitions", "4") == "grown now has 4 partitions.\n"
     wait_until(lambda: len(real.client.topic("grown")) == 4, WITHIN_S, "librdkafka sees four")
     assert "partitions cannot be removed" in real.refused(1, "topic", "alter", "grown", "--partitions", "3")
     assert len(real.client.topic("grown")) == 4

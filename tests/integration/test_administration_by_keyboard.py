@@ -65,7 +65,7 @@ def test_a_topic_is_administered_by_keyboard(real: Real) -> None:
         terminal.wait_for("● OK", 60)
         terminal.press("+")
         ask(terminal, "Add partitions: ", "3")
-        answer(terminal, "1 → 3", "yes", "has 3 partitions now")
+        answer(terminal, "1 → 3", "yes", "now has 3 partitions")
         wait_until(lambda: len(real.client.topic(name)) == 3, WITHIN_S, "three partitions")
 
         terminal.press("e")
@@ -134,7 +134,7 @@ def test_leaders_settings_and_moves_by_keyboard(real: Real) -> None:
         assert real.throttles() != {}
         terminal.wait_for("No reassignments are in progress", PATIENCE_S)
         terminal.press("T")
-        answer(terminal, "throttle", "yes", "aken off")
+        answer(terminal, "throttle", "yes", "Removed the throttle")
         assert (real.throttles(), real.client.settings("slow")) == ({}, {})
     operations = [line["operation"] for line in real.audit() if line["phase"] == "intent"]
     assert operations == [
@@ -191,7 +191,7 @@ def test_groups_by_keyboard(real: Real) -> None:
         assert group.exists()
 
         terminal.press("ctrl+d")
-        answer(terminal, "1 offset of 1 topic", group.name, f"Deleted group {group.name}")
+        answer(terminal, "1 offset on 1 topic", group.name, f"Deleted group {group.name}")
     assert not group.exists()
     operations = [line["operation"] for line in real.audit() if line["phase"] == "intent"]
     assert operations == ["reset-offsets", "delete-group-offsets", "delete-group"]

@@ -171,7 +171,7 @@ def test_json_keeps_null_empty_bytes_headers_partition_and_time(own_topic: OwnTo
 def test_refusals_have_a_sentence_and_a_code_and_create_nothing(own_topic: OwnTopic) -> None:
     cases = [
         ((b"v",), {"topic": "never-there"}, 1, "Topic never-there does not exist"),
-        ((b"v", "--partition", "9"), {}, 2, "has 4 partitions (0 to 3), not 9"),
+        ((b"v", "--partition", "9"), {}, 2, "partition 9 does not exist"),
         (
             (random.randbytes(2_000_000).hex().encode(),),
             {},

@@ -184,10 +184,10 @@ async def _missing(context: ApplyContext, asked: set[tuple[str, int]]) -> list[t
 
 def _why_none(wanted: Mapping[tuple[str, int], Partition]) -> str:
     (topic, index), row = next(iter(wanted.items()))
-    return f"No leader was changed: the preferred leader of {topic}-{index}, broker {row.replicas[0]}, is not in "
-
-
-"sync."
+    return (
+        f"No leader was changed: the preferred leader of {topic}-{index}, broker {row.replicas[0]}, "
+        "is not in sync."
+    )
 
 
 def _facts(off: Mapping[tuple[str, int], Partition]) -> Iterator[str]:

@@ -285,7 +285,7 @@ async def test_a_lost_answer_is_found_out(stage: Stage, change: Change) -> None:
 async def test_a_lost_answer_that_cannot_be_found_out(stage: Stage, change: Change) -> None:
     stage.groups.breaks[API[type(change)]] = ConnectionBroke("it broke")
     stage.groups.takes_effect = False
-    with pytest.raises(UnknownOutcome, match="is not known|is unknown"):
+    with pytest.raises(UnknownOutcome, match=r"is not known|is unknown"):
         await stage.do(change)
 
 
