@@ -18,7 +18,7 @@ from tests.benchmarks.process_costs import usual_cores
 Value = float | str
 """A number in the unit of its row, or why there is none."""
 
-LEAST: Final = "least"
+LEAST: Final = "baseline"
 """The time to receive the same bytes and throw them away."""
 
 
@@ -32,28 +32,28 @@ class Row:
 
 
 ROWS: Final = {
-    "first_frame": Row("from the start to the first words on the screen", "s"),
-    "first_row": Row("from the start to a whole first row of topics", "s"),
-    "memory": Row("memory of the console ten seconds later", "MB"),
-    "idle": Row("processor while nobody types", "% of a usual core"),
-    "key": Row("a key answered while it refreshes, median", "ms"),
-    "slowest_key": Row("the slowest of 60 keys", "ms"),
-    "listing": Row("the state of the whole cluster, as a command", "s"),
-    "listing_memory": Row("memory of that command", "MB"),
-    "connected": Row("that state from the first connection on, beside the least possible", "s"),
-    "search": Row("a key that is in one of 1,000,000 records of 500 bytes", "s"),
-    "search_one": Row("the same, where only the partition of the key is read", "s"),
-    "search_connected": Row("that search from the first connection on, beside the least possible", "s"),
-    "search_many": Row("a key in 12 topics with as many records together", "s"),
-    "search_many_one": Row("the same, where only one partition of each topic is read", "s"),
-    "clusters": Row("the state of twenty such clusters, as a command", "s"),
-    "scrape": Row("an answer to Prometheus, with 200 groups", "ms"),
-    "exporter_idle": Row("processor of that exporter, asked every 15 s", "% of a usual core"),
-    "exporter_memory": Row("memory of that exporter", "MB"),
-    "offsets": Row("end offsets of 200,000 partitions, beside receiving them", "ms"),
-    "death": Row("from the death of a broker until the console shows it", "s"),
-    "dead_address": Row("that command, when the first address is a dead broker", "s"),
-    "controller": Row("true controller named, of 10 questions", "", is_better_when_higher=True),
+    "first_frame": Row("time to first output", "s"),
+    "first_row": Row("time to first topic row", "s"),
+    "memory": Row("console memory after ten seconds", "MB"),
+    "idle": Row("console CPU while idle", "% of a reference core"),
+    "key": Row("keystroke latency, median", "ms"),
+    "slowest_key": Row("keystroke latency, slowest of 60", "ms"),
+    "listing": Row("cluster status command", "s"),
+    "listing_memory": Row("cluster status memory", "MB"),
+    "connected": Row("cluster status, excluding startup", "s"),
+    "search": Row("key search in 1,000,000 records of 500 bytes", "s"),
+    "search_one": Row("key search, only the key's partition", "s"),
+    "search_connected": Row("key search, excluding startup", "s"),
+    "search_many": Row("key search in 12 topics, 1,000,000 records in total", "s"),
+    "search_many_one": Row("key search in 12 topics, one partition each", "s"),
+    "clusters": Row("status of twenty clusters", "s"),
+    "scrape": Row("Prometheus scrape with 200 groups", "ms"),
+    "exporter_idle": Row("exporter CPU, scraped every 15 s", "% of a reference core"),
+    "exporter_memory": Row("exporter memory", "MB"),
+    "offsets": Row("end offsets of 200,000 partitions", "ms"),
+    "death": Row("time to show a broker failure", "s"),
+    "dead_address": Row("cluster status, first bootstrap server down", "s"),
+    "controller": Row("correct controller, out of 10 queries", "", is_better_when_higher=True),
 }
 
 

@@ -38,8 +38,8 @@ def _told_first(document: Mapping[str, Any]) -> Iterator[str]:
     machine, tools = document["machine"], document["tools"]
     slower = machine["slower_than_a_usual_core"]
     speed = f"{slower:.2g} times slower" if slower > 1 else f"{1 / slower:.2g} times faster"
-    yield f"Measured {document['made']} on {machine['cores']} cores ({machine['system']}), each"
-    yield f"{speed} than a usual one, with Python {machine['python']}:"
+    yield f"Measured on {document['made']} with {machine['cores']} cores ({machine['system']}), each"
+    yield f"{speed} than the reference core, on Python {machine['python']}. Versions:"
     yield ", ".join(f"{name} {told}" for name, told in tools.items() if not told.startswith(MISSING)) + "."
     yield from (f"{name} was {told}." for name, told in tools.items() if told.startswith(MISSING))
 

@@ -46,11 +46,11 @@ def test_the_best_of_two_is_marked_and_who_failed_is_told() -> None:
         for line in text.splitlines()
         if line.count("|") > 2
     }
-    assert rows["true controller named, of 10 questions"] == ["**10**", "", "0"]
-    assert rows["the state of the whole cluster, as a command, s"] == ["1.20", "", "**0.80**", "0.40"]
-    assert "not within 60 s" in rows["from the start to a whole first row of topics, s"]
+    assert rows["correct controller, out of 10 queries"] == ["**10**", "", "0"]
+    assert rows["cluster status command, s"] == ["1.20", "", "**0.80**", "0.40"]
+    assert "not within 60 s" in rows["time to first topic row, s"]
     assert "kafui was not measured: it is not there." in text
-    assert "2 times slower than a usual one" in text
+    assert "2 times slower than the reference core" in text
 
 
 @pytest.mark.parametrize(
