@@ -11,6 +11,7 @@ from ktui.adapters.problems.limits import NO_LIMITS, OwnLimits
 from ktui.adapters.problems.model import Kind
 from ktui.tui.profiles.values import Table
 
+SETTINGS: Final = ("groups", "ignore")
 _KINDS: Final = (*Kind, BLIND)
 _LEAST_S: Final = 300.0
 """Before that no group counts as late."""
@@ -21,7 +22,7 @@ def own_limits(profile: Table) -> OwnLimits:
     table = profile.table_of("problems")
     if table is None:
         return NO_LIMITS
-    table.refuse_unknown(("groups", "ignore"))
+    table.refuse_unknown(SETTINGS)
     groups = table.table_of("groups")
     times = () if groups is None else tuple((pattern, _seconds(groups, pattern)) for pattern in groups.values)
     ignored = table.texts_of("ignore")
