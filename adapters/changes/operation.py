@@ -28,7 +28,7 @@ from ktui.adapters.client.protocol.acl_operation import AclOperation
 from ktui.adapters.client.protocol.error_codes import ErrorCode
 from ktui.adapters.client.requests.change_result import ChangeResult
 from ktui.adapters.cluster.model import ClusterSnapshot
-from ktui.adapters.common.errors import ConnectionBroke, NotSupported, ProtocolError
+from ktui.adapters.common.errors import ConnectionBroke, NotSupported, ProtocolError, UnknownOutcome
 from ktui.adapters.typed.fields import AnyField, Values
 from ktui.frozen import frozen
 
@@ -84,6 +84,8 @@ class ApplyContext:
             told = await sending
         except (ConnectionBroke, ProtocolError) as error:
             return None, self._lost(f"The connection was lost before the answer came ({error}).")
+        except UnknownOutcome as error:
+            return None, self._lost(str(error))
         return (None, self.given_up()) if _is_given_up(told) else (told, None)
 
     async def sees(self, proof: Proof[T]) -> bool:

@@ -85,8 +85,9 @@ class KafkaClient:
     """Routes requests over a connection pool. It keeps no state and does no I/O until used, so it is cheap to create.
 
     The `on_…` methods take the API key of the request, which selects the lane and says whether it is a change. A
-    read is retried when a leader or coordinator moves. A change is resent only if it cannot have been applied.
-    Methods that take partitions return a value or an error for each of them. The others raise AdapterError.
+    read is retried when a leader or coordinator moves. A change is resent only if it cannot have been applied,
+    except by `on_coordinator`. Methods that take partitions return a value or an error for each of them. The others
+    raise AdapterError.
     """
 
     def __init__(
@@ -192,8 +193,7 @@ class KafkaClient:
     ) -> dict[TopicPartition, T | AdapterError]:
         """Send a request to the leaders of these partitions concurrently, and return the results in their order.
 
-        An error that `send` raises applies to all partitions of that leader. For a throttled response without data,
-        `send` should report THROTTLING_QUOTA_EXCEEDED, which is retried. `leaders` saves the first Metadata request.
+        An error that `send` raises applies to all partitions of that leader. `leaders` saves a Metadata request.
         """
         return await self._on_leaders(lane_for(api), partitions, send, leaders, retry or self._retry)
 
@@ -260,6 +260,8 @@ class KafkaClient:
 
         Pass the `coordinator` if ListGroups has named it. Without it, FindCoordinator is sent first, which
         creates the coordinator's internal topic on a cluster that has never had one.
+
+        A change must be idempotent: it is also resent after the errors in `MAY_FOLLOW_APPEND`.
         """
 
         async def attempt(number: int) -> T:

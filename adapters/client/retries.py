@@ -21,6 +21,8 @@ CONTROLLER_MOVED: Final = frozenset({ErrorCode.NOT_CONTROLLER})
 COORDINATOR_MOVED: Final = frozenset(
     {ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR}
 )
+MAY_FOLLOW_APPEND: Final = frozenset({ErrorCode.COORDINATOR_NOT_AVAILABLE, ErrorCode.NOT_COORDINATOR})
+"""A coordinator also returns these for a change that it has appended but not replicated. It may still take effect."""
 _FIRST_PAUSE_S: Final = 0.02
 _LONGEST_PAUSE_S: Final = 0.3
 
@@ -61,20 +63,21 @@ def may_repeat_read(error: AdapterError) -> bool:
 
 
 def was_rejected(response: object, codes: frozenset[int]) -> bool:
-    """Return whether a response has one of these error codes and reports no success, so nothing was applied.
+    """Return whether a response has one of these error codes and no part of it succeeded or timed out.
 
     The codes are in a `ChangeResult`, a `RequestError`, or a mapping, list or tuple of them. Any other value counts
     as a success.
     """
-    found = set(_error_codes(response))
-    return 0 not in found and not found.isdisjoint(codes)
+    found = set(error_codes_in(response))
+    return found.isdisjoint((0, ErrorCode.REQUEST_TIMED_OUT)) and not found.isdisjoint(codes)
 
 
-def _error_codes(response: object) -> Iterator[int]:
+def error_codes_in(response: object) -> Iterator[int]:
+    """Yield the error code of each part of a response, or 0 for a part that succeeded."""
     if isinstance(response, ChangeResult | RequestError):
         yield response.code
     elif isinstance(response, Mapping | list | tuple):
         for part in response.values() if isinstance(response, Mapping) else response:
-            yield from _error_codes(part)
+            yield from error_codes_in(part)
     else:
         yield 0

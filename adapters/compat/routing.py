@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable, Mapping, Sequence
 from typing import TypeVar
 
 from ktui.adapters.changes.admin import AdminClient
-from ktui.adapters.changes.groups.coordinators import change_group
+from ktui.adapters.changes.groups.coordinators import send_to_coordinator
 from ktui.adapters.client.client import all_values, before_change
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
@@ -49,7 +49,7 @@ async def at_coordinator(
         return response
 
     try:
-        return await change_group(admin, ApiKey.OFFSET_COMMIT, name, send_or_raise, wait_s)
+        return await send_to_coordinator(admin, ApiKey.OFFSET_COMMIT, name, send_or_raise, wait_s)
     except RequestError as error:
         if error not in rejections:
             raise

@@ -14,9 +14,16 @@ from ktui.adapters.changes.topic_checks import counted
 from ktui.adapters.client.client import Send, before_change
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.connections.link import Link
-from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of, refusal
+from ktui.adapters.client.protocol.error_codes import ErrorCode, name_of, refusal, sentence_of
+from ktui.adapters.client.retries import MAY_FOLLOW_APPEND, error_codes_in
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.common.errors import AuthorizationError, RequestError, WrongCluster
+from ktui.adapters.common.errors import (
+    AdapterError,
+    AuthorizationError,
+    RequestError,
+    UnknownOutcome,
+    WrongCluster,
+)
 from ktui.adapters.groups.model import GroupDescription, GroupListed, GroupType
 from ktui.adapters.groups.past.partition_of import OFFSETS
 from ktui.adapters.groups.reading import GroupTold, read_groups
@@ -153,7 +160,34 @@ async def refuse_hidden(admin: AdminClient, there: GroupThere, topics: Collectio
 
 
 async def change_group(admin: AdminClient, api: ApiKey, name: str, send: Send[T], within_s: float) -> T:
-    """Send a change to the coordinator of a group, which may be a new one.
+    """Send an idempotent change to the coordinator of a group, and again while the coordinator moves.
+
+    Raises UnknownOutcome if no attempt succeeded and one of them may have been appended to the coordinator's log.
+    """
+    codes: list[int] = []
+
+    async def send_and_note(link: Link) -> T:
+        response = await send(link)
+        codes.extend(dict.fromkeys(error_codes_in(response)))
+        return response
+
+    try:
+        response = await send_to_coordinator(admin, api, name, send_and_note, within_s)
+    except AdapterError as error:
+        if MAY_FOLLOW_APPEND.isdisjoint(codes):
+            raise
+        reason = str(error).rstrip(".")
+    else:
+        if MAY_FOLLOW_APPEND.isdisjoint(codes) or 0 in codes:
+            return response
+        reason = sentence_of(codes[-1])
+    raise UnknownOutcome(f"The coordinator may have stored the change, but did not confirm it ({reason}).")
+
+
+async def send_to_coordinator(
+    admin: AdminClient, api: ApiKey, name: str, send: Send[T], within_s: float
+) -> T:
+    """Send a request to the coordinator of a group, which may be a new one.
 
     An existing group is found with ListGroups, because FindCoordinator can block while ZooKeeper is down.
     """

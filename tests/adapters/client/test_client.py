@@ -106,7 +106,7 @@ async def test_without_retries_a_moved_leader_is_an_error(cluster: FakeCluster, 
     leaders = await leaders_of(client)
     cluster.leaders["orders"][1] = 3
     found = await KafkaClient(cluster, retry=NO_RETRY).list_offsets(ORDERS, OffsetSpec.LATEST, leaders)
-    with pytest.raises(RequestError, match="not the leader"):
+    with pytest.raises(RequestError, match="no longer the leader"):
         all_values(found)
 
 
@@ -217,8 +217,9 @@ async def test_where_brokers_do_not_forward_the_named_controller_is_used(
     assert send.sent == [(1, Lane.ADMIN), (3, Lane.ADMIN)]
 
 
-async def test_a_change_that_was_applied_in_part_is_not_resent(client: KafkaClient) -> None:
-    send = Script({"a": ChangeResult(), "b": NOT_CONTROLLER})
+@pytest.mark.parametrize("code", [0, ErrorCode.REQUEST_TIMED_OUT])
+async def test_a_change_that_may_be_applied_in_part_is_not_resent(client: KafkaClient, code: int) -> None:
+    send = Script({"a": ChangeResult(code), "b": NOT_CONTROLLER})
     await client.on_controller(send, PATIENCE_S)
     assert len(send.sent) == 1
 

@@ -263,6 +263,31 @@ async def test_a_coordinator_that_moves_is_found_again(
 
 
 @EACH
+@pytest.mark.parametrize("codes", [[15, 25], [16, 25]])
+async def test_a_change_that_the_coordinator_may_have_appended_is_not_called_refused(
+    stage: Stage, change: Change, codes: list[int]
+) -> None:
+    stage.groups.errors[API[type(change)]] = list(codes)
+    with pytest.raises(UnknownOutcome, match="may have stored"):
+        await stage.do(change)
+
+
+@EACH
+async def test_a_coordinator_that_cannot_be_found_again_may_have_stored_the_change(
+    stage: Stage, change: Change
+) -> None:
+    stage.groups.errors |= {API[type(change)]: [16], ApiKey.FIND_COORDINATOR: [30]}
+    with pytest.raises(UnknownOutcome, match="may have stored"):
+        await stage.do(change)
+
+
+@EACH
+async def test_a_coordinator_that_was_loading_has_appended_nothing(stage: Stage, change: Change) -> None:
+    stage.groups.errors[API[type(change)]] = [14, 25]
+    assert (await stage.refused(change)).startswith("billing was not")
+
+
+@EACH
 @pytest.mark.parametrize("code", [30, 25, 68, 86])
 async def test_the_coordinator_says_no(stage: Stage, change: Change, code: int) -> None:
     stage.groups.errors[API[type(change)]] = [code] * 9
