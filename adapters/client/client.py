@@ -221,7 +221,7 @@ class KafkaClient:
         request = LeaderRequest[T](
             leaders,
             send_to,
-            partial(self._refresh, leaders),
+            partial(self.refresh_leaders, leaders),
             # A leader can lose its role after it has applied a change, so no error code proves that it has not.
             was_not_sent if lane.carries_changes else may_repeat_read,
             retry,
@@ -312,6 +312,11 @@ class KafkaClient:
         """Return a link to a known broker, for a series of reads that must all reach that broker."""
         return self._link(broker, lane_for(api, is_large=is_large))
 
+    async def refresh_leaders(self, leaders: LeaderMap, topics: Collection[str]) -> None:
+        """Update the leaders of these topics after a failure. The map stays as it is if no broker responds soon."""
+        with suppress(AdapterError):  # The caller reports the failure that led to the refresh.
+            await self._update(leaders, topics, min(self._timeout_s, _REFRESH_S))
+
     async def _metadata(self, link: Link, topics: Sequence[str]) -> NamedMetadata:
         response = await in_steps(MetadataDecoder().named(await fetch_metadata(link, topics)))
         self._pool.learn({broker.id: Address(broker.host, broker.port) for broker in response.header.brokers})
@@ -321,10 +326,6 @@ class KafkaClient:
         described = await before_change(self.describe_topics(sorted(topics), timeout_s=timeout_s))
         for name, topic in described.items():
             leaders.update(name, topic)
-
-    async def _refresh(self, leaders: LeaderMap, topics: Collection[str]) -> None:
-        with suppress(AdapterError):  # The caller reports the failure that led to the refresh.
-            await self._update(leaders, topics, min(self._timeout_s, _REFRESH_S))
 
     async def _resolved_link(self, node: int | Address, lane: Lane) -> Link:
         """Return a link, after looking up the broker's address if it is unknown or a change depends on it.

@@ -2,15 +2,18 @@
 
 from __future__ import annotations
 
+import time
 from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
 from typing import Final, NamedTuple, TypeVar
 
+from ktui.adapters.client.client import KafkaClient, known_values
+from ktui.adapters.client.leaders import LeaderMap
 from ktui.adapters.client.requests.offsets.pieces import in_pieces
 from ktui.adapters.client.requests.offsets.table import decode
 from ktui.adapters.client.requests.offsets.wire import EARLIEST, LATEST, MOST_PARTITIONS
 from ktui.adapters.client.types import TopicPartition
-from ktui.adapters.cluster.partitions import Column, column
+from ktui.adapters.cluster.partitions import NO_LEADER, Column, column
 from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.steps import StepPace, Steps, at_once, in_steps, portions
 from ktui.adapters.groups.model import PartitionOffset
@@ -101,6 +104,21 @@ async def ranges_of_all(pool: OffsetsLinks, leader: int, parts: Parts) -> Leader
     """AdapterError."""
     ends = await end_offsets(pool, leader, parts)
     return LeaderRanges(ends, await start_offsets(pool, leader, parts))
+
+
+async def ranges_at_new_leaders(
+    client: KafkaClient, topics: TopicMap, old_leader: int, keys: Collection[TopicPartition]
+) -> LeaderRanges:
+    """Return the ranges of those partitions that fresh metadata assigns to another leader."""
+    names = {name for name, _ in keys}
+    leaders = LeaderMap(filter(None, map(topics.get, names)))
+    await client.refresh_leaders(leaders, names)
+    moved = [key for key in keys if leaders.leader(key) not in (old_leader, NO_LEADER)]
+    ranges, at = known_values(await client.offset_ranges(moved, leaders)), time.monotonic()
+    return LeaderRanges(
+        {key: (offsets.end, at) for key, offsets in ranges.items()},
+        {key: offsets.first for key, offsets in ranges.items()},
+    )
 
 
 async def ranges_of_late(

@@ -34,7 +34,7 @@ class GroupLister:
         return tuple(self._faults.values())
 
     async def list_all(self) -> dict[str, GroupListed]:
-        """By name. Brokers that do not answer and offline partitions of `__consumer_offsets` are in `faults`."""
+        """Return the groups by name. Failed brokers and offline `__consumer_offsets` partitions go to `faults`."""
         if (fault := Availability(self._snapshot).fault(time.time())) is not None:
             self._faults[FAULT] = fault
         brokers = [b.id for b in self._snapshot.brokers if b.state is not BrokerState.MISSING]
@@ -56,5 +56,8 @@ class GroupLister:
             fault = Fault(kind, f"broker {broker}", str(error), time.time())
             self._faults[fault.what, fault.where] = fault
             return None
-        self._faults.pop((kind, f"broker {broker}"), None)
+        self._clear_fault(kind, broker)
         return answer
+
+    def _clear_fault(self, kind: JobKind, broker: int) -> None:
+        self._faults.pop((kind, f"broker {broker}"), None)

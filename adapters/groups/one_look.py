@@ -18,7 +18,16 @@ from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import AdapterError, NoResponseError, RequestError
 from ktui.adapters.groups.availability import FAULT, Availability
 from ktui.adapters.groups.book import GroupStore
-from ktui.adapters.groups.ends import Parts, by_leaders, joined, places_in, ranges_of_all
+from ktui.adapters.groups.ends import (
+    LeaderRanges,
+    Parts,
+    by_leaders,
+    joined,
+    keys_in,
+    places_in,
+    ranges_at_new_leaders,
+    ranges_of_all,
+)
 from ktui.adapters.groups.jobs import JobKind
 from ktui.adapters.groups.listing import GroupLister
 from ktui.adapters.groups.model import GroupDetail, GroupListed
@@ -149,13 +158,20 @@ class GroupReader(GroupLister):
         names = [group.name for group in groups]
         keys = await book.write(book.keys_in_steps(names))
         leaders = await by_leaders(self._snapshot.topics, keys)
-        answers = await asyncio.gather(
-            *(
-                self._asked(JobKind.ENDS, leader, ranges_of_all(self._pool, leader, parts))
-                for leader, parts in leaders.items()
-            )
-        )
+        answers = await asyncio.gather(*(self._ranges(leader, parts) for leader, parts in leaders.items()))
         await book.write(book.ends_in_steps(book.committed(names), keys, *joined(answers)))
+
+    async def _ranges(self, leader: int, parts: Parts) -> LeaderRanges:
+        """Query the leader that the snapshot names, then follow the partitions that it no longer leads."""
+        found = await self._asked(JobKind.ENDS, leader, ranges_of_all(self._pool, leader, parts))
+        found = found or LeaderRanges({}, {})
+        if len(found.ends) == sum(map(len, parts.values())):
+            return found
+        missing = [key for key in keys_in(parts) if key not in found.ends]
+        moved = await ranges_at_new_leaders(self._client, self._snapshot.topics, leader, missing)
+        if len(moved.ends) == len(missing):
+            self._clear_fault(JobKind.ENDS, leader)
+        return joined((found, moved))
 
     async def _read(self, broker: int, groups: Sequence[GroupListed], book: GroupStore) -> None:
         told = await self._client.on_broker(

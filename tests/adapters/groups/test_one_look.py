@@ -7,14 +7,26 @@ from collections import Counter
 
 import pytest
 
+from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_code_list import ErrorCode
-from ktui.adapters.common.errors import RequestError
+from ktui.adapters.common.errors import NoResponseError, RequestError
+from ktui.adapters.groups.jobs import JobKind
+from ktui.adapters.groups.model import GroupListed, GroupType
 from ktui.adapters.groups.one_look import GroupReader
 from ktui.adapters.groups.past import habits
 from ktui.adapters.groups.past.habits import Habits
 from tests.adapters.client.connections.scripted_link import response
 from tests.adapters.client.connections.stub import running
-from tests.adapters.groups.coordinators import LIST, NO_TAGS, Coordinator, pool_of, snapshot_of
+from tests.adapters.client.fake_cluster import FakeCluster
+from tests.adapters.groups.coordinators import (
+    LIST,
+    NO_TAGS,
+    PARTITIONS,
+    TOPIC,
+    Coordinator,
+    pool_of,
+    snapshot_of,
+)
 from tests.support.patience import PATIENCE_S
 
 
@@ -76,3 +88,22 @@ async def test_groups_are_looked_at_on_and_on_while_the_logs_of_many_are_read(
         await reader.details(list((await reader.list_all()).values()), over_s=1.2)
         assert 1 <= max(read_after.values()) <= 3
         await pool.close()
+
+
+@pytest.mark.parametrize("old_leader_is_up", [True, False])
+async def test_lag_is_read_from_a_leader_that_is_newer_than_the_snapshot(old_leader_is_up: bool) -> None:
+    cluster = FakeCluster({TOPIC: [3] * PARTITIONS})
+    cluster.failing = {} if old_leader_is_up else {2: NoResponseError("broker 2 is down")}
+    cluster.highest = {ApiKey.OFFSET_FETCH: 8, ApiKey.DESCRIBE_GROUPS: 5}
+    offsets = [{"partition_index": index, "committed_offset": 100} for index in range(PARTITIONS)]
+    cluster.handlers |= {
+        ApiKey.DESCRIBE_GROUPS: lambda *_: {"groups": [{"group_id": "billing", "group_state": "Empty"}]},
+        ApiKey.OFFSET_FETCH: lambda *_: {
+            "groups": [{"group_id": "billing", "topics": [{"name": TOPIC, "partitions": offsets}]}]
+        },
+    }
+    reader = GroupReader(cluster, snapshot_of({}, leader=2), timeout_s=PATIENCE_S)
+    details = await reader.details([GroupListed("billing", 1, GroupType.CLASSIC, "consumer", "Empty")])
+    assert details["billing"].lag == 0 + 1 + 2
+    assert JobKind.ENDS not in {fault.what for fault in reader.faults}
+    assert cluster.receivers(ApiKey.LIST_OFFSETS).count(3) == 2
