@@ -20,7 +20,7 @@ from ktui.adapters.cluster.topics import TopicMap, TopicSettings
 from ktui.adapters.cluster.topics_of_source import Pair
 
 Steps: TypeAlias = Mapping[SourceName, tuple[TopicMap, Sequence[Pair]]]
-"""What one event did to the topics of each source: all of them before it, and those that it changed."""
+"""For each source, all topics before an event, and the topics that the event changed."""
 
 
 class ReducerObserver:

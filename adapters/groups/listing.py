@@ -30,7 +30,7 @@ class GroupLister:
 
     @property
     def faults(self) -> tuple[Fault, ...]:
-        """What could not be read so far."""
+        """The reads that have failed so far."""
         return tuple(self._faults.values())
 
     async def list_all(self) -> dict[str, GroupListed]:

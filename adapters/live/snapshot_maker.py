@@ -25,7 +25,7 @@ BATCH_S: Final = 0.05
 MOMENT_S: Final = 0.005
 """An event after a pause is reduced at once, together with those that follow within this time."""
 HELD_S: Final = 0.002
-"""How often we check whether the loop is free for a picture."""
+"""How often a held batch checks whether it may run."""
 
 
 class SnapshotMaker:
@@ -36,14 +36,14 @@ class SnapshotMaker:
     ) -> None:
         self.reducer = reducer or SnapshotReducer()
         self.is_held: Callable[[], bool] = lambda: False
-        """Whether something else shall be done first."""
+        """Returns True while more urgent work should run before the next batch."""
         self.on_lost: Callable[[], None] = lambda: None
         """Asks the sources to report everything again."""
         self._on_change = on_change
         self._waiting: list[ClusterEvent] = []
         self._is_due = False
         self._next_at = 0.0
-        """On the clock of the loop."""
+        """The loop time before which no further batch is reduced."""
         self._failure: Exception | None = None
 
     @property
@@ -77,7 +77,7 @@ class SnapshotMaker:
         work()
 
     def flush(self) -> None:
-        """Reduce the waiting events now. Raises what the reducer has ever raised, since events were lost then."""
+        """Reduce the waiting events now. Re-raises any earlier error of the reducer, because it lost events."""
         self._reduce()
         if self._failure is not None:
             raise self._failure

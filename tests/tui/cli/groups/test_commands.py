@@ -187,5 +187,5 @@ async def test_a_lag_that_may_not_be_told_is_null_and_refused(
 async def test_silence_is_no_empty_list(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(Reader, "faults", (FAULT,))
     monkeypatch.setattr(Reader, "known", {})
-    with pytest.raises(NoResponseError, match="broker 2: no answer"):
+    with pytest.raises(NoResponseError, match="broker 2: no response"):
         await list_groups(ConnectionConfig(), with_lag=False, as_json=True)
