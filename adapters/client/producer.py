@@ -59,8 +59,8 @@ class ProducerBatch:
     topic: TopicDescription
     partition: int
     records: BatchBuilder
-    max_bytes: int
-    """The batch is compressed if it is larger than this, or if the broker rejects it as too large."""
+    max_bytes: int | None
+    """The topic's limit, if known. The batch is compressed if it is larger, or if the broker rejects it as too large."""
     is_acknowledged: bool = False
     base_offset: int | None = None
     """None if the batch is not acknowledged, or if the broker recognized a retry but no longer knows the offset."""
@@ -119,7 +119,7 @@ class Producer:
         for batch in batches:
             if batch.topic.name not in self._leaders:
                 self._leaders.update(batch.topic.name, batch.topic)
-            if batch.records.size > batch.max_bytes:
+            if batch.max_bytes is not None and batch.records.size > batch.max_bytes:
                 await asyncio.to_thread(batch.records.compress, batch.max_bytes)
         await self._wait_for_quota()
         if self.transactional_id is not None:

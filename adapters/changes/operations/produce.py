@@ -62,7 +62,7 @@ _OF_LINES: Final = (
           "Keep a leading byte-order mark and the carriage returns of Windows line endings.", option="--keep-bytes",
           is_flag=True),
     Field("largest_record", "Largest record",
-          "Record size limit to use if the topic's max.message.bytes cannot be read.  [default: "
+          "Refuse larger records if the topic's max.message.bytes cannot be read.  [default: "
           f"{JAVA_LIMIT}]", option="--max-record-size", metavar="SIZE", read=_size,
           first=str(JAVA_LIMIT)),
     Field("schema_registry", "Registry",
@@ -114,8 +114,8 @@ class Produce(Change):
     """Where the records come from, for the audit."""
     seen: TopicDescription | None = field(compare=False, default=None)
     """The topic as it was when this was planned."""
-    largest_record: int = JAVA_LIMIT
-    """Bytes, where the topic's own limit may not be read."""
+    largest_record: int | None = None
+    """--max-record-size, which applies if the topic's own limit cannot be read. None in the console."""
 
 
 class ProduceOperation(Operation[Produce]):

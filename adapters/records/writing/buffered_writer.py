@@ -50,8 +50,7 @@ class BufferedWriter:
         self.largest_batch = largest_batch
         self._producer = producer
         self._topic = topic
-        self._limit = largest_batch or JAVA_LIMIT
-        self._batch_bytes = min(batch_bytes, self._limit - _COMPRESSION_OVERHEAD)
+        self._batch_bytes = min(batch_bytes, (largest_batch or JAVA_LIMIT) - _COMPRESSION_OVERHEAD)
         self._count = len(topic.partitions)
         self._keyless = sorted({*range(self._count)} - {*topic.leaderless}) or range(self._count)
         self._turn = 0
@@ -128,7 +127,7 @@ class BufferedWriter:
 
     def _enqueue(self, partition: int) -> None:
         builder, first_number = self._filling.pop(partition)
-        batch = ProducerBatch(self._topic, partition, builder, self._limit)
+        batch = ProducerBatch(self._topic, partition, builder, self.largest_batch)
         self._queues.setdefault(partition, deque()).append(_Queued(batch, first_number, builder.size))
         self._turn += 1
         if self._sender is None:

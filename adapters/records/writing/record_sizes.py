@@ -27,15 +27,17 @@ class RecordTooLarge(RequestError):
 
 @frozen
 class SizeLimit:
-    """A topic's size limit. Like the broker, it measures a record as a batch of its own, after any compression."""
+    """A size limit. Like the broker, it measures a record as a batch of its own."""
 
     bytes: int
     reason: str
+    allows_compression: bool = True
+    """Whether a larger record is accepted if it fits once it is compressed."""
 
     @property
     def uncompressed_bytes(self) -> int:
         """The size of the largest record that may fit once it is compressed. ktui could not read a larger one back."""
-        return max(self.bytes, MOST_INFLATED)
+        return max(self.bytes, MOST_INFLATED) if self.allows_compression else self.bytes
 
     def needs_compression(self, record: NewRecord) -> bool:
         """Return whether the record exceeds the limit without compression."""
@@ -43,10 +45,13 @@ class SizeLimit:
         return (bool(record.headers) or held + _PLAIN_FRAME > self.bytes) and batch_size(record) > self.bytes
 
     def check(self, record: NewRecord) -> None:
-        """Raise RecordTooLarge if the record does not fit even when compressed. Compressing can take seconds."""
-        if self.needs_compression(record) and not fits_compressed(record, self.bytes):
-            size = batch_size(record)
-            even = ", even when compressed" if size <= self.uncompressed_bytes else ""
+        """Raise RecordTooLarge if the record does not fit. This may compress it, which can take seconds."""
+        if not self.needs_compression(record):
+            return
+        size = batch_size(record)
+        may_fit = size <= self.uncompressed_bytes
+        if not (may_fit and fits_compressed(record, self.bytes)):
+            even = ", even when compressed" if may_fit else ""
             raise RecordTooLarge(
                 f"{at_line(record.number)}a record of {size:,} bytes is too large{even}: {self.reason}"
             )
@@ -56,15 +61,18 @@ class SizeLimit:
         return RecordTooLarge(f"{at_line(number)}{what} is too large: {self.reason}")
 
 
-def limit_of(topic: str, known: int | None, otherwise: int) -> SizeLimit:
-    """Return the topic's limit: `known` if its max.message.bytes could be read, else `otherwise`."""
+def limit_of(topic: str, known: int | None, otherwise: int | None) -> SizeLimit:
+    """Return the topic's limit: `known` if its max.message.bytes could be read, else `otherwise`, else 1 MiB.
+
+    `otherwise` is --max-record-size. Like max.request.size in Java's producer, it applies before compression.
+    """
     if known is not None:
         return SizeLimit(known, f"{topic} accepts at most {known:,} bytes (max.message.bytes)")
-    return SizeLimit(
-        otherwise,
-        f"the limit is {otherwise:,} bytes (--max-record-size), because ktui could not read max.message.bytes "
-        f"for {topic}",
-    )
+    because = f"because ktui could not read max.message.bytes for {topic}"
+    if otherwise is None:
+        return SizeLimit(JAVA_LIMIT, f"the limit is {JAVA_LIMIT:,} bytes, {because}")
+    reason = f"the limit is {otherwise:,} bytes (--max-record-size), {because}"
+    return SizeLimit(otherwise, reason, allows_compression=False)
 
 
 def fits_compressed(record: NewRecord, limit: int) -> bool:

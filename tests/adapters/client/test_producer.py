@@ -260,3 +260,8 @@ def test_a_batch_that_does_not_fit_even_compressed_is_rejected(cluster: Cluster)
     with pytest.raises(RequestError, match=r"exceeds the topic's max\.message\.bytes"):
         cluster.write(cluster.writer(), record(1, value=os.urandom(2_000).hex().encode()))
     assert len(cluster.batches) == 2
+
+
+def test_a_large_batch_is_not_compressed_for_a_limit_that_is_unknown(cluster: Cluster) -> None:
+    cluster.write(cluster.writer(), record(1, value=b"a" * (2 << 20)))
+    assert [stored.data[22] & 7 for stored in cluster.logs.logs["t", 0]] == [0]

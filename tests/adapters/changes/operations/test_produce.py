@@ -91,6 +91,20 @@ async def test_what_stands_before_a_bad_record_is_written(state: Producing) -> N
     assert state.results() == [("incomplete", outcome.sentence)]
 
 
+async def test_max_record_size_applies_before_compression(state: Producing) -> None:
+    state.writer.largest_batch = None
+    change = Produce("orders", Given(NewRecord(b"v" * 2_000, number=1)), largest_record=1_000)
+    with pytest.raises(RequestError, match=r"2,070 bytes is too large: .* \(--max-record-size\)"):
+        await state.operator.apply(await state.operator.plan(change))
+    assert state.writer.stored == []
+
+
+async def test_without_any_known_limit_a_record_may_be_compressed_to_fit(state: Producing) -> None:
+    state.writer.largest_batch = None
+    _, outcome = await state.write(Given(NewRecord(b"v" * (2 << 20))))
+    assert outcome.is_done
+
+
 async def test_a_record_that_the_topic_would_not_take_is_not_sent(state: Producing) -> None:
     state.writer.largest_batch = 1_000
     records = [*numbered(2), NewRecord(os.urandom(2_000), number=3), NewRecord(b"v", number=4)]
