@@ -60,7 +60,7 @@ class ProducerBatch:
     partition: int
     records: BatchBuilder
     max_bytes: int | None
-    """The topic's limit, if known. The batch is compressed if it is larger, or if the broker rejects it as too large."""
+    """The topic's limit, if known. A batch that exceeds it, or that is rejected as too large, is compressed."""
     is_acknowledged: bool = False
     base_offset: int | None = None
     """None if the batch is not acknowledged, or if the broker recognized a retry but no longer knows the offset."""
@@ -102,12 +102,14 @@ class Producer:
         self._id: ProducerId | None = None
         self._sequences: Counter[TopicPartition] = Counter()
         self._throttled_until = 0.0
+        self._has_unacknowledged = False
 
     async def start(self) -> ProducerId:
         """Obtain a producer ID if there is none yet. This ends any open transaction with the same transactional ID."""
         if self._id is None:
             self._id = await self._new_id()
             self._sequences.clear()
+            self._has_unacknowledged = False
         return self._id
 
     async def send(self, batches: Sequence[ProducerBatch]) -> None:
@@ -127,7 +129,8 @@ class Producer:
             add = partial(requests.add_partitions, producer=producer, partitions=partitions)
             await self._retry(partial(self._on_coordinator, ApiKey.ADD_PARTITIONS_TO_TXN, add))
         await self._send_with_retries(batches)
-        if self.transactional_id is None and any(batch.error and batch.may_be_stored for batch in batches):
+        self._has_unacknowledged |= any(batch.error and batch.may_be_stored for batch in batches)
+        if self.transactional_id is None and self._has_unacknowledged:
             self._id = None  # The next sequence number is unknown.
 
     async def commit(self) -> None:
@@ -146,10 +149,17 @@ class Producer:
     async def abort(self) -> None:
         """Try to abort the transaction, so that consumers need not wait for its timeout."""
         producer, self._id = self._id, None
-        if producer is not None and self.transactional_id is not None:
-            end = partial(requests.end_transaction, producer=producer, commits=False)
-            with suppress(AdapterError, TimeoutError):
-                await asyncio.wait_for(self._on_coordinator(ApiKey.END_TXN, end), _ABORT_S)
+        if producer is None or self.transactional_id is None:
+            return
+        with suppress(AdapterError, TimeoutError):
+            async with asyncio.timeout(_ABORT_S):
+                if self._has_unacknowledged:
+                    # Before Kafka 3.6, a batch that arrives after EndTxn starts a hanging transaction (KIP-890).
+                    # InitProducerId aborts with a higher epoch, so the leader rejects that batch.
+                    await self._new_id()
+                else:
+                    end = partial(requests.end_transaction, producer=producer, commits=False)
+                    await self._on_coordinator(ApiKey.END_TXN, end)
 
     async def _new_id(self) -> ProducerId:
         init = partial(requests.init_producer_id, txn_timeout=TRANSACTION_TIMEOUT)

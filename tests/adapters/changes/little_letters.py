@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import struct
+from collections import Counter
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any
@@ -44,6 +45,8 @@ class LittleLetters:
     transactions: int = 0
     written: dict[tuple[Place, int, int], int] = field(default_factory=dict)
     """Offsets by place, epoch and sequence: what comes twice is stored once."""
+    sequences: Counter[tuple[Place, int]] = field(default_factory=Counter)
+    """The next sequence number by place and epoch."""
     rejects: Callable[[Any], int] = lambda _: 0
     """Returns the error code for a record that makes the leader reject its batch, or 0."""
     names_invalid_records: bool = True
@@ -196,7 +199,9 @@ class LittleLetters:
         code = ErrorCode.MESSAGE_TOO_LARGE if len(data) > self.max_bytes else next(iter(invalid.values()), 0)
         code = code or self._code(ApiKey.PRODUCE, None if producer < 0 else epoch)
         if not code and (producer < 0 or (place, epoch, sequence) not in self.written):
+            assert producer < 0 or sequence == self.sequences[place, epoch], "out of order sequence number"
             self.written[place, epoch, sequence] = self._append(place, data, producer, state)
+            self.sequences[place, epoch] += self.logs[place][-1].count
         return {
             "index": place[1],
             "error_code": code,

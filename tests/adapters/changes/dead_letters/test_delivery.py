@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import struct
 import time
 from typing import Any
 
@@ -11,7 +12,7 @@ import pytest
 from ktui.adapters.changes.plan import OutcomeState
 from ktui.adapters.client.connections.codec import ApiKey
 from ktui.adapters.client.protocol.error_codes import ErrorCode
-from ktui.adapters.common.errors import RequestError, UnknownOutcome
+from ktui.adapters.common.errors import NoResponseError, RequestError, UnknownOutcome
 from tests.adapters.changes.dead_letters.test_send_back import ALL, Stage, stage
 from tests.adapters.changes.little_cluster import LittleCluster
 from tests.adapters.changes.little_letters import DLQ, NOW_MS
@@ -117,3 +118,14 @@ def test_no_transactions_is_suggested_only_with_its_consequence(stage: Stage) ->
     stage.little.errors[ApiKey.FIND_COORDINATOR] = (ErrorCode.COORDINATOR_NOT_AVAILABLE, None)
     with pytest.raises(RequestError, match=r"Try again .* --no-transactions, .* may send records twice"):
         stage.send()
+
+
+def test_an_abort_fences_a_batch_that_may_still_arrive(stage: Stage) -> None:
+    """With the same epoch, a batch that arrives after the abort marker would start a hanging transaction."""
+    stage.little.admin.link.breaks.add(ApiKey.PRODUCE)
+    with pytest.raises(NoResponseError):
+        stage.send()
+    last = [request for api, request in stage.little.admin.link.sent if api is ApiKey.PRODUCE][-1]
+    (epoch,) = struct.unpack_from(">h", bytes(last.topic_data[0].partition_data[0].records), 51)
+    assert stage.little.epoch > epoch
+    assert (stage.seen, stage.little.read("orders", "open")) == ([], [])
