@@ -131,6 +131,9 @@ class PartitionInspector:
             unknown[f"records of {part.topic}"] = str(error)
             return part
         part = replace(part, unread=found.record, busy_key=found.busy_key, retention_s=retention_s)
+        if found.unknown is not None:
+            unknown[f"records of {part.topic}"] = found.unknown
+            return part
         if part.committed is None and found.record is not None:
             return await self._begun(topic, part, unknown)
         if found.record is not None or part.stable is None or part.end is None:

@@ -22,8 +22,10 @@ _LEAST_SAMPLE: Final = 20
 
 class Next(NamedTuple):
     record: Unread | None
-    """None: nothing that it may get is there."""
+    """None if there is nothing to consume, or if `unknown` is set."""
     busy_key: BusyKey | None = None
+    unknown: str | None = None
+    """Why the search ended before it found a record or the end of the partition."""
 
 
 async def read_next(reader: PartitionReader, partition: int, offset: int) -> Next:
@@ -31,7 +33,8 @@ async def read_next(reader: PartitionReader, partition: int, offset: int) -> Nex
     stream = RecordStream(reader, partition, range(offset, END_OF_LOG), fetch_bytes=_BYTES)
     found = await stream.first(_SAMPLE, max_reads=_MOST_FETCHES)
     if not found:
-        return Next(None)
+        reason = f"the search for the next record in partition {partition} stopped after many aborted records"
+        return Next(None, unknown=None if stream.is_done else reason)
     at = found[0].timestamp
     first = Unread(found[0].offset, None if at < 0 else at / 1000, found[0].key)
     return Next(first, _busiest([record.key for record in found]))

@@ -101,6 +101,7 @@ class RecordStream:
     async def first(self, count: int, *, max_reads: int) -> list[Record]:
         """Return up to `count` records from the first read that has any. Raises AdapterError.
 
+        An empty list means that there are none only if `is_done`. Otherwise `max_reads` was not enough.
         An undecodable batch before them is an error, because it hides the record that really comes next.
         """
         for _ in range(max_reads):

@@ -11,6 +11,7 @@ from typing import Any
 import pytest
 
 from ktui.adapters.cluster.model import ClusterSnapshot
+from ktui.adapters.cluster.topics import TopicMap
 from ktui.adapters.common.addresses import Address
 from ktui.adapters.common.errors import NoResponseError, RequestError
 from ktui.adapters.groups.causes import closer as module
@@ -19,6 +20,7 @@ from ktui.adapters.groups.causes.facts import OpenTransaction, PartFacts, Unread
 from ktui.adapters.groups.causes.unread_records import Next
 from ktui.adapters.transactions.verdict import TransactionStatus, TransactionVerdict
 from tests.adapters.groups.coordinators import TOPIC, snapshot_of
+from tests.support.clusters.log_cluster import LogCluster
 
 PART = PartFacts(TOPIC, 0, committed=10, start=0, end=100, stable=100)
 
@@ -107,3 +109,22 @@ async def test_the_verdict_on_a_transaction_is_refreshed_while_it_stays_open(
         assert (part.transaction.verdict.status, part.held_s) == (status, held_s)
         assert (part.transaction.since or inf) <= time.time() - held_s
         clock[0] += 20
+
+
+@pytest.mark.parametrize("aborted", [1, 20])
+async def test_records_after_many_aborted_ones_do_not_count_as_consumed(aborted: int) -> None:
+    cluster = LogCluster()
+    (log,) = cluster.create(TOPIC)
+    for _ in range(aborted):
+        log.begin_transaction(None, bytes(20_000))
+        log.end_transaction(commit=False)
+    log.append([(b"unread", b"v")])
+    there = ClusterSnapshot(topics=TopicMap.of([cluster.topic(TOPIC)]))
+    facts = replace(PART, committed=0, end=log.high_watermark, stable=log.last_stable)
+    closer, fetches = PartitionInspector(cluster.pool, timeout_s=5), set()
+    for _ in range(2):
+        (part,), unknown = await closer.look(there, [facts], None)
+        assert part.lag == log.high_watermark
+        assert (part.unread is None) == (f"records of {TOPIC}" in unknown) == (aborted == 20)
+        fetches.add(len(cluster.fetches))
+    assert len(fetches) == 1
