@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
-from ktui.adapters.common.errors import AuthorizationError, ProtocolError, RequestError
+from ktui.adapters.common.errors import AuthorizationError, NoResponseError, ProtocolError, RequestError
 from ktui.adapters.records.reading.record_stream import END_OF_LOG, RecordStream
 from tests.support.clusters.log_cluster import ZSTD, LogCluster
 
@@ -82,3 +82,13 @@ async def test_the_record_after_a_corrupt_batch_is_not_taken_for_the_next_one(cl
     log.batches[0] = log.batches[0]._replace(data=log.batches[0].data[:-2] + b"??")
     with pytest.raises(ProtocolError, match="offset 0 is damaged"):
         await RecordStream(reader_of(cluster), 0, range(2), fetch_bytes=1 << 16).first(1, max_reads=5)
+
+
+async def test_an_empty_response_before_the_end_is_an_error(cluster: LogCluster) -> None:
+    """Callers read until the stream is done, so they would otherwise repeat this fetch forever."""
+    log = cluster.topics["t"][0]
+    log.append([(None, b"v")])
+    log.batches[0] = log.batches[0]._replace(data=b"")
+    stream = RecordStream(reader_of(cluster), 0, range(1), fetch_bytes=100)
+    with pytest.raises(NoResponseError, match="returned no records for offset 0 of t-0"):
+        await stream.read()
