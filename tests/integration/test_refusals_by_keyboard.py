@@ -110,7 +110,7 @@ def test_a_production_cluster_is_locked_until_its_name_is_typed(filled: FilledTo
         assert filled.has_sent_nothing
         terminal.press("+")
         ask(terminal, "Add partitions: ", "2")
-        answer(terminal, "1 → 2", "yes", "has 2 partitions now")
+        answer(terminal, "1 → 2", "yes", "now has 2 partitions")
         wait_until(lambda: len(filled.real.client.topic(filled.topic)) == 2, WITHIN_S, "two partitions")
         terminal.press("L")
         terminal.wait_gone("UNLOCKED", PATIENCE_S)

@@ -299,7 +299,7 @@ async def test_the_time_up_to_which_records_go_is_named_with_its_zone(stage: Sta
     assert plan.warnings[0] == "Records written before 1969-12-31 19:00:00.004 UTC-05:00 will be deleted."
     assert " --before 1970-01-01T00:00:00.004Z " in plan.command
     outcome = await stage.operator.apply(plan, typed="orders")
-    assert outcome.sentence.endswith("in 2 partitions, up to 1969-12-31 19:00:00.004 UTC-05:00.")
+    assert outcome.sentence.endswith("from 2 partitions of orders, up to 1969-12-31 19:00:00.004 UTC-05:00.")
 
 
 @pytest.mark.parametrize(

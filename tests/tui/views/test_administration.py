@@ -42,7 +42,7 @@ async def test_more_partitions_by_keyboard(stage: Stage) -> None:
         assert stage.sent(ApiKey.CREATE_PARTITIONS) == []
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "payments has 14 partitions now." in ui.text)
+        await ui.until(lambda: "payments now has 14 partitions." in ui.text)
         assert len(stage.sent(ApiKey.CREATE_PARTITIONS)) == 1
 
 

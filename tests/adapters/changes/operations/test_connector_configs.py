@@ -139,7 +139,7 @@ async def test_a_new_connector_is_made_of_its_configuration(stub: StubWorker, ma
     with pytest.raises(RequestError, match="Connector to-s3 already exists at"):
         await make(partial(CreateConnector, values=NEW))
     del stub.connectors["to-s3"]
-    with pytest.raises(ConfigError, match=r"pin holds \*\*\*"):
+    with pytest.raises(ConfigError, match=r"pin contains \*\*\*"):
         await make(partial(CreateConnector, values={**NEW, "pin": Secret("***")}))
     assert await make(partial(CreateConnector, values=NEW)) == "to-s3 is created and runs."
     assert stub.sent[-1] == {
