@@ -68,8 +68,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         return Draft(
             DeleteTopics(topics),
             request=f"DeleteTopics: {len(topics)} topics, one request each",
-            undo="Deleted records cannot be recovered. Each topic's definition is saved, so you can recreate it "
-            "empty.",
+            undo="Each topic's definition is saved, so you can recreate it empty. The records cannot be recovered.",
             facts=tuple(map(_fact, topics, impacts)),
             warnings=tuple(
                 merged_warnings([topic.name for topic in topics], [draft.warnings for draft in drafts])

@@ -351,10 +351,7 @@ def _told_first(change: ResetOffsets, there: GroupThere) -> Iterator[str]:
     if there.is_new:
         yield f"Group {change.group} does not exist and will be created. Check that the name is correct."
     if change.aim is ResetTarget.TIME:
-        yield (
-            "Offsets will be reset to the first record at or after "
-            f"{change.time_text}.{remark_of_future(change.value)}"
-        )
+        yield (f"Target: first record at or after {change.time_text}.{remark_of_future(change.value)}")
 
 
 def _aim_words(change: ResetOffsets) -> tuple[str, ...]:

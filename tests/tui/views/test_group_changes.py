@@ -190,12 +190,7 @@ async def test_offsets_are_set_to_a_time_of_the_zone_that_is_shown(stage: Stage)
         await ui.press("right", "right", "tab")
         await ui.type("2025-01-31 09:00")
         await ui.press("ctrl+s")
-        await ui.until(
-            lambda: (
-                "Offsets will be reset to the first record at or after 2025-01-31 09:00:00 UTC-05:00."
-                in ui.text
-            )
-        )
+        await ui.until(lambda: "Target: first record at or after 2025-01-31 09:00:00 UTC-05:00." in ui.text)
 
 
 @pytest.mark.thorough

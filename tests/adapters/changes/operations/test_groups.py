@@ -104,7 +104,7 @@ async def test_where_offsets_are_set_to(
     assert [move.after for move in plan.change.moves] == list(after)
     assert [move.before for move in plan.change.moves] == [3, 4]
     assert stage.admin.link.changes == []
-    assert plan.facts[0] == f"orders 0   3 → {after[0]}   lag {10 - after[0]} afterwards"
+    assert plan.facts[0] == f"orders 0   3 → {after[0]}   new lag {10 - after[0]}"
     outcome = await stage.operator.apply(plan, typed="yes")
     assert outcome.sentence.startswith("Reset the offsets of billing in 2 partitions")
     assert tuple(stage.offsets.values()) == after
