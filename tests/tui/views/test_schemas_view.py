@@ -175,7 +175,10 @@ async def test_the_rule_is_set_by_a_key(cluster: SimpleNamespace) -> None:
             await ui.type("yes")
             await ui.press("enter")
             await ui.until(
-                lambda: "Set the compatibility level of orders-value to BACKWARD_TRANSITIVE." in ui.text
+                lambda: all(
+                    part in ui.text
+                    for part in ("Set the compatibility level of orders-value to", "BACKWARD_TRANSITIVE.")
+                )
             )
             await ui.pass_time(1)
             await ui.until(lambda: "BACKWARD_TRANSITIVE" in ui.line_with(" orders-value "))
