@@ -68,7 +68,7 @@ class Audit:
         except OSError as error:
             raise GuardRefused(
                 GuardName.AUDIT,
-                f"The audit file {self.path} cannot be written ({_reason(error)}); nothing was changed.",
+                f"Cannot write to the audit log {self.path} ({_reason(error)}). Nothing was changed.",
             ) from error
 
     def result(self, intent: Intent, outcome: str, detail: str) -> str | None:
@@ -76,7 +76,7 @@ class Audit:
         try:
             self._append(self._line("result", intent) | {"outcome": outcome, "detail": detail})
         except OSError as error:
-            return f"The result could not be written to the audit file {self.path} ({_reason(error)})."
+            return f"The result could not be written to the audit log {self.path} ({_reason(error)})."
         return None
 
     def refused(self, intent: Intent, detail: str) -> None:
@@ -108,7 +108,7 @@ class Audit:
             text = json.dumps(line, ensure_ascii=False, separators=(",", ":"))
             data = (_mend(handle) + text + "\n").encode("utf-8", "backslashreplace")
             if os.write(handle, data) != len(data):
-                raise OSError("the line was written only in part; is the disk full?")
+                raise OSError("the line was only partly written; the disk may be full")
             os.fsync(handle)
         finally:
             os.close(handle)

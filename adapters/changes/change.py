@@ -162,8 +162,12 @@ class Confirmation:
             return None
         what = {ConfirmKind.NAME: "name", ConfirmKind.PHRASE: "phrase"}.get(self.kind, "answer")
         if typed is None:
-            return "it was not confirmed" if what == "answer" else f"its {what} was not confirmed"
-        return f"the {what} typed was {typed!r}"
+            return (
+                "the change was not confirmed"
+                if what == "answer"
+                else f"the confirmation {what} was not entered"
+            )
+        return f"the {what} you typed, {typed!r}, does not match"
 
 
 NO_CONFIRMATION: Final = Confirmation(ConfirmKind.NONE)

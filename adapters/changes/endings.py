@@ -12,7 +12,7 @@ from ktui.adapters.common.errors import AdapterError, UnknownOutcome
 from ktui.frozen import frozen
 
 T = TypeVar("T")
-TAKEN: Final = "The server took the change, and does not show it yet."
+TAKEN: Final = "The server accepted the change, but does not report it yet."
 
 
 @frozen

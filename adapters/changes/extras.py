@@ -20,7 +20,7 @@ class Unknown(Enum):
     UNKNOWN = "not known"
 
     def __bool__(self) -> bool:
-        raise TypeError("Not known is neither yes nor no: ask `is UNKNOWN` first.")
+        raise TypeError("UNKNOWN has no truth value: check `is UNKNOWN` first.")
 
 
 UNKNOWN: Final = Unknown.UNKNOWN

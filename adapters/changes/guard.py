@@ -107,31 +107,32 @@ class Guard:
             if missed:
                 names = missed[0] + (f" and {len(missed) - 1:,} more" if len(missed) > 1 else "")
                 yield (
-                    f"The pattern {pattern!r} does not protect {names}: protected_topics takes the wildcards "
-                    "* and ?, not regular expressions. Correct the profile if this change should be refused."
+                    f"The pattern {pattern!r} does not protect {names}: protected_topics accepts the "
+                    "wildcards * and ?, not regular expressions. Correct the profile if this change should "
+                    "be refused."
                 )
 
     def _read_only(self) -> Refusal | None:
         if not self.is_read_only:
             return None
-        return Refusal(GuardName.READ_ONLY, "Read-only: nothing may be changed; nothing was sent.")
+        return Refusal(GuardName.READ_ONLY, "Changes are disabled in read-only mode. Nothing was sent.")
 
     def _locked(self) -> Refusal | None:
         if self.is_read_only or not self.lock.is_locked:
             return None
         return Refusal(
             GuardName.LOCKED,
-            "Changes to this cluster are locked; unlock them first (L in the console, --allow-writes in a "
-            "shell). Nothing was sent.",
+            "Changes to this cluster are locked. To unlock them, press L in the console or pass "
+            "--allow-writes. Nothing was sent.",
         )
 
     def _expected_cluster(self, cluster_id: str | None) -> Refusal | None:
         if self.expect_cluster_id is None or cluster_id == self.expect_cluster_id:
             return None
-        is_now = f"is {cluster_id}" if cluster_id else "is not known"
+        is_now = f"is {cluster_id}" if cluster_id else "is unknown"
         return Refusal(
             GuardName.CLUSTER,
-            f"The cluster's id {is_now}, not {self.expect_cluster_id} as expected; nothing was changed.",
+            f"The cluster ID {is_now}, but {self.expect_cluster_id} was expected. Nothing was changed.",
         )
 
     def _protected(self, topics: Iterable[str]) -> Refusal | None:
@@ -140,7 +141,7 @@ class Guard:
             if pattern is not None:
                 return Refusal(
                     GuardName.PROTECTED,
-                    f"{name} is protected by the pattern {pattern!r}; nothing was changed.",
+                    f"{name} is protected by the pattern {pattern!r}. Nothing was changed.",
                 )
         return None
 
@@ -150,15 +151,15 @@ def check_cluster(planned_for: str | None, cluster_id: str | None) -> None:
     if cluster_id != planned_for:
         raise GuardRefused(
             GuardName.CLUSTER,
-            f"This was planned for cluster {planned_for or 'without an id'}, but cluster "
-            f"{cluster_id or 'without an id'} answers now; nothing was changed.",
+            f"This change was planned for cluster {planned_for or '(no ID)'}, but ktui is now connected to "
+            f"cluster {cluster_id or '(no ID)'}. Nothing was changed.",
         )
 
 
 def wrong_cluster_refusal(error: WrongCluster, undone: str) -> GuardRefused:
     """Return the refusal of a change for a cluster mismatch. `undone` is a phrase like `orders was not deleted`."""
     if isinstance(error, ClusterMismatch) and error.is_expected and error.broker is None:
-        reason = f". The cluster's id is {error.found} at {error.address}, not {error.wanted} as expected"
+        reason = f". The cluster ID at {error.address} is {error.found}, but {error.wanted} was expected"
     else:
         reason = f": {error}"
     return GuardRefused(GuardName.CLUSTER, f"{undone}{reason}. Nothing was sent.")
@@ -181,5 +182,5 @@ def _internal(asked: GuardedChange) -> Refusal | None:
         return None
     return Refusal(
         GuardName.INTERNAL,
-        f"{own} is a topic of Kafka's own and is not {asked.done}; nothing was changed.",
+        f"{own} is an internal Kafka topic and cannot be {asked.done}. Nothing was changed.",
     )

@@ -139,7 +139,7 @@ class BrokerAdmin:
 
     async def defaults(self) -> Defaults:
         header = await self.client.metadata()
-        last: AdapterError = NoResponseError("No broker is known.")
+        last: AdapterError = NoResponseError("No brokers are available.")
         for broker in header.brokers:
             describe = partial(describe_broker_configs, broker_id=broker.id, keys=_DEFAULT_KEYS)
             try:
@@ -238,7 +238,7 @@ def _receiver(mode: Mode, header: MetadataHeader, addresses: Mapping[int, str]) 
     if mode in (Mode.KRAFT, Mode.MIGRATING):
         return "any broker, which forwards it to the active controller"
     if header.controller_id is None or header.controller_id not in addresses:
-        return "the controller broker, which is not known at the moment"
+        return "the controller broker (currently unknown)"
     return f"broker {header.controller_id} ({addresses[header.controller_id]}), the controller"
 
 

@@ -26,5 +26,5 @@ def is_like_moment(offset: int) -> bool:
 def refuse_moment(offset: int, ends: Iterable[int], undone: str, option: str) -> None:
     """Raises RequestError if the offset is past every partition's end and looks like a time, which `option` takes."""
     if is_like_moment(offset) and all(offset > end for end in ends):
-        text = f"{undone}: {offset} is behind the end of every partition. If it is a time, give it with {option}."
+        text = f"{undone}: offset {offset} is beyond the end of every partition. If it is a timestamp, use {option}."
         raise RequestError(ErrorCode.OFFSET_OUT_OF_RANGE, name_of(ErrorCode.OFFSET_OUT_OF_RANGE), text)

@@ -76,14 +76,14 @@ class ApplyContext:
 
     def given_up(self) -> str:
         """Why there is no answer, where the controller says so itself."""
-        return self._lost("The controller did not finish in the time it was given.")
+        return self._lost("The controller did not finish before the request timed out.")
 
     async def told(self, sending: Awaitable[T]) -> tuple[T | None, str | None]:
         """The same for an answer of any kind."""
         try:
             told = await sending
         except (ConnectionBroke, ProtocolError) as error:
-            return None, self._lost(f"The connection was lost before the answer came ({error}).")
+            return None, self._lost(f"The connection was lost before the response arrived ({error}).")
         except UnknownOutcome as error:
             return None, self._lost(str(error))
         return (None, self.given_up()) if _is_given_up(told) else (told, None)
@@ -98,7 +98,7 @@ class ApplyContext:
         return await self.patience.until(has_taken_effect, bool)
 
     def _lost(self, sentence: str) -> str:
-        self.report(ChangeProgress(ChangeStage.LOST, f"{sentence} Unknown so far; checking."))
+        self.report(ChangeProgress(ChangeStage.LOST, f"{sentence} Checking whether the change was applied."))
         return sentence
 
 
@@ -212,12 +212,12 @@ class Operation(ABC, Generic[C]):
 
     async def validate(self, admin: AdminClient, change: C, timeout_s: float) -> ChangeResult:
         """A dry run at the controller."""
-        raise NotSupported(f"{self.name} cannot be tried without being done.")
+        raise NotSupported(f"{self.name} does not support validation without applying the change.")
 
     def tried(self, change: C, answer: ChangeResult) -> str:
         """What a dry run says when the cluster has no objection."""
         del answer
-        return f"{self.subject(change).text} could be {self.done}; nothing was changed."
+        return f"{self.subject(change).text} can be {self.done}. Nothing was changed."
 
     def interrupted(self, change: C, stage: ChangeStage) -> str:
         """What is known of it when ktui is ended before it has seen the outcome."""
@@ -227,9 +227,9 @@ class Operation(ABC, Generic[C]):
             case ChangeStage.CHECKING:
                 return f"Interrupted: {self.undone(change)}."
             case ChangeStage.WAITING:
-                return f"Interrupted: the cluster has accepted the change of {name} and goes on with it."
+                return f"Interrupted: the cluster has accepted the change to {name} and will continue to apply it."
             case _:
-                return f"Interrupted before the answer came: whether {name} {verb} {self.done} is not known."
+                return f"Interrupted before the response arrived. It is unknown whether {name} {verb} {self.done}."
 
     def undone(self, change: C) -> str:
         """`orders was not deleted`, without a full stop."""

@@ -183,7 +183,7 @@ class Operator:
 
     async def _apply(self, plan: Plan, typed: str | None, report: ReportProgress | None) -> Outcome:
         tell = report or _tell_nobody
-        tell(ChangeProgress(ChangeStage.CHECKING, "Checking the cluster and the guards."))
+        tell(ChangeProgress(ChangeStage.CHECKING, "Checking the cluster and the safeguards."))
         intent = self._intent(plan)
         saved_to: tuple[Path, ...] = ()
         try:
@@ -247,7 +247,7 @@ class Operator:
         """Send and watch; whatever happens, cancellation too, the result is written down."""
         operation, listener = BY_NAME[plan.operation], _Listener(report)
         context = ApplyContext(self.admin, self._patience, self._target.timeout_s, listener.hear)
-        result, detail = "unknown", "ktui was ended before the outcome was seen"
+        result, detail = "unknown", "ktui exited before the outcome was known"
         audit_note: str | None = None
         try:
             outcome = ended(await operation.apply(context, plan, plan.change))
@@ -315,7 +315,7 @@ def _with_all_rights(error: AuthorizationError, operation: Operation[Any]) -> Ad
     if not use.rights:
         return error
     rights = " and ".join(grant.text for grant in use.rights)
-    return with_sentence(error, f"{str(error).rstrip('.')}. To {use.what} it takes {rights}.")
+    return with_sentence(error, f"{str(error).rstrip('.')}. To {use.what}, you need {rights}.")
 
 
 def _discard(definitions: Sequence[Path]) -> None:

@@ -28,7 +28,7 @@ async def missing_rights(admin: AdminClient, needs: Sequence[Need], undone: str)
     return tuple(
         Refusal(
             GuardName.PERMISSION,
-            f"Not permitted: {undone}; needs the right {need.text}.",
+            f"Not authorized: {undone}. Requires {need.text}.",
             _CODES.get(need.any_of[0].kind, ErrorCode.CLUSTER_AUTHORIZATION_FAILED),
         )
         for need in needs

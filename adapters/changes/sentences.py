@@ -34,20 +34,18 @@ def refusal_error(
 def _sentence(answer: ChangeResult, undone: str, needs: str) -> str:
     match answer.code:
         case c if c in LACKS_RIGHT:
-            return f"Not permitted: {undone}; needs the right {needs or answer.code_name.lower()}."
+            return f"Not authorized: {undone}. Requires {needs or answer.code_name.lower()}."
         case c if c == ErrorCode.POLICY_VIOLATION:
-            return f"{undone}: a policy of the cluster forbids it{words_of(answer)}"
+            return f"{undone}: the request violates a cluster policy{words_of(answer)}"
         case c if c == ErrorCode.THROTTLING_QUOTA_EXCEEDED:
             wait = (
-                f"; try again in {answer.throttled_s:.0f} s"
+                f". Try again in {answer.throttled_s:.0f}s"
                 if answer.throttled_s >= 1
-                else "; try again soon"
+                else ". Try again shortly"
             )
-            return (
-                f"{undone}: this principal's quota for changes (controller_mutation_rate) is used up{wait}."
-            )
+            return f"{undone}: your controller mutation quota (controller_mutation_rate) is exceeded{wait}."
         case c if c == ErrorCode.NOT_CONTROLLER:
-            return f"{undone}: the controller is moving; try again."
+            return f"{undone}: the active controller is changing. Try again."
     name = answer.code_name.replace("_", " ").lower()
     return f"{undone}: {name}{words_of(answer)}" if answer.message else f"{undone}: {answer.sentence}."
 

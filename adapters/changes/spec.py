@@ -63,18 +63,18 @@ def _number_fault(what: str, number: int | None, most: int) -> str | None:
     return (
         None
         if number is None or 1 <= number <= most
-        else f"The {what} must be from 1 to {most:,}, not {number:,}."
+        else f"The {what} must be between 1 and {most:,}, not {number:,}."
     )
 
 
 def _config_fault(spec: CreateTopic) -> str | None:
     for name, value in spec.configs.items():
         if not name:
-            return "A configuration needs a name: NAME=VALUE."
+            return "The config name is missing. Use NAME=VALUE."
         try:
             f"{name}{value}".encode()
         except UnicodeEncodeError:
-            return f"Configuration {name!a} has bytes that are not text."
+            return f"Config {name!a} contains bytes that are not valid UTF-8."
     return None
 
 
@@ -82,18 +82,18 @@ def _assignment_fault(spec: CreateTopic) -> str | None:
     if spec.assignment is None:
         return None
     if spec.partitions is not None or spec.replication_factor is not None:
-        return "A replica assignment says how many partitions and replicas there are: give no numbers besides it."
+        return "A replica assignment cannot be combined with a partition count or a replication factor."
     if not spec.assignment or not all(spec.assignment):
-        return "A replica assignment names at least one broker for each of at least one partition."
+        return "A replica assignment must list at least one partition, and at least one broker per partition."
     for index, brokers in enumerate(spec.assignment):
         if len(set(brokers)) != len(brokers):
-            return f"The replica assignment names a broker twice for partition {index}."
+            return f"The replica assignment lists a broker twice for partition {index}."
         if any(not 0 <= broker <= MAX_INT32 for broker in brokers):
-            return f"The replica assignment of partition {index} has a number that is not a broker id."
+            return f"The replica assignment for partition {index} contains an invalid broker ID."
         if len(brokers) != len(spec.assignment[0]):
             return (
-                f"The replica assignment gives partition {index} {len(brokers)} replicas "
-                f"and partition 0 {len(spec.assignment[0])}; all must have as many."
+                f"All partitions must have the same number of replicas, but partition {index} has "
+                f"{len(brokers)} and partition 0 has {len(spec.assignment[0])}."
             )
     return None
 
@@ -104,7 +104,8 @@ def parse_assignment(text: str) -> tuple[tuple[int, ...], ...]:
         return tuple(tuple(_broker_id(part) for part in row.split(":")) for row in text.split(","))
     except ValueError as error:
         raise ConfigError(
-            f"Replica assignment {text!r}: {error}; write brokers by colon and partitions by comma, as 1:2,2:3."
+            f"Invalid replica assignment {text!r}: {error}. Separate brokers with colons and partitions with "
+            "commas, e.g. 1:2,2:3."
         ) from None
 
 
@@ -120,7 +121,7 @@ def assignment_of(text: str, now: Now) -> tuple[tuple[int, ...], ...]:
 def _broker_id(text: str) -> int:
     bare = text.strip()
     if not (bare.isascii() and bare.isdigit()):
-        raise ValueError(f"{bare!r} is not a broker id" if bare else "a broker id is missing")
+        raise ValueError(f"{bare!r} is not a broker ID" if bare else "a broker ID is missing")
     return int(bare)
 
 
@@ -136,15 +137,15 @@ def parse_configs(pairs: Iterable[str]) -> dict[str, str]:
         name, equals, value = pair.partition("=")
         name = name.strip()
         if not equals or not name:
-            raise ConfigError(f"Configuration {pair!r}: write NAME=VALUE.")
+            raise ConfigError(f"Invalid config {pair!r}: expected NAME=VALUE.")
         if name in configs:
-            raise ConfigError(f"Configuration {name} is given twice.")
+            raise ConfigError(f"Config {name} is specified twice.")
         configs[name] = plain_value(name, value.strip())
         if name.endswith(".ms") and re.fullmatch(r"\d[\d.,]* ?[A-Za-z]+", configs[name]):
             try:
                 duration_ms(configs[name])
             except ValueError as error:
-                raise ConfigError(f"Configuration {name}={configs[name]}: {error}.") from None
+                raise ConfigError(f"Invalid config {name}={configs[name]}: {error}.") from None
     return configs
 
 

@@ -49,12 +49,12 @@ async def still_the_same(
 
 
 def _none_there(name: str) -> RequestError:
-    text = f"There is no topic {name}, or this principal may not see it."
+    text = f"Topic {name} does not exist, or you are not authorized to describe it."
     return RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
 
 
 def _not_agreed(name: str) -> RequestError:
-    text = f"Not all brokers tell of {name}: it is being made or deleted at this moment. Nothing was sent."
+    text = f"Only some brokers report topic {name}, so it is being created or deleted. Nothing was sent."
     return RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
 
 
@@ -62,13 +62,13 @@ def made_anew(name: str, topic_id: bytes | None, other: TopicDescription) -> Req
     return RequestError(
         ErrorCode.UNKNOWN_TOPIC_ID,
         "UNKNOWN_TOPIC_ID",
-        f"Somebody has deleted {name} (id {topic_id_text(topic_id)}) meanwhile and made another "
-        f"topic of that name (id {id_text(other)}), which was left alone.",
+        f"Topic {name} (ID {topic_id_text(topic_id)}) was deleted and recreated in the meantime. The new "
+        f"topic (ID {id_text(other)}) was not changed.",
     )
 
 
 def id_text(topic: TopicDescription) -> str:
-    return topic_id_text(topic.id) or "not known"
+    return topic_id_text(topic.id) or "unknown"
 
 
 def counted(number: int, noun: str) -> str:

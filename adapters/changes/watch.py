@@ -67,7 +67,7 @@ class Created:
         """
         is_seen, is_whole = lost is None or is_as_asked, self.reason is None or self.is_hidden
         notes = (
-            (f"Whether the partitions have leaders is not known: {self.reason}.",) if self.is_hidden else ()
+            (f"Cannot check whether the partitions have leaders: {self.reason}.",) if self.is_hidden else ()
         )
         if self.reason is not None:
             done = f"{made}." if self.is_hidden else f"{made}, but {self.reason}."
@@ -110,21 +110,23 @@ async def _look_created(
         views = await admin.views(name)
         told = [topic for topic in views if topic is not None]
         if other := next((topic for topic in told if _is_other(topic, topic_id)), None):
-            reason = "somebody deleted it and created another topic of that name"
+            reason = "it has since been deleted and recreated"
             return Created(other, reason, is_final=True)
         if len(told) < len(views):
-            return Created(told[0] if told else None, "not all brokers tell of it yet")
+            return Created(told[0] if told else None, "not all brokers report it yet")
         worst = max(told, key=lambda topic: (-len(topic.partitions), len(topic.leaderless)))
         if partitions is not None and len(worst.partitions) < partitions:
-            return Created(worst, f"the brokers tell of {len(worst.partitions)} of {partitions} partitions")
+            return Created(
+                worst, f"the brokers report only {len(worst.partitions)} of {partitions} partitions"
+            )
         if worst.leaderless:
             identity = await admin.identity()
             return Created(worst, _leaderless_reason(worst, identity.brokers))
     except AuthorizationError:
-        reason = "its partitions may not be seen (needs the right Describe on the topic)"
+        reason = "you are not authorized to describe the topic (requires Describe)"
         return Created(None, reason, is_final=True, is_hidden=True)
     except AdapterError as error:
-        return Created(None, f"it cannot be seen: {error}")
+        return Created(None, f"its state cannot be checked: {error}")
     admin.confirm(ApiKey.CREATE_TOPICS)
     admin.confirm(ApiKey.CREATE_PARTITIONS)
     return Created(worst, None, is_final=True)
@@ -155,7 +157,7 @@ async def _look_deleted(
     try:
         views = [topic for topic in await admin.views(name) if topic is not None]
         if not all(_is_other(topic, topic_id) for topic in views):
-            return Deleted(False, "some brokers still tell of it")
+            return Deleted(False, "some brokers still report it")
         admin.confirm(ApiKey.DELETE_TOPICS)
         topic = views[0] if views else None
         identity = await admin.identity()
@@ -163,16 +165,16 @@ async def _look_deleted(
             return Deleted(True, None, successor=topic)
         is_marked = await admin.is_marked_for_deletion(name)
     except AdapterError as error:
-        return Deleted(False, f"it cannot be seen: {error}")
+        return Deleted(False, f"its state cannot be checked: {error}")
     if is_marked is None:
-        unseen = "whether its replicas are gone cannot be seen without ZooKeeper or the right Create"
+        unseen = "checking that its replicas are gone requires ZooKeeper access or the Create permission"
         return Deleted(False, unseen, is_queued=True)
     if not is_marked:
         return Deleted(True, None)
     down = missing_brokers(holders, identity)
-    why = "the controller is not through with it"
+    why = "the controller has not finished deleting it"
     if down:
-        why = f"{named_brokers(down)} down, and the replicas there can only be removed after the return"
+        why = f"{named_brokers(down)} down, and offline replicas cannot be removed until their broker comes back"
     return Deleted(False, why, is_queued=True)
 
 

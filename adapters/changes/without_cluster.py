@@ -35,4 +35,4 @@ class _NoCluster:
         return Identity(await self._cluster_id(), Mode.UNKNOWN, {}, "nobody")
 
     def __getattr__(self, question: str) -> Any:
-        raise ConfigError("no cluster given: name brokers with -b HOST:PORT or ZooKeeper with -z HOST:PORT")
+        raise ConfigError("no cluster specified: use -b HOST:PORT for brokers or -z HOST:PORT for ZooKeeper")

@@ -206,16 +206,16 @@ def _is_unsure(detail: GroupDetail | None) -> bool:
 
 def offline_group(name: str) -> str:
     """Explain why a group that no broker lists may still exist."""
-    return f"cannot read group {name}: its partition of __consumer_offsets has no leader (see `ktui status`)"
+    return f"cannot read group {name}: its __consumer_offsets partition has no leader (see `ktui status`)"
 
 
 def no_such_group(name: str, faults: Sequence[Fault]) -> RequestError:
     """Says so, and who could not be asked."""
     silent = ", ".join(fault.where for fault in faults if (fault.what, fault.where) != FAULT)
-    doubt = f" ({silent} did not answer)" if silent else ""
+    doubt = f" ({silent} did not respond)" if silent else ""
     code = ErrorCode.GROUP_ID_NOT_FOUND
     return RequestError(
-        code, name_of(code), f"there is no group {name}, or this principal may not Describe it{doubt}"
+        code, name_of(code), f"Group {name} does not exist, or you are not authorized to describe it{doubt}."
     )
 
 

@@ -65,7 +65,7 @@ async def read_groups(
     told: dict[str, GroupTold] = {}
     for kind, names in by_type.items():
         if kind is None:
-            told |= {name: GroupTold(None, None, "a kind of group that is not known here") for name in names}
+            told |= {name: GroupTold(None, None, "unsupported group type") for name in names}
             continue
         for some in batches(names, AT_ONCE):
             told |= await _read(link, kind, some, with_members=with_members)
@@ -138,10 +138,12 @@ def _partial(told: GroupTold, hidden: frozenset[str]) -> GroupTold:
     if not hidden:
         return told
     if OFFSETS in hidden:
-        why = "nothing was committed on topics that this principal may describe; needs Describe on Topic"
+        why = (
+            "no committed offsets on the topics that you are authorized to describe; needs Describe on Topic"
+        )
         return replace(told, is_partial=True, reason=told.reason or why)
     names = ", ".join(sorted(hidden)[:_NAMED]) + (", …" if len(hidden) > _NAMED else "")
-    why = f"how far it has read {names} is not told; needs Describe on topic {names}"
+    why = f"its committed offsets on {names} are hidden; needs Describe on topic {names}"
     return replace(told, hidden=hidden, is_partial=True, reason=told.reason or why)
 
 

@@ -60,18 +60,18 @@ def _hex(text: str) -> bytes:
     try:
         return bytes.fromhex(digits)
     except ValueError:
-        raise ValueError(f"key {text!r} is not in hexadecimal, two digits a byte") from None
+        raise ValueError(f"key {text!r} is not valid hex (two digits per byte)") from None
 
 
 def _integer(text: str, form: str, bits: int) -> bytes:
     try:
         return struct.pack(form, int(text))
     except (ValueError, struct.error):
-        raise ValueError(f"key {text!r} is not a whole number of {bits} bits") from None
+        raise ValueError(f"key {text!r} is not a {bits}-bit integer") from None
 
 
 def _float(text: str, form: str, bits: int) -> bytes:
     try:
         return struct.pack(form, float(text))
     except (ValueError, OverflowError, struct.error):
-        raise ValueError(f"key {text!r} is not a number of {bits} bits") from None
+        raise ValueError(f"key {text!r} is not a {bits}-bit float") from None

@@ -260,7 +260,7 @@ async def test_what_is_done_by_name_spares_a_topic_made_anew(real: Real) -> None
         assert before is not None
         await told_by_all(operator, "anew", before.id)
         for plan in plans:
-            with pytest.raises(RequestError, match="left alone"):
+            with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
                 await operator.apply(plan, typed=plan.confirmation.expected)
     assert len(real.client.topic("anew")) == 2
     assert real.client.settings("anew") == {}

@@ -143,13 +143,13 @@ def test_by_keyboard_a_principal_with_few_rights_is_told_before(guarded: Guarded
         terminal.press("enter")
         terminal.wait_for(lambda lines: any(line[1:].split()[:2] == [TOPIC, "0"] for line in lines), 30)
         terminal.press("ctrl+d")
-        terminal.wait_for("needs the right Delete on group", 30)
+        terminal.wait_for("Requires Delete on group", 30)
         terminal.press("escape")
         terminal.wait_gone("╭", 30)
         terminal.press("R")
         terminal.wait_for("Reset offsets", 30)
         terminal.press("left", "ctrl+s")
-        terminal.wait_for("needs the right Read on group", 30)
+        terminal.wait_for("Requires Read on group", 30)
     assert guarded.committed() == {f"{TOPIC}-0": 1}
 
 
@@ -250,17 +250,17 @@ def test_a_quota_for_changes_that_is_used_up(mode: Mode, tmp_path: Path) -> None
         wait_until(is_used_up, WITHIN_S, "the quota is used up")
         before = real.client.look().topics
         told = real.refused(1, "topic", "alter", "some0", "--partitions", "9")
-        assert "quota for changes" in told
+        assert "controller mutation quota" in told
         with by_keyboard(real, "some0") as terminal:
             terminal.press("+")
             terminal.wait_for("Add partitions: some0", 30)
             terminal.press("9", "ctrl+s")
             terminal.wait_for(
-                lambda lines: "quota for changes" in "".join(lines) or "5 → 9" in "".join(lines), 30
+                lambda lines: "controller mutation quota" in "".join(lines) or "5 → 9" in "".join(lines), 30
             )
             # A dry run may tell it already, and then there is nothing to confirm.
-            if not terminal.shows("quota for changes"):
-                confirm(terminal, "yes", "quota for changes")
+            if not terminal.shows("controller mutation quota"):
+                confirm(terminal, "yes", "controller mutation quota")
         assert real.client.look().topics == before
         assert len(real.client.topic("some0")) == 5
     finally:

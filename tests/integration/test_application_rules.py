@@ -84,12 +84,12 @@ def test_it_reads_and_writes_and_does_nothing_else(secured: Secured) -> None:
         secured.client.create(topic, 1, 1)
     denied = KafkaError.TOPIC_AUTHORIZATION_FAILED
     assert refusal(secured, TOPIC) == denied
-    assert secured.done(PLAINTEXT, None, "acl", "create", *RULES) == "Created 7 rules.\n"
+    assert secured.done(PLAINTEXT, None, "acl", "create", *RULES) == "Created 7 ACLs.\n"
     write(secured, b"three apples")
     assert read(secured) == b"three apples"
     assert refusal(secured, OTHER) == denied
     assert (
-        secured.done(PLAINTEXT, None, "acl", "delete", *RULES, "--confirm", PRINCIPAL) == "Deleted 7 rules.\n"
+        secured.done(PLAINTEXT, None, "acl", "delete", *RULES, "--confirm", PRINCIPAL) == "Deleted 7 ACLs.\n"
     )
     wait_until(lambda: refusal(secured, TOPIC) == denied, SERVER_PATIENCE_S, "it may not write any more")
 
@@ -116,7 +116,7 @@ def test_acl_check_agrees_with_the_broker_on_cidr_hosts(
         acl = (f"--{permission}-principal", PRINCIPAL, f"--{permission}-host", host, "--operation", "Write")
         ran = secured.ktui(PLAINTEXT, None, "acl", "create", *acl, "--topic", topic)
         assert ran.returncode == 0, ran.stderr
-        assert ("No client comes from" in ran.stderr) is ("/" in host and not has_cidr)
+        assert ("matches no client" in ran.stderr) is ("/" in host and not has_cidr)
     check = ("acl", "check", PRINCIPAL, "--topic", topic, "--host", "127.0.0.1", "--json")
     operations = json.loads(secured.done(PLAINTEXT, None, *check))["operations"]
     assert next(each["allowed"] for each in operations if each["operation"] == "Write") is expected

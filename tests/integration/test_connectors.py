@@ -116,7 +116,7 @@ def test_a_sink_that_fails_is_understood_and_mended(connect: WithConnect) -> Non
     assert "task 0 failed: Unrecognized token 'shipment'" in done("connector", "describe", FAILING_SINK, *at)
     said = connect.real.refused(4, "connector", "restart", FAILING_SINK, *at)
     assert "restarted and failed again: Unrecognized token 'shipment'" in said
-    assert f"{FAILING_SINK} is changed and runs." in done("connector", "edit", FAILING_SINK, TEXT, *at)
+    assert f"{FAILING_SINK} was changed and is running." in done("connector", "edit", FAILING_SINK, TEXT, *at)
 
 
 def test_what_a_connector_is_told_it_does(connect: WithConnect) -> None:
@@ -155,7 +155,9 @@ def test_a_connector_is_made_of_a_file_that_it_accepts(connect: WithConnect, tmp
         json.dumps(config | {"tasks.max": "1", "topics": TOPIC, "value.converter": TEXT.split("=")[1]})
     )
     assert connect.real.done("connector", "validate", "new", str(file), *at)
-    assert "new is created and runs." in connect.real.done("connector", "create", "new", str(file), *at)
+    assert "new was created and is running." in connect.real.done(
+        "connector", "create", "new", str(file), *at
+    )
 
 
 def test_planted_secrets_are_nowhere(connect: WithConnect, console: Terminal, tmp_path: Path) -> None:

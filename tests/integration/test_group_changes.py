@@ -137,7 +137,7 @@ def test_refused_in_words_while_a_member_reads(group: Group) -> None:
 def test_offsets_and_the_group_are_deleted(group: Group) -> None:
     real = group.real
     assert "was not confirmed" in real.refused(3, "group", "delete", group.name)
-    assert "typed was" in real.refused(3, "group", "delete", group.name, "--confirm", "other")
+    assert "you typed" in real.refused(3, "group", "delete", group.name, "--confirm", "other")
     real.done("group", "reset", group.name, "--to-latest", "--topic", group.topic, "--execute")
     words = ("--topic", group.topic, "--confirm", group.name)
     assert real.done("group", "delete-offsets", group.name, *words).endswith(
@@ -158,11 +158,11 @@ def test_a_group_is_deleted(group: Group) -> None:
 @pytest.mark.parametrize(
     ("words", "code", "sentence"),
     [
-        (["reset", "nobody", "--to-earliest"], 1, "There is no group nobody"),
-        (["delete", "nobody", "--confirm", "nobody"], 1, "There is no group nobody"),
+        (["reset", "nobody", "--to-earliest"], 1, "Group nobody does not exist"),
+        (["delete", "nobody", "--confirm", "nobody"], 1, "Group nobody does not exist"),
         (["reset", "G"], 2, "Specify exactly one of --skip-record"),
         (["reset", "G", "--to-time", "soon"], 2, "--to-time: expected a time such as"),
-        (["reset", "G", "--to-latest", "--execute", "--read-only"], 3, "Read-only"),
+        (["reset", "G", "--to-latest", "--execute", "--read-only"], 3, "read-only mode"),
         (["delete", "G", "--confirm", "G", "--expect-cluster-id", "other"], 3, "other"),
     ],
 )

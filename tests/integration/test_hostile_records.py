@@ -95,7 +95,7 @@ def test_nothing_of_a_record_reaches_the_terminal_as_it_is(
         terminal.type("value*=owned")
         terminal.press("enter")
         terminal.wait_for("2 of 5 records", WITHIN_S)
-        terminal.wait_for("the ends of 1 were not looked through", WITHIN_S)
+        terminal.wait_for("so 1 could not be searched in full", WITHIN_S)
         terminal.press(":")
         terminal.type("from earliest")
         terminal.press("enter")

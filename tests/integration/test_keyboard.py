@@ -208,7 +208,7 @@ def test_a_topic_on_the_screen_does_not_come_back_after_its_deletion(watched: Wa
     ("field", "sentence"),
     [
         ("replicas", "only 2 brokers are up"),
-        ("taken", "There is a topic of this name already"),
+        ("taken", "A topic with this name already exists"),
         ("illegal", "only ASCII letters"),
         ("colliding", "collides"),
     ],

@@ -105,7 +105,7 @@ def test_what_was_done_is_found_out(cut: Cut, api: int, words: str, what: str) -
         assert "--retry-zookeeper" in cut.real.ktui("config", "get", "--topic", cut.kept).stderr
         return
     assert not any(record.read_bytes() for record in cut.real.state.rglob("unanswered/*/*.json"))
-    assert (ran.returncode, "Unknown so far; checking." in ran.stderr) == (0, True), ran.stderr
+    assert (ran.returncode, "Checking whether the change was applied." in ran.stderr) == (0, True), ran.stderr
     assert changed(cut) == {what}
     assert [(line["phase"], line.get("outcome")) for line in cut.real.audit()] == [
         ("intent", None),
@@ -144,7 +144,7 @@ def test_by_keyboard(cut: Cut) -> None:
         terminal.type(cut.kept)
         terminal.wait_for(f"> {cut.kept}", 30)
         terminal.press("enter")
-        terminal.wait_for("Unknown so far; checking.", 30)
+        terminal.wait_for("Checking whether", 30)
         wait_until(lambda: not cut.witness.topic(cut.kept), WITHIN_S, "it is gone")
         assert not terminal.shows(f"Deleted {cut.kept}")
         cut.proxy.light()

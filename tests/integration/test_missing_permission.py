@@ -170,8 +170,8 @@ def test_rules_are_made_and_deleted_through_the_gate(guarded: Sandbox) -> None:
              "--topic", "team-", "--resource-pattern-type", "prefixed")  # fmt: skip
     before = rules(guarded)
     made = shell(guarded, "acl", "create", *words)
-    assert (made.returncode, made.stdout) == (0, "Created 2 rules.\n"), made.stderr
-    assert "This is the first ACL on every Topic that begins with team-" in made.stderr
+    assert (made.returncode, made.stdout) == (0, "Created 2 ACLs.\n"), made.stderr
+    assert "This is the first ACL on every Topic with the prefix team-" in made.stderr
     asked = {("User:alice", "ALLOW", operation, "team-", "*") for operation in ("READ", "DESCRIBE_CONFIGS")}
     wait_until(lambda: rules(guarded) - before == asked, SERVER_PATIENCE_S, "the rules are there")
     again = shell(guarded, "acl", "create", *words)
@@ -179,7 +179,7 @@ def test_rules_are_made_and_deleted_through_the_gate(guarded: Sandbox) -> None:
     assert shell(guarded, "acl", "delete", *words, "--confirm", "User:bob").returncode == 3
     assert shell(guarded, "acl", "delete", *words, "--read-only", "--confirm", "User:alice").returncode == 3
     gone = shell(guarded, "acl", "delete", *words, "--confirm", "User:alice")
-    assert (gone.returncode, gone.stdout) == (0, "Deleted 2 rules.\n"), gone.stderr
+    assert (gone.returncode, gone.stdout) == (0, "Deleted 2 ACLs.\n"), gone.stderr
     wait_until(lambda: rules(guarded) == before, SERVER_PATIENCE_S, "the rules are gone")
 
 
@@ -235,7 +235,7 @@ def test_rules_by_keyboard(guarded: Sandbox) -> None:
         terminal.wait_for("Create ACLs", 20)
         terminal.press("tab", "User:bob", "tab", "read", "tab", "tab", "tab", "orders")
         terminal.press("ctrl+s")
-        change(terminal, "+ Allow User:bob Read on Topic orders", "yes", "Created 1 rule")
+        change(terminal, "+ Allow User:bob Read on Topic orders", "yes", "Created 1 ACL")
         made = {("User:bob", "ALLOW", "READ", "orders", "*")}
         wait_until(lambda: rules(guarded) - before == made, SERVER_PATIENCE_S, "the rule is there")
 
@@ -244,7 +244,7 @@ def test_rules_by_keyboard(guarded: Sandbox) -> None:
         terminal.press("enter")
         terminal.wait_for("1 of ", 20)
         terminal.press("ctrl+d")
-        change(terminal, "- Allow User:bob Read on Topic orders", "User:bob", "Deleted 1 rule")
+        change(terminal, "- Allow User:bob Read on Topic orders", "User:bob", "Deleted 1 ACL")
         wait_until(lambda: rules(guarded) == before, SERVER_PATIENCE_S, "the rule is gone")
 
 

@@ -85,7 +85,9 @@ def test_a_share_group(real: Real) -> None:
         terminal.press("enter")
         terminal.wait_for("lag 4", 30)
     assert "share group" in real.refused(1, "group", "reset", "sharing", "--to-earliest", "--execute")
-    assert "only while nobody reads" in real.refused(1, "group", "delete", "sharing", "--confirm", "sharing")
+    assert "only be changed while the group is inactive" in real.refused(
+        1, "group", "delete", "sharing", "--confirm", "sharing"
+    )
     member.leave()
     wait_until(lambda: described(real, "sharing")["state"] == "Empty", WITHIN_S, "it is empty")
     assert real.done("group", "delete", "sharing", "--confirm", "sharing") == "Deleted group sharing.\n"
@@ -110,7 +112,9 @@ def test_a_streams_group(real: Real) -> None:
     told = described(real, "app")
     assert (told["type"], told["state"]) == ("streams", "Stable")
     assert [one["assigned"] for one in told["members"]] == [{"streamed": [0, 1, 2]}]
-    assert "only while nobody reads" in real.refused(1, "group", "delete", "app", "--confirm", "app")
+    assert "only be changed while the group is inactive" in real.refused(
+        1, "group", "delete", "app", "--confirm", "app"
+    )
     member.leave()
     wait_until(lambda: described(real, "app")["state"] == "Empty", WITHIN_S, "it is empty")
     assert real.done("group", "delete", "app", "--confirm", "app") == "Deleted group app.\n"

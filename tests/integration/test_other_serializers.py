@@ -145,5 +145,5 @@ def test_what_does_not_fit_ends_it_and_what_was_written_is_told(
     done = OwnTopic(cluster, topic, tmp_path).produce(data, "--schema-registry", registry.url)
     assert (done.returncode, done.stderr) == (
         2,
-        "ktui: line 2: items[1].sku: expected string, not 5. Wrote 1 record before the error.\n",
+        "ktui: line 2: items[1].sku: expected string, got 5. Wrote 1 record before the error.\n",
     )

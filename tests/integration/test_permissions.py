@@ -155,7 +155,7 @@ def test_what_is_seen_needs_the_right_of_its_row(guest: Guest, use: Seen) -> Non
     said = PROBES[use.what](guest)
     assert said is not None
     if use.what in WITHOUT_WORDS:
-        assert "may" in said or "needs Describe on Topic" in said
+        assert "may" in said or "not authorized" in said or "needs Describe on Topic" in said
     else:
         right = use.needs[0].text.replace("on Topic", "on topic")
         assert right in said or "needs Describe on topic " in said, said
@@ -177,7 +177,7 @@ def test_a_group_on_a_hidden_topic_is_not_said_to_keep_up(guest: Guest) -> None:
     assert "The lag is unknown: you are not authorized" in out
     code, _, said = guest.run("group", "delete-offsets", GROUP, "--topic", TOPIC, "--confirm", GROUP)
     assert code == 1
-    assert f"needs Describe on topic {TOPIC}" in said
+    assert f"Requires Describe on topic {TOPIC}" in said
     guest.rights.set({DESCRIBE_GROUP, DESCRIBE_TOPIC})
     assert guest.run("group", "describe", GROUP)[0] == 0
 

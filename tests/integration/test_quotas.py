@@ -46,7 +46,7 @@ def test_what_is_set_is_listed_until_it_is_deleted(real: Real) -> None:
     ann = ("--user", "ann", "--client-defaults")
     words = ("--producer-rate", "20M", "--consumer-rate", "500k", "--request-percentage", "200")
     tried = real.done("quota", "set", *ann, *words, "--validate-only")
-    assert "could be changed; nothing was changed" in tried
+    assert "can be changed. Nothing was changed" in tried
     assert limits(real, user="ann", client_id=None) == {}
     real.done("quota", "set", *ann, *words, "--controller-mutation-rate", "10")
     asked = {"producer_byte_rate": 20e6, "consumer_byte_rate": 5e5, "request_percentage": 200.0}

@@ -168,7 +168,7 @@ def test_a_topic_made_anew_while_its_dialog_is_open_survives(filled: FilledTopic
         terminal.type(filled.topic)
         terminal.wait_for(f"> {filled.topic}", PATIENCE_S)
         terminal.press("enter")
-        terminal.wait_for("left alone", PATIENCE_S)
+        terminal.wait_for("meantime", PATIENCE_S)
     assert len(client.topic(filled.topic)) == 2
 
 
@@ -185,7 +185,7 @@ def test_a_deletion_that_waits_for_a_broker_is_never_told_as_done(healed: Sandbo
     ):
         terminal.wait_for("2/3 brokers", 60)
         terminal.press("ctrl+d")
-        terminal.wait_for("the deletion is queued until the broker returns", PATIENCE_S)
+        terminal.wait_for("The deletion will be queued", PATIENCE_S)
         terminal.type("stuck")
         terminal.wait_for("> stuck", PATIENCE_S)
         terminal.press("enter")

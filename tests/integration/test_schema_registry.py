@@ -77,7 +77,7 @@ def test_avro_protobuf_and_json_schema(
     assert json.loads(found.stderr)["matched"] == 1
     lost = run(cluster, name, "--schema-registry", registry.root, "--json", "--max", "1")
     assert json.loads(lost.stdout)["decoded"]["value_not_decoded"].startswith(
-        "no schema registry at this path"
+        "no Schema Registry at this path"
     )
 
 

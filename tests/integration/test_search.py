@@ -62,7 +62,7 @@ def test_a_key_a_trace_and_all_records(cluster: Sandbox, steps: list[str]) -> No
 
     slip = run(cluster, first, f"{gap}x", "--key", "c42")
     assert (slip.returncode, slip.stdout) == (1, "")
-    assert f"There is no topic {gap}x" in slip.stderr
+    assert f"Topic {gap}x does not exist" in slip.stderr
 
 
 def test_no_gap_is_named_for_a_misplaced_key_or_behind_an_open_transaction(

@@ -86,7 +86,7 @@ def test_json_of_every_kind(cluster: Sandbox, new_topic: Callable[..., str]) -> 
     one = run(cluster, name, "--key", "key-9", "--max", "2", "--partition", "0-3")
     assert (one.returncode, len(one.stdout.splitlines())) == (0, 2)
     assert all("  key-9  " in line for line in one.stdout.splitlines())
-    assert "2 records have matched" in one.stderr
+    assert "Stopped after 2 matching records" in one.stderr
 
 
 @pytest.mark.thorough
@@ -123,11 +123,11 @@ def test_how_it_ends(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
         Librdkafka(cluster.bootstrap_servers).delete(name)
         _, errors = following.communicate(timeout=SERVER_PATIENCE_S)
     assert following.returncode == 1
-    assert f"The topic {name} was deleted." in errors
+    assert f"Topic {name} was deleted." in errors
     absent = run(cluster, name)
     assert (absent.returncode, absent.stdout) == (1, "")
     error = re.sub(r" Did you mean .*\?", "", absent.stderr)  # Other tests' topics may have similar names.
-    assert error == f"ktui: There is no topic {name}, or this principal may not see it.\n"
+    assert error == f"ktui: Topic {name} does not exist, or you are not authorized to describe it.\n"
 
 
 @pytest.mark.thorough

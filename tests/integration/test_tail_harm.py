@@ -70,7 +70,7 @@ def test_a_deleted_topic_ends_it(cluster: Sandbox, new_topic: Callable[..., str]
         Librdkafka(cluster.bootstrap_servers).delete(name)
         view = watched.ended()
         assert view.stopped is StopReason.DELETED
-        assert view.sentence == f"The topic {name} was deleted."
+        assert view.sentence == f"Topic {name} was deleted."
         assert view.counts.shown == 1
 
 
@@ -224,7 +224,7 @@ def test_nothing_is_left_behind(cluster: Sandbox, new_topic: Callable[..., str])
         during = admin.list_consumer_groups(request_timeout=10).result(20).valid
     absent = read(cluster, whole(f"{name}-absent"))
     assert absent.stopped is StopReason.FAILED
-    assert "There is no topic" in (absent.sentence or "")
+    assert "does not exist" in (absent.sentence or "")
     groups = admin.list_consumer_groups(request_timeout=10).result(20).valid
     assert not [one.group_id for one in (*during, *groups) if "ktui" in one.group_id or name in one.group_id]
     for group in groups:

@@ -90,7 +90,7 @@ def test_a_tenth_by_another_partitioner_is_noticed(cluster: Sandbox, new_topic: 
     assert records == of_key(most.sent, others.sent)
     assert view.is_complete
     assert view.evidence.partitioner is None
-    assert "murmur2 explains" in (view.evidence.why_all or "")
+    assert "murmur2 matches" in (view.evidence.why_all or "")
 
 
 def test_others_in_the_middle_are_noticed_while_reading(
@@ -106,7 +106,7 @@ def test_others_in_the_middle_are_noticed_while_reading(
     assert records == of_key(most.sent, others.sent)
     assert view.is_complete
     assert view.partitions_read == (0, 1, 2, 3)
-    assert "more than one partitioner" in (view.evidence.why_all or "")
+    assert "several partitioners" in (view.evidence.why_all or "")
 
 
 def test_a_topic_that_was_expanded(cluster: Sandbox, new_topic: Callable[..., str]) -> None:
@@ -120,7 +120,7 @@ def test_a_topic_that_was_expanded(cluster: Sandbox, new_topic: Callable[..., st
     assert records == of_key(before.sent, after.sent)
     assert len({one.partition for one in records}) == 2
     assert view.is_complete
-    assert "among 6 partitions: the topic was expanded" in (view.evidence.why_all or "")
+    assert "an earlier count of 6 partitions, so partitions were added" in (view.evidence.why_all or "")
 
 
 @pytest.mark.thorough
@@ -154,8 +154,8 @@ def test_partitions_that_are_added_while_it_runs(cluster: Sandbox, new_topic: Ca
         view = watched.wait(lambda view: view.counts.matched == 18 and len(view.places) == 12)
         assert sorted(map(as_sent, view.window)) == of_key(pen.sent, late.sent)
         assert (view.is_complete, len(view.places)) == (True, 12)
-        assert "partitions were added" in (view.evidence.why_all or "")
-        assert any("Partitions were added: 6 before, 12 now." in note for note in view.notes)
+        assert "partition count increased" in (view.evidence.why_all or "")
+        assert any("The partition count increased from 6 to 12." in note for note in view.notes)
         watched.tail.want(replace(watched.tail.spec, filter=parse_filter("", 0)))
         watched.tail.want(watched.tail.spec.beginning_at(EARLIEST))
         watched.wait(lambda view: view.counts.matched == 9_000)

@@ -119,13 +119,17 @@ def test_the_definition_of_a_deleted_topic_makes_the_same_topic(real: Real) -> N
         (["create", "odd", "--config", "retention.ms=soon"], 1, "configuration is invalid"),
         (["create", "odd", "--config", "no.such.thing=1"], 1, "configuration is invalid"),
         (["create", "odd", "--replica-assignment", "1:77"], 1, "was not created"),
-        (["create", "fine", "--read-only"], 3, "Read-only"),
+        (["create", "fine", "--read-only"], 3, "read-only mode"),
         (["create", "fine", "--expect-cluster-id", "other"], 3, "other"),
         (["delete", "taken"], 3, "was not confirmed"),
         (["delete", "taken", "--confirm", "takn"], 3, "does not match any"),
-        (["delete", "taken", "--confirm", "taken", "--read-only"], 3, "Read-only"),
-        (["delete", "nope", "--confirm", "nope"], 1, "no topic nope"),
-        (["delete", "taken", "nope", "--confirm", "taken", "--confirm", "nope"], 1, "no topic nope"),
+        (["delete", "taken", "--confirm", "taken", "--read-only"], 3, "read-only mode"),
+        (["delete", "nope", "--confirm", "nope"], 1, "Topic nope does not exist"),
+        (
+            ["delete", "taken", "nope", "--confirm", "taken", "--confirm", "nope"],
+            1,
+            "Topic nope does not exist",
+        ),
         (["describe", "nope"], 1, "Topic nope does not exist"),
         (["describe", "takne"], 1, "Did you mean 'taken'"),
         (["alter", "takne", "--partitions", "9"], 1, "Did you mean 'taken'"),
@@ -185,7 +189,7 @@ async def test_a_topic_made_anew_while_the_name_is_typed_survives(real: Real) ->
         plan = await operator.plan(DeleteTopic("race"))
         await asyncio.to_thread(real.client.delete, "race")
         await asyncio.to_thread(wait_until, lambda: is_taken(real.client, "race", 2), WITHIN_S, "made anew")
-        with pytest.raises(RequestError, match="left alone"):
+        with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
             await operator.apply(plan, typed="race")
     assert len(real.client.topic("race")) == 2
     real.client.delete("race")

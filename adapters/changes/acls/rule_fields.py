@@ -43,7 +43,9 @@ def word_of(text: str) -> str:
     """`describe-configs`, `DESCRIBE_CONFIGS` and `DescribeConfigs` are one; ValueError for a word that is none."""
     word = _OPERATION_WORDS.get(text.strip().lower().replace("-", "").replace("_", ""))
     if word is None:
-        raise ValueError(f"there is no operation {text!r}; there are {', '.join(_OPERATION_WORDS.values())}")
+        raise ValueError(
+            f"unknown operation {text!r}; valid operations are {', '.join(_OPERATION_WORDS.values())}"
+        )
     return word
 
 
@@ -108,15 +110,14 @@ def rules_asked(values: Values) -> tuple[AclEntry, ...]:
     if roles:
         if permission is Permission.DENY or values["operations"]:
             raise ConfigError(
-                "What a consumer or producer needs is allowed as a whole: name no operation, and deny none."
+                "The consumer and producer roles cannot be combined with an operation or with Deny."
             )
         wanted = _needed(roles, named)
     else:
         wanted = {kind: values["operations"] for kind, names in named.items() if names}
         if not wanted or not values["operations"]:
             raise ConfigError(
-                "Name an operation and what it is done to, such as a topic; or ask for all that a consumer or producer "
-                "needs."
+                "Specify an operation and a resource, such as a topic, or use the consumer or producer role."
             )
     hosts, pattern = _hosts(values, permission), values["resource_pattern_type"]
     return tuple(
@@ -137,19 +138,21 @@ def _needed(
 ) -> Mapping[ResourceKind, Operations]:
     if "idempotent" in roles:
         if "producer" not in roles:
-            raise ConfigError("Idempotent goes with a producer.")
+            raise ConfigError("The idempotent option requires the producer role.")
         named[ResourceKind.CLUSTER] = (CLUSTER_NAME,)
     if not named[ResourceKind.TOPIC]:
-        raise ConfigError("Name the topics of the consumer or producer.")
+        raise ConfigError("The consumer and producer roles require a topic.")
     if "consumer" in roles and not named[ResourceKind.GROUP]:
-        raise ConfigError("Name the group of the consumer.")
+        raise ConfigError("The consumer role requires a group.")
     wanted: dict[ResourceKind, list[str]] = {}
     for role in roles:
         for kind, operations in _NEEDED[role].items():
             wanted.setdefault(kind, []).extend(operations)
     for kind, names in named.items():
         if names and kind not in wanted:
-            raise ConfigError(f"A {roles[0]} needs no rule about {kind} {names[0]}: leave it out.")
+            raise ConfigError(
+                f"A {roles[0]} does not need an ACL on {kind} {names[0]}. Remove that resource."
+            )
     return wanted
 
 
@@ -157,7 +160,7 @@ def _hosts(values: Values, permission: Permission) -> tuple[str, ...]:
     """Return the hosts. A form has one field for them, whatever the permission."""
     allowed, denied = values["allow_host"], values.get("deny_host")
     if "deny_host" in values and (denied if permission is Permission.ALLOW else allowed):
-        raise ConfigError("--allow-host goes with --allow-principal, --deny-host with --deny-principal.")
+        raise ConfigError("Use --allow-host with --allow-principal, and --deny-host with --deny-principal.")
     return _distinct(allowed or denied or ANY_HOST)
 
 

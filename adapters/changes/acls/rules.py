@@ -42,17 +42,17 @@ async def rules_now(admin: AdminClient) -> tuple[AclEntry, ...]:
 def check_entries(entries: Sequence[AclEntry]) -> None:
     """ConfigError for what no authorizer takes."""
     if not entries:
-        raise ConfigError("Name at least one rule.")
+        raise ConfigError("Specify at least one ACL.")
     for entry in entries:
         unknown = next((word(entry) for word, known in _WORDS if word(entry) not in known), None)
         if unknown is not None:
-            raise ConfigError(f"{unknown!r} is not known here, so no such rule can be made or deleted.")
+            raise ConfigError(f"ktui does not recognize {unknown!r}, so it cannot create or delete this ACL.")
         if ":" not in entry.principal:
-            raise ConfigError(f"Write the principal with its type: User:{entry.principal}.")
+            raise ConfigError(f"The principal must include its type, e.g. User:{entry.principal}.")
         if not entry.name:
-            raise ConfigError("A rule needs the name of what it is about.")
+            raise ConfigError("An ACL requires a resource name.")
         if entry.kind == ResourceKind.CLUSTER and entry.pattern != Pattern.LITERAL:
-            raise ConfigError("There is one cluster only: its rules have no prefix.")
+            raise ConfigError("ACLs on the Cluster resource cannot use the prefixed pattern type.")
 
 
 def principals(entries: Iterable[AclEntry]) -> tuple[str, ...]:
@@ -79,15 +79,15 @@ def resource_text(entry: AclEntry) -> str:
     if entry.kind == ResourceKind.CLUSTER:
         return "the Cluster"
     if entry.pattern == Pattern.PREFIXED:
-        return f"every {entry.kind} that begins with {exact(entry.name)}"
+        return f"every {entry.kind} with the prefix {exact(entry.name)}"
     return f"every {entry.kind}" if entry.name == ANY_NAME else f"{entry.kind} {exact(entry.name)}"
 
 
 def denial_warnings(entries: Iterable[AclEntry]) -> Iterator[str]:
     for entry in entries:
         if entry.permission == Permission.DENY and entry.principal == ANY_PRINCIPAL:
-            host = "" if entry.host == ANY_HOST else f" from {entry.host}"
-            yield f"It denies everybody{host} but super users {entry.operation} on {resource_text(entry)}."
+            host = "" if entry.host == ANY_HOST else f" connecting from {entry.host}"
+            yield f"This denies {entry.operation} on {resource_text(entry)} to all users{host} except super users."
 
 
 def kafka_rule_words(entries: Sequence[AclEntry]) -> tuple[str, ...]:

@@ -70,12 +70,12 @@ class RulesOperation(Operation[R]):
         taken = [entry for entry in change.entries if entry not in refused]
         if not taken:
             raise next(iter(refused.values()))
-        rules = counted(len(change.entries), "rule")
+        rules = counted(len(change.entries), "ACL")
         return Evidence(
             lost,
             await context.sees(Proof(True, partial(self._look, context.admin, taken))),
             done=f"{self.did.capitalize()} {f'{len(taken)} of {rules}' if refused else rules}.",
-            unknown=f"Whether the rules were {self.did} is not known.",
+            unknown=f"It is unknown whether the ACLs were {self.did}.",
             unseen=self.unseen,
             is_whole=not refused,
             notes=tuple(f"Not {self.did}: {entry.text}: {error}" for entry, error in refused.items()),

@@ -74,7 +74,7 @@ class ConnectorOperation(Operation[C]):
         return Draft(
             change,
             request=f"{method} /connectors/{change.connector}{action}",
-            receiver=f"{change.worker.url}, which forwards it to the worker that leads",
+            receiver=f"{change.worker.url}, which forwards it to the leader worker",
             undo=self.undo(change, context.target),
             facts=(f"{found.kind} {found.name}   {found.state.lower()}, {_tasks(found)}",),
         )
@@ -103,8 +103,8 @@ class ConnectorOperation(Operation[C]):
             lost,
             await context.sees(Proof(True, partial(self.has_come, change))),
             done=f"{change.connector} is {self.done}.",
-            unknown=f"Whether {change.connector} was {self.done} is not known.",
-            unseen=f"The worker took it, but {change.connector} is not {self.done} yet.",
+            unknown=f"It is unknown whether {change.connector} was {self.done}.",
+            unseen=f"The Connect worker accepted the request, but {change.connector} is not {self.done} yet.",
         )
 
     async def send(self, context: ApplyContext, plan: Plan, change: C) -> str | None:
@@ -139,7 +139,7 @@ def again(verb: str, change: ConnectorChange, target: ConnectionConfig) -> str:
 
 
 def _tasks(connector: Connector) -> str:
-    return f"{connector.running} of {len(connector.tasks)} tasks run"
+    return f"{connector.running} of {len(connector.tasks)} tasks running"
 
 
 async def refuse_other_cluster(worker: Worker, cluster_id: str | None) -> None:
@@ -147,5 +147,5 @@ async def refuse_other_cluster(worker: Worker, cluster_id: str | None) -> None:
     if own is not None and cluster_id is not None and own != cluster_id:
         raise GuardRefused(
             GuardName.CLUSTER,
-            f"{worker.url} belongs to cluster {own}, not to {cluster_id}; nothing was changed.",
+            f"{worker.url} belongs to cluster {own}, not {cluster_id}. Nothing was changed.",
         )

@@ -22,7 +22,7 @@ from ktui.adapters.connectors.offsets import SourceOffset
 from ktui.frozen import frozen
 
 _KEPT_ELSEWHERE: Final = (
-    "This connector may keep offsets of its own elsewhere: those have to be changed there."
+    "This connector may also store offsets in an external system. Change those separately."
 )
 Offsets = tuple[SourceOffset, ...]
 
@@ -43,15 +43,15 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
 
     def refuse(self, found: Connector) -> None:
         if found.state != STOPPED:
-            how = f"it is {found.state.lower()}; stop it first"
-            raise RequestError(0, "NOT_STOPPED", f"The offsets of {found.name} stay as they are: {how}.")
+            how = f"the connector is {found.state.lower()}. Stop it first"
+            raise RequestError(0, "NOT_STOPPED", f"Cannot change the offsets of {found.name}: {how}.")
 
     async def plan(self, context: PlanContext, change: C) -> Draft:
         draft = await super().plan(context, change)
         change = replace(change, before=await change.worker.offsets(change.connector))
         steps = tuple(self.steps(change))
         if not steps:
-            raise NothingToDo(f"The offsets of {change.connector} are these already.")
+            raise NothingToDo(f"{change.connector} already has these offsets.")
         return replace(
             draft, change=change, facts=(*draft.facts, *steps), undo=self.undo(change, context.target)
         )
@@ -59,8 +59,8 @@ class ConnectorOffsetsOperation(ConnectorOperation[C]):
     def undo(self, change: C, target: ConnectionConfig) -> str:
         del target
         if not change.before:
-            return "`ktui connector reset-offsets`: there are none now."
-        return f"set them again: {', '.join(f'{each.where}={each.told}' for each in change.before)}."
+            return "run `ktui connector reset-offsets` (the connector currently has no offsets)."
+        return f"restore the previous offsets: {', '.join(f'{each.where}={each.told}' for each in change.before)}."
 
     @abstractmethod
     def steps(self, change: C) -> Iterator[str]:

@@ -31,11 +31,11 @@ class RunningOperation(ConnectorOperation[C]):
     async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:
         lost = await self.send(context, plan, change)
         if lost is not None and not await context.sees(self.proof(change)):
-            return Evidence(lost, False, unknown=f"Whether {change.connector} was {self.done} is not known.")
+            return Evidence(lost, False, unknown=f"It is unknown whether {change.connector} was {self.done}.")
         found = await settled(context, change)
         if found is not None and self.has_taken_effect(found):
-            runs = "runs" if found.state == RUNNING else f"stays {found.state.lower()}"
-            return Evidence(lost, True, done=f"{change.connector} is {self.done} and {runs}.")
+            runs = "is running" if found.state == RUNNING else f"is still {found.state.lower()}"
+            return Evidence(lost, True, done=f"{change.connector} was {self.done} and {runs}.")
         return Evidence(lost, True, done=self._trouble(change.connector, found), is_whole=False)
 
     def has_taken_effect(self, found: Connector | None) -> bool:
@@ -44,11 +44,13 @@ class RunningOperation(ConnectorOperation[C]):
 
     def _trouble(self, name: str, found: Connector | None) -> str:
         if found is None:
-            return f"The worker took it, but does not tell any more how {name} is."
+            return f"The Connect worker accepted the request, but no longer reports the status of {name}."
         if not found.has_failed:
-            return f"{name} was {self.done}, but not all of it runs yet."
+            return f"{name} was {self.done}, but is not fully running yet."
         traces = [found.trace, *(task.trace for task in found.failed)]
-        cause = next((cause for trace in traces if (cause := cause_of(trace))), "the worker does not say why")
+        cause = next(
+            (cause for trace in traces if (cause := cause_of(trace))), "the worker reported no cause"
+        )
         return f"{name} was {self.done} and {self.fails}: {cause}"
 
 

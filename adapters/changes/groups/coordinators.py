@@ -56,8 +56,8 @@ class GroupThere:
     @property
     def coordinator_text(self) -> str:
         if self.is_new:
-            return "the broker that will be the coordinator of the group"
-        return f"broker {self.listed.coordinator}, the coordinator of the group"
+            return "the broker that will coordinate the group"
+        return f"broker {self.listed.coordinator}, the group coordinator"
 
 
 async def find_group(admin: AdminClient, name: str) -> GroupListed:
@@ -65,9 +65,9 @@ async def find_group(admin: AdminClient, name: str) -> GroupListed:
     group, silent = await _look_for(admin, name)
     if group is not None:
         return group
-    doubt = f" (broker {', '.join(map(str, silent))} did not answer)" if silent else ""
+    doubt = f" (broker {', '.join(map(str, silent))} did not respond)" if silent else ""
     code = ErrorCode.GROUP_ID_NOT_FOUND
-    text = f"There is no group {name}, or this principal may not Describe it{doubt}."
+    text = f"Group {name} does not exist, or you are not authorized to describe it{doubt}."
     raise RequestError(code, name_of(code), text)
 
 
@@ -118,7 +118,8 @@ async def _described(admin: AdminClient, listed: GroupListed) -> GroupThere:
         group = (await read_groups(link, [listed]))[name]
         if group.has_moved:
             raise refusal(
-                ErrorCode.NOT_COORDINATOR, f"{name} was not changed: its coordinator is moving; try again."
+                ErrorCode.NOT_COORDINATOR,
+                f"{name} was not changed: its coordinator is moving to another broker. Try again.",
             )
         return group
 
@@ -155,7 +156,7 @@ async def refuse_hidden(admin: AdminClient, there: GroupThere, topics: Collectio
     hidden = await _read_group(admin, group, ask)
     if hidden:
         code, names = ErrorCode.TOPIC_AUTHORIZATION_FAILED, ", ".join(sorted(hidden))
-        text = f"{undone}: its offsets on {names} are not told; needs Describe on topic {names}."
+        text = f"{undone}: you are not authorized to read its offsets on {names}. Requires Describe on topic {names}."
         raise AuthorizationError(code, name_of(code), text)
 
 
@@ -209,20 +210,24 @@ def refuse_live(there: GroupThere, undone: str) -> None:
         return
     clients = sorted({member.client_id for member in seen.members})
     shown = ", ".join(clients[:3]) + (", …" if len(clients) > 3 else "")
-    who = f"{counted(len(seen.members), 'member')} now ({shown})" if seen.members else f"state {seen.state}"
-    them = "it" if len(seen.members) == 1 else "them"
+    who = (
+        f"has {counted(len(seen.members), 'active member')} ({shown})"
+        if seen.members
+        else f"is in state {seen.state}"
+    )
+    them = "the consumer" if len(seen.members) == 1 else "the consumers"
     raise RequestError(
         ErrorCode.NON_EMPTY_GROUP,
         name_of(ErrorCode.NON_EMPTY_GROUP),
-        f"{undone}: it has {who}; stop {them} first. Offsets can be changed only while nobody reads. "
-        "A member that was killed stays until its session times out.",
+        f"{undone}: the group {who}. Stop {them} first, because offsets can only be changed while the group "
+        "is inactive. A consumer that was killed remains a member until its session times out.",
     )
 
 
 def refuse_share(there: GroupThere, undone: str) -> None:
     """A share group keeps another kind of offsets."""
     if there.listed.type is GroupType.SHARE:
-        text = f"{undone}: it is a share group, whose offsets are of another kind."
+        text = f"{undone}: this operation is not supported for share groups."
         raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
 
 

@@ -46,7 +46,7 @@ def read_offsets(
             group, key, offset = _entry(cells, groups)
             group = _with_blanks(group, line, groups)
             if found.get(group, {}).get(key, offset) != offset:
-                raise ValueError(f"{key[0]} {key[1]} has another offset further up")
+                raise ValueError(f"an earlier line has a different offset for {key[0]}-{key[1]}")
         except ValueError as error:
             raise ConfigError(f"{path}: line {number}: {error}.") from None
         if group in found:
@@ -54,8 +54,12 @@ def read_offsets(
         else:
             others.setdefault(group, number)
     for group, number in list(others.items())[:1]:
-        more = f", and those of {len(others) - 1} more" if len(others) > 1 else ""
-        tell(f"{path}: the lines of group {group!r} (first: line {number}) are passed over{more}")
+        more = (
+            f" and of {len(others) - 1} other group{'s' if len(others) > 2 else ''}"
+            if len(others) > 1
+            else ""
+        )
+        tell(f"{path}: ignoring the lines of group {group!r} (first at line {number}){more}")
     missing = next((group for group, parts in found.items() if not parts), None)
     if missing is not None:
         raise ConfigError(f"{path} has no offsets for {missing}.")
@@ -95,14 +99,14 @@ def _entry(cells: Sequence[str], groups: Sequence[str]) -> tuple[str, TopicParti
         group, topic, partition, offset = cells
     elif len(cells) == len(_FIELDS) - 1:
         if len(groups) > 1:
-            raise ValueError("for several groups write group,topic,partition,offset")
+            raise ValueError("with multiple groups, each line must be group,topic,partition,offset")
         group, (topic, partition, offset) = groups[0], cells
     else:
-        raise ValueError("write topic,partition,offset")
-    return group, (topic, _number(partition, "a partition")), _number(offset, "an offset")
+        raise ValueError("expected topic,partition,offset")
+    return group, (topic, _number(partition, "partition")), _number(offset, "offset")
 
 
 def _number(text: str, what: str) -> int:
     if not (text.isascii() and text.isdigit()):
-        raise ValueError(f"{text!r} is not {what}: write a whole number")
+        raise ValueError(f"invalid {what} {text!r}: expected a whole number")
     return int(text)

@@ -70,7 +70,7 @@ class OffsetsOperation(Operation[O]):
     async def apply(self, context: ApplyContext, plan: Plan, change: O) -> Evidence:
         keys = self.keys(change)
         if not keys:
-            return acknowledged(f"{change.group} is there already; nothing was sent.")
+            return acknowledged(f"{change.group} is already at these offsets. Nothing was sent.")
         context.sent(plan)
         send = partial(self.send, change=change)
         sending = change_group(context.admin, self.api, change.group, send, context.timeout_s)
@@ -80,7 +80,7 @@ class OffsetsOperation(Operation[O]):
                 lost,
                 await context.sees(Proof(True, partial(self.has_taken_effect, context.admin, change))),
                 done=self.sentence(change),
-                unknown=f"Whether the offsets of {change.group} were {self.did} is not known.",
+                unknown=f"It is unknown whether the offsets of {change.group} were {self.did}.",
             )
         refused = {key: one for key, one in told.items() if one.code}
         if not refused:

@@ -78,8 +78,8 @@ async def refuse_without_times(
     for key, have_times in zip(keys, told, strict=True):
         if have_times is True:
             continue
-        why = "cannot be seen to have a time" if have_times is UNKNOWN else "have no time"
-        text = f"{undone}: records of {part_text(key)} {why}, so an offset must be given."
+        why = "could not be checked for timestamps" if have_times is UNKNOWN else "have no timestamps"
+        text = f"{undone}: the records in {part_text(key)} {why}. Specify an offset instead."
         raise RequestError(ErrorCode.INVALID_TIMESTAMP, name_of(ErrorCode.INVALID_TIMESTAMP), text)
 
 
@@ -95,7 +95,7 @@ async def _have_times(admin: AdminClient, topic: TopicDescription, index: int, f
 
 def record_words(record: Record, masks: Masks, zone: tzinfo | None) -> str:
     """`2026-11-23 13:00:00 UTC, key c42`"""
-    at = "no time" if record.timestamp < 0 else written(record.timestamp, zone)
+    at = "no timestamp" if record.timestamp < 0 else written(record.timestamp, zone)
     if record.key is None or has_schema_prefix(record.key):
         return at
     text = Decoder(masks=masks).read(record.key, record.topic, RecordPart.KEY, headers=record.headers).text
@@ -111,11 +111,14 @@ async def record_to_skip(
         return record
     undone, where = f"{group} was not changed", part_text((topic.name, index))
     if offset is None:
-        text = f"{undone}: it has committed nothing on {where}."
+        text = f"{undone}: it has no committed offset for {where}."
     elif offset >= end:
-        text = f"{undone}: it has read all of {where}."
+        text = f"{undone}: it is already at the end of {where}."
     else:
-        text = f"{undone}: no record of {where} can be read at offset {offset:,}; an open transaction may hold it up."
+        text = (
+            f"{undone}: cannot read a record at offset {offset:,} of {where}. An open transaction may be blocking "
+            "it."
+        )
     raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
 
 

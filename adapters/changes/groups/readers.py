@@ -71,14 +71,17 @@ async def readers_before_deletion(admin: AdminClient, topic: TopicDescription) -
 def reader_warnings(readers: Sequence[ReadingGroup] | None) -> Iterator[str]:
     """Who is hit when the topic ends; None: it could not be found out in time."""
     if readers is None:
-        yield "Which groups read it now is not known: a broker did not respond, or a coordinator is offline."
+        yield (
+            "Cannot determine which groups are consuming this topic: a broker did not respond, or a coordinator "
+            "is offline."
+        )
         return
     live = [reader for reader in readers if reader.members]
     if not live:
         return
     shown = ", ".join(_text(reader) for reader in live[:_NAMED])
-    more = f" and {len(live) - _NAMED} groups more" if len(live) > _NAMED else ""
-    yield f"It is read now by {shown}{more}."
+    more = f" and {len(live) - _NAMED} more" if len(live) > _NAMED else ""
+    yield f"This topic is being consumed by {shown}{more}."
 
 
 def _text(reader: ReadingGroup) -> str:

@@ -95,7 +95,9 @@ def parse_only(text: str) -> tuple[str, tuple[int, ...] | None]:
     name = name.strip()
     parts = [part.strip() for part in numbers.split(",")] if colon else []
     if not name or _BETWEEN.search(name) or any(not (part.isascii() and part.isdigit()) for part in parts):
-        raise ConfigError(f"{text!r}: write a topic, or a topic with partitions as orders:0,2.")
+        raise ConfigError(
+            f"Invalid value {text!r}: expected a topic, or a topic with partitions, e.g. orders:0,2."
+        )
     return name, tuple(int(part) for part in parts) if colon else None
 
 

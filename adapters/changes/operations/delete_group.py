@@ -134,7 +134,7 @@ async def _is_gone(admin: AdminClient, group: str) -> bool:
     try:
         await find_group(admin, group)
     except RequestError as refused:
-        return refused.code == ErrorCode.GROUP_ID_NOT_FOUND and "did not answer" not in str(refused)
+        return refused.code == ErrorCode.GROUP_ID_NOT_FOUND and "did not respond" not in str(refused)
     return False
 
 

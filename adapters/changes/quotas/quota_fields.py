@@ -97,11 +97,11 @@ def entity_words(entity: Entity) -> tuple[str, ...]:
 def check_entity(entity: Entity) -> None:
     """ConfigError for whom no quota can be for."""
     if not entity:
-        raise ConfigError("Say whom it is for: a user, a client id, both, or an address.")
+        raise ConfigError("Specify a user, a client ID, both, or an IP address.")
     if ADDRESS in entity and len(entity) > 1:
-        raise ConfigError("A quota is for an address, or for users and client ids, not for both.")
+        raise ConfigError("A quota for an IP address cannot also specify a user or a client ID.")
     if unknown := sorted(entity.keys() - {*KINDS}):
-        raise ConfigError(f"Quotas for {unknown[0]!r} are not known here.")
+        raise ConfigError(f"Quota entity type {unknown[0]!r} is not supported.")
 
 
 def _number(text: str, now: Now) -> float:
@@ -111,7 +111,7 @@ def _number(text: str, now: Now) -> float:
     except ValueError:
         value = 0
     if not 0 < value < inf:
-        raise ValueError("must be a number above 0")
+        raise ValueError("must be a number greater than 0")
     return value
 
 

@@ -66,7 +66,10 @@ class QuotaOperation(Operation[Q]):
         """What would be lost, and the way back, must be what was shown."""
         now = limits_now(await quotas_now(admin), change.entity)
         if change.before is not None and now != change.before:
-            text = f"{self.undone(change)}: its limits are others by now. Look at it again."
+            text = (
+                f"{self.undone(change)}: its quotas have changed since the plan was made. Review them and try "
+                "again."
+            )
             raise RequestError(0, "CHANGED_MEANWHILE", text)
 
     async def validate(self, admin: AdminClient, change: Q, timeout_s: float) -> ChangeResult:
@@ -86,9 +89,9 @@ class QuotaOperation(Operation[Q]):
         return Evidence(
             lost,
             await context.sees(Proof(change.limits, partial(_look, context.admin, change))),
-            done=f"{self.did} limits of {who}: {self.told(change)}.",
-            unknown=f"Whether {who} was {self.done} is not known.",
-            unseen=f"The cluster took the change of {who}, but the broker that was asked does not tell of it yet.",
+            done=f"{self.did} quotas for {who}: {self.told(change)}.",
+            unknown=f"It is unknown whether the quotas for {who} were changed.",
+            unseen=f"The quota change for {who} was accepted, but the broker does not report it yet.",
         )
 
     def _refusal(self, change: Q, answer: ChangeResult) -> RequestError:
@@ -129,20 +132,21 @@ def reach_text(entity: Entity) -> str:
     """Whom it is for, and who shares it."""
     if ADDRESS in entity:
         if entity[ADDRESS] is None:
-            return "It is for each address without a limit of its own."
-        return f"It is for connections from {entity[ADDRESS]}."
+            return "The quota applies to each IP address that has no quota of its own."
+        return f"The quota applies to connections from {entity[ADDRESS]}."
     user, client = (
         None if name is None else name and exact(name)
         for name in (entity.get(USER, ""), entity.get(CLIENT, ""))
     )
     if not is_for_others(entity):
-        by = f" with the id {client}" if client else ""
+        by = f" with client ID {client}" if client else ""
         of = f" of user {user}" if user else ""
-        return f"All clients{of}{by} share it."
-    each = "each client id" if client is None else f"client id {client}" if client else ""
+        return f"The quota is shared by all clients{of}{by}."
+    each = "each client ID" if client is None else f"client ID {client}" if client else ""
     whose = "each user" if user is None else f"user {user}" if user else ""
     return (
-        f"It reaches {' of '.join(filter(None, (each, whose)))} without a closer quota, counted one by one."
+        f"The quota applies separately to {' of '.join(filter(None, (each, whose)))}, unless a more specific "
+        "quota exists."
     )
 
 
@@ -152,7 +156,7 @@ def share_text(limits: Limits, brokers: int) -> Iterator[str]:
         value is not None and (key not in BY_KEY or BY_KEY[key].is_by_broker) for key, value in limits.items()
     )
     if is_counted_apart and brokers > 1:
-        yield f"Each broker counts on its own: {brokers} of them let {brokers} times as much through."
+        yield f"Quotas are enforced per broker, so {brokers} brokers allow up to {brokers} times this rate in total."
 
 
 def what_holds_then(entity: Entity, limits: Limits, quotas: Sequence[Quota]) -> Iterator[str]:
@@ -161,9 +165,9 @@ def what_holds_then(entity: Entity, limits: Limits, quotas: Sequence[Quota]) -> 
     others = {key: list(instead(entity, key, quotas)) for key in gone}
     for key, found in others.items():
         if found:
-            yield f"Its {name_of(key)} is then limited only by {quotas_text(key, found)}."
+            yield f"After this change, its {name_of(key)} is limited only by {quotas_text(key, found)}."
     if gone and not any(others.values()):
-        yield "Nothing else limits it then."
+        yield "No other quota will apply."
 
 
 def quotas_text(key: str, quotas: Sequence[Quota]) -> str:

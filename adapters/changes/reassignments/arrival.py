@@ -38,7 +38,7 @@ async def watch_moves(
         if moving:
             deadline = context.patience.deadline()
             done = len(asked) - len(moving)
-            context.waiting(f"Moving: {done:,} of {counted(len(asked), 'partition')} done.")
+            context.waiting(f"Reassigning: {done:,} of {counted(len(asked), 'partition')} done.")
             await asyncio.sleep(context.patience.poll_s * _SELDOM)
             continue
         # What is neither moving nor in its place may only not be told yet.
@@ -57,8 +57,8 @@ async def _running(context: ApplyContext) -> Mapping[TopicPartition, Reassignmen
         if running is not UNKNOWN:
             return running
         if time.monotonic() > until:
-            raise NoResponseError("The cluster does not tell of its moves any more.")
-        context.waiting("The cluster does not tell of its moves now; they are asked for again.")
+            raise NoResponseError("The cluster has stopped reporting its reassignments.")
+        context.waiting("Cannot list the reassignments in progress. Retrying.")
         await asyncio.sleep(context.patience.poll_s * _SELDOM)
 
 
@@ -74,9 +74,9 @@ def why_left(left: Misplaced) -> Iterator[str]:
     """Of the first one."""
     for (topic, index), brokers in list(left.items())[:1]:
         if brokers is None:
-            yield f"{topic}-{index} is not there any more, or this principal may not see it."
+            yield f"{topic}-{index} no longer exists, or you are not authorized to describe it."
         else:
             yield (
-                f"{topic}-{index} is on {', '.join(map(str, brokers))} and not being moved any more: the move was "
-                "cancelled, or not carried out."
+                f"{topic}-{index} has replicas {', '.join(map(str, brokers))} and is no longer being "
+                "reassigned. The reassignment was cancelled or was not carried out."
             )

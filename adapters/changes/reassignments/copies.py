@@ -46,9 +46,7 @@ def copy_sentences(
         held = (disks[broker].replica_bytes.get(topic, {}) for broker in now[topic, index] if broker in disks)
         size = max((sizes[index] for sizes in held if index in sizes), default=None)
         if size is None:
-            return (
-                f"How many bytes will be copied is not known: no broker tells the size of {topic}-{index}.",
-            )
+            return (f"The amount of data to copy is unknown: no broker reports the size of {topic}-{index}.",)
         gets.update(dict.fromkeys(sorted(set(new) - set(now[topic, index])), size))
         loses.update(dict.fromkeys(set(now[topic, index]) - set(new), size))
     if not gets.total():
@@ -59,11 +57,11 @@ def copy_sentences(
         for broker, size in gets.most_common(_MOST_BROKERS)
     ]
     more = ", …" if len(gets) > _MOST_BROKERS else "."
-    total = f"{_size(gets.total())} in all: " if len(gets) > 1 else ""
+    total = f"{_size(gets.total())} in total: " if len(gets) > 1 else ""
     return (
-        f"It copies {total}{', '.join(parts)}{more}",
+        f"This copies {total}{', '.join(parts)}{more}",
         *(
-            f"Broker {broker} does not have room for that."
+            f"Broker {broker} does not have enough free disk space."
             for broker, room in free.items()
             if gets[broker] > room
         ),
@@ -77,7 +75,7 @@ def _new_fullest(stored: Mapping[int, int], gets: Counter[int], loses: Counter[i
     before, after = (max(each, key=each.__getitem__, default=-1) for each in (stored, then))
     if before == after or not loses[before] or then[after] <= stored[before]:
         return ()
-    return (f"Broker {after} will then hold {_size(then[after])}, more than broker {before} does now.",)
+    return (f"Broker {after} will store {_size(then[after])}, more than broker {before} does now.",)
 
 
 def _free(disks: LogDirs | None) -> int | None:

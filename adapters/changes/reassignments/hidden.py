@@ -38,19 +38,21 @@ async def hidden_on(admin: AdminClient, broker: int, is_seen: Callable[[str], bo
     """
     identity = await best_effort(admin.identity())
     if identity is not UNKNOWN and broker not in identity.brokers:
-        text = f"Broker {broker} is down, so whether it holds topics that this login may not describe is not known."
+        text = f"Broker {broker} is down, so ktui cannot check it for topics that you are not authorized to describe."
         return Hidden(text, is_down=True)
     held = await best_effort(_held(admin, broker, is_seen), within_s=_WITHIN_S)
     if held is UNKNOWN:
         return Hidden(
-            f"Whether topics that this login may not describe remain on broker {broker} is not known."
+            f"Broker {broker} could not be checked for topics that you are not authorized to describe."
         )
     if not held:
         return None
     partitions = counted(sum(held.values()), "partition")
     remain = "remains" if sum(held.values()) == 1 else "remain"
     topics = counted(len(held), "topic")
-    return Hidden(f"{partitions} of {topics} that this login may not describe {remain} on broker {broker}.")
+    return Hidden(
+        f"{partitions} {remain} on broker {broker}, in {topics} that you are not authorized to describe."
+    )
 
 
 async def _held(admin: AdminClient, broker: int, is_seen: Callable[[str], bool]) -> dict[str, int]:

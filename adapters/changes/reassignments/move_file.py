@@ -30,45 +30,45 @@ def read_moves(path: Path, tell: Callable[[str], object] = lambda _: None) -> di
     except ConfigError:
         if path.is_file() and _PROPOSED in read_text(path):
             raise ConfigError(
-                f"{path} holds all that kafka-reassign-partitions --generate has printed: keep only the JSON below"
-                f' "{_PROPOSED}".'
+                f"{path} contains the full output of kafka-reassign-partitions --generate. Keep only the JSON "
+                f'below "{_PROPOSED}".'
             ) from None
         raise
     rows = document.get("partitions") if isinstance(document, dict) else None
     if not isinstance(document, dict) or not isinstance(rows, list):
-        raise ConfigError(f'{path} is not a file of moves: it has no list "partitions".')
+        raise ConfigError(f'{path} is not a reassignment file: it has no "partitions" list.')
     if document.get("version", 1) != 1:
-        raise ConfigError(f"{path} has version {document['version']!r} of such files; ktui reads version 1.")
+        raise ConfigError(
+            f"{path} has format version {document['version']!r}, but only version 1 is supported."
+        )
     moves: dict[TopicPartition, Replicas] = {}
     for number, row in enumerate(rows, 1):
         try:
             key, replicas = _move(row)
         except ValueError as error:
-            raise ConfigError(f"{path}: entry {number} of the partitions: {error}.") from None
+            raise ConfigError(f'{path}: entry {number} in "partitions": {error}.') from None
         if key in moves:
-            raise ConfigError(f"{path} names {key[0]}-{key[1]} twice.")
+            raise ConfigError(f"{path} lists {key[0]}-{key[1]} twice.")
         moves[key] = replicas
     if any(directory != _ANY for row in rows for directory in row.get("log_dirs") or ()):
-        tell(
-            "the brokers choose the directories themselves: those that the file names (log_dirs) are not asked for"
-        )
+        tell("log_dirs in the file is ignored: the brokers choose the log directories")
     return moves
 
 
 def _move(row: object) -> tuple[TopicPartition, Replicas]:
     """ValueError says what is wrong."""
     if not isinstance(row, dict):
-        raise ValueError("an object is wanted, with topic, partition and replicas")
+        raise ValueError("expected an object with topic, partition and replicas")
     topic, brokers = row.get("topic"), row.get("replicas")
     if not isinstance(topic, str) or not topic:
-        raise ValueError("its topic is missing, or no text")
+        raise ValueError("topic is missing or is not a string")
     partition = _number(row.get("partition"), "partition")
     if not isinstance(brokers, list):
-        raise ValueError("replicas must be a list of broker ids, as [1, 2]")
-    replicas = tuple(_number(broker, "broker id") for broker in brokers)
+        raise ValueError("replicas must be a list of broker IDs, e.g. [1, 2]")
+    replicas = tuple(_number(broker, "broker ID") for broker in brokers)
     directories = row.get("log_dirs")
     if directories is not None and (not isinstance(directories, list) or len(directories) != len(replicas)):
-        raise ValueError("log_dirs must be a list as long as replicas")
+        raise ValueError("log_dirs must be a list of the same length as replicas")
     return (topic, partition), replicas
 
 
@@ -76,5 +76,5 @@ def _number(value: object, what: str) -> int:
     if isinstance(value, str) and value.isascii() and value.isdigit():
         return int(value)
     if isinstance(value, bool) or not isinstance(value, int) or value < 0:
-        raise ValueError(f"{value!r} is not a {what}" if value is not None else f"its {what} is missing")
+        raise ValueError(f"{value!r} is not a valid {what}" if value is not None else f"{what} is missing")
     return value

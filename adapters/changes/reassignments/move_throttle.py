@@ -97,13 +97,16 @@ class MoveThrottle:
             return Ended()
         running = await best_effort(running_moves(self._admin, self._timeout_s), within_s=self._timeout_s)
         if running is UNKNOWN:
-            text = f"Whether others still move partitions is not known, so the throttle stays on; to end it: {CLEAR}"
+            text = (
+                "The throttle was left in place because ktui could not check for other reassignments. To remove "
+                f"it, run: {CLEAR}"
+            )
             return Ended((text,), is_left=True)
         others = brokers_of(one for key, one in running.items() if key not in self._moves)
         topics = await self._shorten_lists()
         brokers = await self._put_rates_back(others)
         failed = [f"{one} ({why})" for one, why in (*topics.items(), *brokers.items())]
-        left = [f"The throttle may still be on {one}; it is taken off by: {CLEAR}" for one in failed]
+        left = [f"The throttle may still be set on {one}. To remove it, run: {CLEAR}" for one in failed]
         done = [broker for broker in self._before if f"broker {broker}" not in brokers]
         return Ended((*left, *self._notes(done, others)), is_left=bool(failed))
 
@@ -141,16 +144,22 @@ class MoveThrottle:
         staying = sorted(others & set(done))
         if staying:
             ids = ", ".join(map(str, staying))
-            yield f"A throttle stays on broker {ids}, where other partitions are being moved; afterwards: {CLEAR}"
+            yield (
+                f"The throttle remains on broker {ids}, where other reassignments are in progress. When they "
+                f"finish, run: {CLEAR}"
+            )
         stood = [broker for broker in done if self._before[broker] and broker not in self._busy | others]
         lost = [broker for broker in stood if None in self._before[broker].values()]
         again = [broker for broker in stood if broker not in lost]
         if again:
-            yield f"{named_brokers(again).capitalize()} throttled again as before this move; to end that: {CLEAR}"
+            yield (
+                f"{named_brokers(again).capitalize()} back at the throttle rate from before this reassignment. To "
+                f"remove the throttle, run: {CLEAR}"
+            )
         if lost:
             yield (
-                f"{named_brokers(lost).capitalize()} not throttled any more: the broker does not say to which rate "
-                "it was throttled before, so that was not set again."
+                f"{named_brokers(lost).capitalize()} no longer throttled. The previous throttle rate was not "
+                "reported, so it could not be restored."
             )
 
     async def _alter(self, owner: ConfigOwner, values: Values) -> None:

@@ -27,7 +27,7 @@ def rows_of(
     """Of these topics, or of all. RequestError for a topic that is not there."""
     for name in topics or ():
         if snapshot.topics.get(name) is None:
-            text = f"There is no topic {name}, or this principal may not see it."
+            text = f"Topic {name} does not exist, or you are not authorized to describe it."
             raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
     for topic in snapshot.topics:
         if topics is None or topic.name in topics:
@@ -65,7 +65,7 @@ def moves_off(
 ) -> Mapping[TopicPartition, Replicas]:
     """So that the broker has nothing of these topics (None: of any) any more."""
     if snapshot.broker(broker) is None:
-        raise ConfigError(f"There is no broker {broker} in this cluster.")
+        raise ConfigError(f"Broker {broker} does not exist in this cluster.")
     rows = _as_they_will_be(rows_of(snapshot, topics), running)
     return off_broker(rows, broker, takers(snapshot), snapshot.sizes.replicas.get(broker))
 

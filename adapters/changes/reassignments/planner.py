@@ -72,7 +72,8 @@ def with_factor(
     """Moves after which each partition has this many replicas; ConfigError when there are too few brokers."""
     if not 1 <= factor <= len(brokers.racks):
         raise ConfigError(
-            f"A replication factor of {factor} needs as many brokers; {len(brokers.racks)} are up."
+            f"Replication factor {factor} must be between 1 and the number of brokers that are up "
+            f"({len(brokers.racks)})."
         )
     moves: dict[TopicPartition, Replicas] = {}
     for key, row in rows:
@@ -121,16 +122,18 @@ def off_broker(
 def _too_few(stuck: Mapping[str, int], broker: int, left: int) -> str:
     """`stuck`: topics that every other broker has already, with how many copies they have."""
     what = f"{len(stuck)} topics need" if len(stuck) > 1 else f"{next(iter(stuck))} needs"
-    remain = f"only {left} {'brokers remain' if left > 1 else 'broker remains'}" if left else "none remains"
+    remain = (
+        f"only {left} {'brokers remain' if left > 1 else 'broker remains'}" if left else "no brokers remain"
+    )
     return (
-        f"{what} {max(stuck.values())} copies, and without broker {broker} {remain}."
-        " Name the topics that can move, or add a broker."
+        f"{what} {max(stuck.values())} replicas, but without broker {broker} {remain}. Select only the topics "
+        "that can be reassigned, or add a broker."
     )
 
 
 def _taken(brokers: Brokers, key: TopicPartition, replicas: Replicas, large: int = 0) -> int:
     best = brokers.best(replicas, large)
     if best is None:
-        raise ConfigError(f"No broker is left that could take a replica of {key[0]}-{key[1]}.")
+        raise ConfigError(f"No broker is available for another replica of {key[0]}-{key[1]}.")
     brokers.load[best] += 1
     return best

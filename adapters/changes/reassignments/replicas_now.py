@@ -19,7 +19,7 @@ async def replicas_now(
     now = {(name, p.index): p.replicas for name, topic in topics.items() for p in topic.partitions}
     for key in keys:
         if key not in now:
-            text = f"There is no partition {key[0]}-{key[1]}, or this principal may not see it."
+            text = f"Partition {key[0]}-{key[1]} does not exist, or you are not authorized to describe it."
             raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "UNKNOWN_TOPIC_OR_PARTITION", text)
     return {key: now[key] for key in keys}
 
@@ -28,5 +28,8 @@ async def refuse_other_replicas(admin: AdminClient, planned: Mapping[TopicPartit
     """A copy that somebody has added since would be taken away, and the plan did not show that."""
     for (topic, index), replicas in (await replicas_now(admin, planned)).items():
         if replicas != planned[topic, index]:
-            text = f"Nothing was moved: {topic}-{index} has other replicas by now. Look at it again."
+            text = (
+                f"Nothing was reassigned: the replicas of {topic}-{index} have changed since the plan was made. "
+                "Review them and try again."
+            )
             raise RequestError(0, "CHANGED_MEANWHILE", text)

@@ -167,7 +167,7 @@ async def alter(admin: AdminClient, owner: ConfigOwner, values: Values, timeout_
         if one.code:
             raise lost from None
     if one.code:
-        text = f"The throttle of {owner.text} was refused: {one.sentence}."
+        text = f"Cannot change the throttle on {owner.text}: {one.sentence}."
         raise RequestError(one.code, one.code_name, text)
 
 

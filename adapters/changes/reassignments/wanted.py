@@ -69,7 +69,9 @@ class WantedMoves:
         for topic in self.topics:
             if topic not in there:
                 names = ", ".join(sorted(there)[:_MOST_NAMES]) or "none"
-                raise ConfigError(f"No move is about topic {topic}. Those given are about: {names}.")
+                raise ConfigError(
+                    f"None of the assignments is for topic {topic}. They cover these topics: {names}."
+                )
         return {key: replicas for key, replicas in told.items() if not self.topics or key[0] in self.topics}
 
     def chosen(self, snapshot: ClusterSnapshot, running: Running) -> Mapping[TopicPartition, Replicas]:
@@ -91,7 +93,7 @@ def parse_partitions(words: Sequence[str]) -> ChosenPartitions:
         topic, colon, rest = word.partition(":")
         topic = topic.strip()
         if not topic:
-            raise ConfigError(f"{word!r} names no topic: write orders, or orders:0,3.")
+            raise ConfigError(f"{word!r} has no topic name. Use a form such as orders or orders:0,3.")
         indexes = tuple(_index(part, word) for part in rest.split(",")) if colon else ()
         if not colon:
             whole.add(topic)
@@ -107,10 +109,12 @@ def parse_moves(words: Sequence[str]) -> dict[TopicPartition, Replicas]:
         topic, colon, index = which.partition(":")
         topic = topic.strip()
         if not (equals and colon and topic):
-            raise ConfigError(f"Move {word!r}: write TOPIC:PARTITION=BROKER:BROKER, as orders:0=1:2.")
+            raise ConfigError(
+                f"Invalid assignment {word!r}: expected TOPIC:PARTITION=BROKER:BROKER, e.g. orders:0=1:2."
+            )
         key = topic, _index(index, word)
         if key in moves:
-            raise ConfigError(f"{topic}-{key[1]} is moved twice: give one --move for it.")
+            raise ConfigError(f"{topic}-{key[1]} is assigned twice. Use one --move per partition.")
         moves[key] = tuple(_index(part, word) for part in brokers.split(":"))
     return moves
 

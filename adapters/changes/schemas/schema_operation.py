@@ -27,7 +27,9 @@ class SchemaChange(Change):
 
 
 def changed_meanwhile(subject: str, undone: str) -> RequestError:
-    text = f"{subject} was not {undone}: somebody else changed it meanwhile. Look at it again."
+    text = (
+        f"{subject} was not {undone}: it has been modified since the plan was made. Review it and try again."
+    )
     return RequestError(0, "CHANGED_MEANWHILE", text)
 
 

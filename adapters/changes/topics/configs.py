@@ -144,7 +144,7 @@ async def read_configs(
         if of_one is not UNKNOWN:
             break
     else:  # Without them it would look as if there were no such settings.
-        raise NoResponseError("No broker tells its settings.")
+        raise NoResponseError("No broker returned its configs.")
     return {
         **{name: _not_set_live(value) for name, value in of_one.items()},
         **{name: replace(value, source=ConfigSource.BROKER_DEFAULT) for name, value in of_all.items()},
@@ -175,7 +175,7 @@ def _plain(text: str) -> str | Decimal:
 def shown(value: ConfigValue | None) -> str:
     """A value with where it comes from, for people; secrets as ***."""
     if value is None:
-        return "not known"
+        return "unknown"
     text = SECRET if value.is_sensitive else "(none)" if value.value is None else value.value
     return f"{for_people(value.name, text)} ({value.source.value})"
 

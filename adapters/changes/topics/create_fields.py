@@ -57,7 +57,7 @@ def topic_asked(values: Values) -> CreateTopic:
     for name, key in OWN_LINES.items():
         if values.get(name) not in (None, BROKERS_DEFAULT):
             if key in configs:
-                raise ConfigError(f"{key} has a field of its own above")
+                raise ConfigError(f"set {key} in its own field above")
             configs[key] = str(values[name])
     numbers = values.get("partitions"), values.get("replication_factor")
     return CreateTopic(values.get("name", ""), *numbers, configs, values.get("assignment"))
@@ -66,7 +66,7 @@ def topic_asked(values: Values) -> CreateTopic:
 def cluster_faults(snapshot: ClusterSnapshot, topic: CreateTopic) -> Iterator[tuple[str, str]]:
     """The name of a field and a sentence, as far as the snapshot shows it."""
     if snapshot.topics.get(topic.name) is not None:
-        yield "name", "There is a topic of this name already."
+        yield "name", "A topic with this name already exists."
     elif collision := collision_in(snapshot, topic.name):
         yield "name", collision
     if not snapshot.brokers_loaded:
@@ -80,11 +80,11 @@ def cluster_faults(snapshot: ClusterSnapshot, topic: CreateTopic) -> Iterator[tu
         and 0 < factor < int(min_isr)
         and any_strict(broker.version for broker in snapshot.brokers)
     ):
-        yield "min_isr", f"above the replication factor {factor}: acks=all could never write"
+        yield "min_isr", f"exceeds the replication factor ({factor}): acks=all writes would always fail"
     if unknown := [
         broker for row in topic.assignment or () for broker in row if snapshot.broker(broker) is None
     ]:
-        yield "assignment", f"there is no broker {min(unknown)}"
+        yield "assignment", f"broker {min(unknown)} does not exist"
 
 
 def collision_in(snapshot: ClusterSnapshot, name: str) -> str | None:

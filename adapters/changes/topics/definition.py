@@ -84,8 +84,7 @@ def save_definition(
     except OSError as error:
         raise GuardRefused(
             GuardName.SAVE,
-            f"The topic's definition could not be saved to {path} ({error.strerror or error}); "
-            "nothing was changed.",
+            f"Cannot save the topic definition to {path} ({error.strerror or error}). Nothing was changed.",
         ) from error
     return path
 

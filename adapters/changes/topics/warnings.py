@@ -39,24 +39,30 @@ def _create_warnings(
 ) -> Iterator[str]:
     factor, min_isr = asked_replication_factor(spec, defaults), asked_min_isr(spec, defaults)
     if factor is not None and factor > len(live_brokers):
-        yield f"Replication factor {factor} is more than the {_brokers(len(live_brokers))} that are up."
+        yield f"Replication factor {factor} exceeds the {_brokers(len(live_brokers))} currently up."
     if factor == 1:
-        yield "One replica: while its broker is down the partition is offline, and a lost disk loses the records."
+        yield (
+            "With one replica, a partition is offline whenever its broker is down, and a disk failure loses its "
+            "records."
+        )
     elif factor is not None and factor < _SAFE_REPLICAS and len(live_brokers) >= _SAFE_REPLICAS:
-        yield f"Replication factor {factor} is below {_SAFE_REPLICAS}, the usual one where records matter."
+        yield f"Replication factor {factor} is below {_SAFE_REPLICAS}, the usual value for important data."
     if factor is not None and min_isr is not None:
         if min_isr > factor and is_strict:
-            yield f"min.insync.replicas {min_isr} is above replication factor {factor}: acks=all could never write."
+            yield (
+                f"min.insync.replicas ({min_isr}) exceeds the replication factor ({factor}): acks=all writes "
+                "would always fail."
+            )
         elif min_isr >= factor > 1:
             yield (
-                f"min.insync.replicas {'equals' if min_isr == factor else 'is above'} the replication factor "
-                f"({factor}): one broker down stops writers with acks=all."
+                f"min.insync.replicas {'equals' if min_isr == factor else 'exceeds'} the replication factor "
+                f"({factor}): acks=all writes will fail if one broker goes down."
             )
     unknown = sorted({broker for row in spec.assignment or () for broker in row} - set(live_brokers))
     if unknown:
-        yield f"The replica assignment counts on brokers that should be up: {named_brokers(unknown)} not."
+        yield f"The replica assignment uses unavailable brokers: {named_brokers(unknown)} not up."
     if "." in spec.name and "_" in spec.name:
-        yield "The name mixes '.' and '_', which are the same in Kafka's metrics."
+        yield "The name contains both '.' and '_', which can collide in Kafka's metric names."
 
 
 def delete_warnings(
@@ -75,25 +81,37 @@ def _delete_warnings(
     topic: TopicDescription, identity: Identity, defaults: Defaults, has_overrides: bool, is_tiered: bool
 ) -> Iterator[str]:
     if defaults.is_deletion_on is False:
-        yield "The brokers' configuration has delete.topic.enable=false: the cluster will probably refuse."
+        yield "The brokers have delete.topic.enable=false, so the deletion will probably be rejected."
     if defaults.is_auto_create_on:
-        yield "auto.create.topics.enable is on: a client that still uses the topic may create it again."
+        yield "auto.create.topics.enable is true, so a client that still uses the topic may recreate it."
     elif defaults.is_auto_create_on is None:
-        yield "Whether a client that still uses the topic may create it again (auto.create.topics.enable) is not known."
+        yield (
+            "auto.create.topics.enable is unknown. If it is true, a client that still uses the topic may "
+            "recreate it."
+        )
     if topic.id is None:
-        yield "The cluster has no topic ids, so it is deleted by name: a new topic of that name would be hit too."
+        yield (
+            "The cluster has no topic IDs, so the topic is deleted by name. If it is recreated before you "
+            "confirm, the new topic will be deleted."
+        )
     if is_tiered:
-        yield "It has tiered storage: what is there is deleted too, and the size counts the brokers' disks alone."
+        yield (
+            "The topic uses tiered storage. Its remote data will also be deleted, and is not included in the "
+            "size shown."
+        )
     if not has_overrides:
         yield (
-            "Its configuration cannot be read (DescribeConfigs was denied, withheld or unanswered): "
-            "only partitions and replicas are saved."
+            "The topic's configs cannot be read (DescribeConfigs was denied, withheld or unanswered), so "
+            "only its partitions and replicas will be saved."
         )
     down = missing_brokers(replica_brokers(p.replicas for p in topic.partitions), identity)
     if down and identity.mode is not Mode.ZOOKEEPER:
-        yield f"{named_brokers(down).capitalize()} down: the replicas there are removed when the broker returns."
+        yield (
+            f"{named_brokers(down).capitalize()} down. Offline replicas will be removed when their broker comes "
+            "back."
+        )
     elif down:
-        yield f"{named_brokers(down).capitalize()} down: the deletion is queued until the broker returns."
+        yield f"{named_brokers(down).capitalize()} down. The deletion will be queued until all replicas are online."
 
 
 def replica_brokers(replicas: Iterable[Iterable[int]]) -> set[int]:

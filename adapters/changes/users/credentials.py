@@ -68,10 +68,10 @@ class CredentialsOperation(Operation[C]):
 
     def check(self, change: C) -> None:
         if not change.user:
-            raise ConfigError("A user needs a name.")
+            raise ConfigError("A user name is required.")
         for name in change.mechanisms:
             if name not in MECHANISMS:
-                raise ConfigError(f"There is no mechanism {name!r}; there are {' and '.join(MECHANISMS)}.")
+                raise ConfigError(f"Unknown mechanism {name!r}. Use {' or '.join(MECHANISMS)}.")
 
     def subject(self, change: C) -> Subject:
         return Subject(SubjectKind.USER, (change.user,))
@@ -93,7 +93,10 @@ class CredentialsOperation(Operation[C]):
     async def recheck(self, admin: AdminClient, change: C) -> None:
         """What is there now would be lost, or would be taken for a proof."""
         if await credentials_now(admin, change.user) != change.before:
-            text = f"{self.undone(change)}: somebody has changed the user meanwhile. Look at it again."
+            text = (
+                f"{self.undone(change)}: the user's credentials have changed since the plan was made. Review them "
+                "and try again."
+            )
             raise RequestError(0, "CHANGED_MEANWHILE", text)
 
     async def apply(self, context: ApplyContext, plan: Plan, change: C) -> Evidence:

@@ -96,7 +96,9 @@ class PartitionInspector:
         unknown: dict[str, str] = {}
         left = sum(part.lag > 0 for part in behind[MOST:])
         if left:
-            unknown["records"] = f"{left} more partitions with lag were not looked at closely"
+            unknown["records"] = (
+                f"{left} more lagging {'partition was' if left == 1 else 'partitions were'} not inspected"
+            )
         self._begun_at = None if held_from is None else held_from + _BEGINS_S
         if all(part.committed is None for part in parts) and time.time() - (held_from or 0) > _NEVER_S:
             self._begun_at = None

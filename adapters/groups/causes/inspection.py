@@ -44,7 +44,7 @@ UNSEEN_S: Final = 20.0
 """After a longer pause the log is read again: what was committed meanwhile would seem to be of just now."""
 _MEMBERS: Final = "members"
 _OFFSETS: Final = "offsets"
-_THE_PAST: Final = "the past"
+_THE_PAST: Final = "group history"
 _PAST: Final = ReadLimits(most_bytes=16 << 20, most_s=3.0)
 
 
@@ -156,7 +156,7 @@ class Inspection:
         """
         past = await read_past(self._pool, self.group, limits=_PAST)
         if past.whole_from is None:
-            self._unknown[_THE_PAST] = past.reason or "nothing could be read"
+            self._unknown[_THE_PAST] = past.reason or "no history could be read"
             return
         self._unknown.pop(_THE_PAST, None)
         self._commits_from = past.whole_from / 1000
@@ -270,10 +270,10 @@ class Inspection:
         try:
             answer = await question
             self._silent_since.pop((broker, parts is None), None)
-            self._unknown.pop(f"offsets of broker {broker}", None)
+            self._unknown.pop(f"offsets from broker {broker}", None)
             return answer
         except (NotSupported, RequestError) as error:
-            self._unknown[f"offsets of broker {broker}"] = str(error)
+            self._unknown[f"offsets from broker {broker}"] = str(error)
             return None
         except AdapterError as error:
             if self._may_be_busy(look, broker, is_coordinator=parts is None):
@@ -359,9 +359,9 @@ def _without_leader(snapshot: ClusterSnapshot, topic: Topic, index: int) -> Brok
         broker for broker in snapshot.brokers if broker.id in replicas and broker.state is not BrokerState.UP
     ]
     if not missing:
-        return BrokerTrouble(None, "no replica may lead", None, key)
+        return BrokerTrouble(None, "no replica is eligible to be leader", None, key)
     latest = max(missing, key=lambda broker: broker.since or 0)
-    return BrokerTrouble(latest.id, "it has the partition and is not there", latest.since, key)
+    return BrokerTrouble(latest.id, "it hosts the partition and is unavailable", latest.since, key)
 
 
 def coordinator_trouble(

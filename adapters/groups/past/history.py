@@ -110,7 +110,9 @@ async def history_of(
     newest, doubts = await _check_newest(lags, past, points[-1])
     if past.read_at - first < grace_ms:
         seconds = max(0, past.read_at - first) // 1000
-        doubts.append(f"only {seconds}s of history, and at least {grace_ms // 1000}s are needed")
+        doubts.append(
+            f"only {seconds}s of history is available, and at least {grace_ms // 1000}s is required"
+        )
     errors = (*lags.ends.errors, *_unseen(past, topics))
     return GroupHistory(past, since_ms, (*points[:-1], newest), behind, errors, tuple(doubts))
 
@@ -160,7 +162,7 @@ def _unseen(past: GroupPast, topics: TopicMap) -> list[str]:
     """Offsets on a topic that is deleted are deleted too: where one is left, the topic is there."""
     read = {name for (name, _), commits in past.commits.items() if commits[-1].offset is not None}
     return [
-        f"the lag on {name} is not known: needs Describe on topic {name}"
+        f"the lag on {name} is unknown: needs Describe on topic {name}"
         for name in sorted(read)
         if topics.get(name) is None
     ]

@@ -31,7 +31,7 @@ _MOST_GROWTH: Final = 16
 """Where most was compacted away, stretches get this many times longer at once."""
 _ANSWER_S: Final = 5.0
 
-_OF_SHARE_GROUPS: Final = "only its members are told: the offsets of share groups are not in this log"
+_OF_SHARE_GROUPS: Final = "only membership is shown, because share group offsets are not stored in this log"
 
 
 class ReadLimits(NamedTuple):
@@ -109,7 +109,7 @@ class _Reading:
                 async with asyncio.timeout(until - time.monotonic()):
                     pieces = await self._stretch(first, end, wanted)
             except TimeoutError:
-                self._reason = f"only a part of the log was read, as {self._limits.most_s:g} s were over"
+                self._reason = f"only part of the log was read within the {self._limits.most_s:g}s time limit"
                 return
             except ThrottledError as error:
                 self._reason = str(error)

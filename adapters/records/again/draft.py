@@ -68,7 +68,7 @@ class Draft:
             faults["headers"] = str(error)
         number = texts["partition"].strip()
         if number and not (number.isdecimal() and len(number) < 10):
-            faults["partition"] = "partitions are numbers from 0"
+            faults["partition"] = "must be a partition number (0 or greater)"
         if faults:
             return Edited(topic, None, faults)
         stays = (topic, made["key"]) == (self.original.topic, self.original.key)
@@ -99,9 +99,7 @@ class Draft:
         """One that was shown in hexadecimal stays bytes, also under a new name."""
         name, value = parse_header(line)
         if _LEFT_OUT in line:
-            raise ConfigError(
-                f"Header {name}: it is too long to edit. Leave its line as it is, or delete it."
-            )
+            raise ConfigError(f"Header {name} is too long to edit. Leave its line unchanged, or delete it.")
         if value is None or not value.startswith(b"0x"):
             return name, value
         binary = ((other, old) for other, old in self.original.headers if old and not _is_text(old))
@@ -110,7 +108,7 @@ class Draft:
         try:
             return name, bytes.fromhex(value[2:].decode())
         except ValueError:
-            raise ConfigError(f"Header {name}: write two hexadecimal digits for each byte.") from None
+            raise ConfigError(f"Header {name}: use two hex digits per byte.") from None
 
     def _differences(self, topic: str, new: NewRecord, texts: Texts) -> Iterator[str]:
         old = self.original
@@ -119,7 +117,7 @@ class Draft:
         if new.key != old.key:
             yield f"key: {old_and_new(self.key.text or 'none', texts['key'] or 'none')}"
         if new.partition != old.partition:
-            chosen = "by the key" if new.key is not None else "any"
+            chosen = "chosen by key" if new.key is not None else "any"
             yield f"partition: {old.partition} → {chosen if new.partition is None else new.partition}"
         if new.value != old.value:
             yield from self._of_value(texts["value"])
@@ -132,10 +130,10 @@ class Draft:
                 fields = list(changed_fields(last_of_each(self.value.text), last_of_each(typed)))
             except (ValueError, RecursionError):
                 fields = []
-            return fields or ["the value is written differently"]
+            return fields or ["the value's formatting changed"]
         if self.value.data is None:
             return ["the record is no longer a tombstone"]
-        return ["the value is changed" if typed.strip() else "the value is blank, which is not a tombstone"]
+        return ["the value changed" if typed.strip() else "the value is empty (not a tombstone)"]
 
 
 def _line(header: Header, longest: int = _LONGEST_HEADER) -> str:
@@ -163,4 +161,4 @@ def _of_headers(old: tuple[Header, ...], new: tuple[Header, ...]) -> list[str]:
                 if after
                 else f"header {name} removed"
             )
-    return told or ["the order of the headers is changed"]
+    return told or ["the header order changed"]

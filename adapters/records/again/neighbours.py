@@ -44,9 +44,7 @@ async def whole(cluster: TailedCluster, record: Record) -> Record:
     looking = look_around(asyncio.get_running_loop(), cluster, run, record.place, (0, 0))
     found = await asyncio.wrap_future(looking)
     if not found or not _is_whole_of(record, found[0]):
-        raise NoResponseError(
-            "The record is not there any more, and only the beginning of its value was kept."
-        )
+        raise NoResponseError("The record no longer exists, and only the start of its value was loaded.")
     return found[0]
 
 

@@ -31,13 +31,13 @@ async def _part(record: Record, part: RecordPart, decoder: Decoder, registry: Re
     if decoder.is_masked(record.topic, part, record.headers):
         return fixed(data, "it is masked")
     if len(data) > LARGEST:
-        return fixed(data, f"it has more than {LARGEST >> 10} KiB")
+        return fixed(data, f"it is larger than {LARGEST >> 10} KiB")
     written = decoder.written_by(record, part)
     reading = decoder.part_of(record, part)
     if written is None or not reading.is_by_schema:
         if written_by(data, part, record.headers) is None and written is None:
             return plain(data, has_lines=has_lines)
-        return fixed(data, reading.note or "it seems to have a schema, and no registry is known")
+        return fixed(data, reading.note or "it appears to use a schema, but no Schema Registry is configured")
     making = partial(encoder_as_written, registry, written, data, reading.type_name)
     encoder = await daemon_thread.start(making, "read a schema")
     try:

@@ -50,7 +50,7 @@ class Part:
             try:
                 return bytes.fromhex(typed)
             except ValueError:
-                raise ValueError("write two hexadecimal digits for each byte") from None
+                raise ValueError("use two hex digits per byte") from None
         content = _content(typed, is_strict=self.form is Form.SCHEMA)
         # By its text: parsing would hide an edit to the first of two fields of one name.
         if on_one_line(typed, has_blanks=False) == on_one_line(self.text, has_blanks=False):
@@ -77,11 +77,11 @@ def plain(data: bytes | None, *, has_lines: bool) -> Part:
     if _is_unicode(text) and is_json(text) and _is_parsed(text):
         return Part(data, Form.JSON, _shown(text, has_lines=has_lines))
     if (text.replace("\n", "").replace("\t", "") if has_lines else text).isprintable():
-        return Part(data, Form.TEXT, text, "" if data is not None else "null, unless you type one")
+        return Part(data, Form.TEXT, text, "" if data is not None else "null unless you enter a value")
     assert data is not None
     step = _HEX_A_LINE if has_lines else len(data)
     lines = (data[at : at + step].hex(" ") for at in range(0, len(data), step))
-    return Part(data, Form.HEX, "\n".join(lines), "bytes, in hexadecimal")
+    return Part(data, Form.HEX, "\n".join(lines), "bytes in hex")
 
 
 def by_schema(data: bytes, reading: Reading, encoder: PartEncoder, *, has_lines: bool) -> Part:
@@ -91,7 +91,7 @@ def by_schema(data: bytes, reading: Reading, encoder: PartEncoder, *, has_lines:
         # A file names the schema, and its producer put an id before the content all the same.
         encoder, again = replace(encoder, before=data[: len(data) - len(again)]), data
     is_exact = again == data or data.endswith(reading.text.encode("utf-8", "surrogatepass"))
-    note = " ".join(filter(None, (f"written by {reading.schema}", reading.short_type)))
+    note = " ".join(filter(None, (f"encoded with {reading.schema}", reading.short_type)))
     return Part(data, Form.SCHEMA, _shown(reading.text, has_lines=has_lines), note, encoder, is_exact)
 
 
@@ -105,9 +105,9 @@ def _content(text: str, *, is_strict: bool = False) -> object:
     try:
         return parse_json(text) if is_strict else last_of_each(text)
     except json.JSONDecodeError as error:
-        raise ValueError(f"not JSON in line {error.lineno}: {error.msg}") from None
+        raise ValueError(f"invalid JSON at line {error.lineno}: {error.msg}") from None
     except RecursionError:
-        raise ValueError("it is nested too deeply") from None
+        raise ValueError("the JSON is nested too deeply") from None
 
 
 def _is_parsed(text: str) -> bool:

@@ -70,7 +70,7 @@ def reader_of(schema: Schema) -> SchemaReader:
         source = io.BytesIO(payload)
         content = fastavro.schemaless_reader(source, parsed, None, handle_unicode_errors="backslashreplace")
         if source.tell() != len(payload):
-            raise ValueError(f"{len(payload) - source.tell()} bytes are left over")
+            raise ValueError(f"{len(payload) - source.tell()} unexpected trailing bytes")
         try:
             return _json(content)
         except ValueError:
@@ -130,7 +130,7 @@ def _check_arrays(node: Any, named: dict[str, Any]) -> None:
             _check_arrays(branch, named)
     elif isinstance(node, dict):
         if "items" in node and _is_empty(node["items"], named, ()):
-            raise ValueError("it has an array of what takes no bytes")
+            raise ValueError("arrays of zero-length items are not supported")
         for inner in ("items", "values"):
             _check_arrays(node.get(inner), named)
         for field in node.get("fields", ()):

@@ -30,11 +30,11 @@ def with_references(text: str, path: Path, within: tuple[Path, ...] = ()) -> Sch
         except UnknownType as error:
             name = error.name
             if not isinstance(name, str) or name in references:
-                raise ConfigError(f"{path}: {name} is not a type of Avro") from None
+                raise ConfigError(f"{path}: {name} is not an Avro type") from None
             where = _line(text, name)
             references[name] = Reference(name, _defining(name, path, where, (*within, path)))
         except FAILURES as error:
-            raise ConfigError(f"{path}: not a schema of Avro: {str(error) or type(error).__name__}") from None
+            raise ConfigError(f"{path}: invalid Avro schema: {str(error) or type(error).__name__}") from None
         else:
             return schema
 
@@ -43,10 +43,12 @@ def _defining(name: str, path: Path, where: str, within: tuple[Path, ...]) -> Sc
     """The schema of the file beside `path` that defines this type."""
     found = {text: other for other, text in _others(path, name) if _defines(text, name)}
     if not found:
-        raise ConfigError(f"{path}{where}: the type {name} is in no .avsc file beside it")
+        raise ConfigError(
+            f"{path}{where}: type {name} is not defined in any .avsc file in the same directory"
+        )
     if len(found) > 1:
         several = " and ".join(sorted(other.name for other in found.values()))
-        raise ConfigError(f"{path}{where}: the type {name} is in {several}, and differs")
+        raise ConfigError(f"{path}{where}: type {name} has conflicting definitions in {several}")
     ((text, other),) = found.items()
     if other in within:
         raise ConfigError(f"{path}{where}: {path.name} and {other.name} refer to each other")

@@ -55,7 +55,7 @@ class Decoder:
         if not self.is_masked(topic, part, headers):
             return self._unmasked(data, written, most)
         if len(data) > LARGEST:
-            note = "too large to mask a part of it"
+            note = "too large to mask individual fields"
             return Reading(MASK, TextForm.TEXT, note, is_masked=True, shows_bytes=False)
         return self._masks.applied(self._unmasked(data, written), topic, part, headers)
 
@@ -129,7 +129,7 @@ class Decoder:
         if isinstance(found, NoSchema):
             return _noted(data, found.reason, most)
         if len(data) > LARGEST:
-            return _noted(data, f"too large to decode by schema {written.schema}", most)
+            return _noted(data, f"too large to decode with schema {written.schema}", most)
         reader = self._reader_of(found)
         if isinstance(reader, str):
             return _noted(data, f"schema {written.schema}: {reader}")
@@ -146,7 +146,7 @@ class Decoder:
                 )
             except _failures(form) as error:
                 complaints.append(_short(error))
-        return _noted(data, f"not by schema {written.schema}: {complaints[0]}")
+        return _noted(data, f"cannot decode with schema {written.schema}: {complaints[0]}")
 
     def _reader_of(self, schema: Schema) -> tuple[TextForm, SchemaReader] | str:
         """Made once a schema; a few words where it cannot be."""
@@ -168,7 +168,7 @@ def _make_reader(schema: Schema) -> tuple[TextForm, SchemaReader] | str:
     if schema.kind == JSON:
         return TextForm.JSON_SCHEMA, SchemaReader(_json)
     if schema.kind not in _MODULES:
-        return f"{schema.kind} is not known"
+        return f"unsupported schema type {schema.kind}"
     form, name = _MODULES[schema.kind]
     try:
         module = importlib.import_module(name)
@@ -187,7 +187,7 @@ def _json(payload: bytes) -> str:
 
 
 def _no_constant(name: str) -> NoReturn:
-    raise ValueError(f"{name} is not JSON")
+    raise ValueError(f"{name} is not valid JSON")
 
 
 def _failures(form: TextForm) -> tuple[type[BaseException], ...]:

@@ -28,7 +28,9 @@ class JsonValues:
         if reading is None:
             return json_of(value)
         if not reading.is_by_schema:
-            self._tell(f"Fields of some values are not known, and do not match: {reading.note}.")
+            self._tell(
+                f"Some values could not be decoded, so field conditions do not match them: {reading.note}."
+            )
             return ABSENT
         return json_of(reading.text)
 
@@ -51,7 +53,7 @@ class KeyTexts:
         if reading is None:
             return None
         if not reading.is_by_schema:
-            self._tell(f"Some {self._PART}s are not known, and are compared as bytes: {reading.note}.")
+            self._tell(f"Some {self._PART}s could not be decoded and are compared as bytes: {reading.note}.")
             return None
         return key_text(reading)
 

@@ -49,7 +49,7 @@ def read_as(data: bytes, form: TextForm) -> Reading:
     if form in _NUMBERS:
         layout = _NUMBERS[form]
         if len(data) != struct.calcsize(layout):
-            raise ValueError(f"{form} has {struct.calcsize(layout)} bytes, this {len(data)}")
+            raise ValueError(f"{form} requires {struct.calcsize(layout)} bytes, got {len(data)}")
         return Reading(str(struct.unpack(layout, data)[0]), form)
     match form:
         case TextForm.TEXT:
@@ -60,7 +60,7 @@ def read_as(data: bytes, form: TextForm) -> Reading:
             return Reading(str(UUID(bytes=data) if len(data) == 16 else UUID(text_of(data))), form)
         case TextForm.JSON if is_json(text := text_of(data)):
             return Reading(text, form)
-    raise ValueError(f"not {form}")
+    raise ValueError(f"not valid {form}")
 
 
 def possible_forms(data: bytes) -> tuple[TextForm, ...]:

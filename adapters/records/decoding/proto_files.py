@@ -30,7 +30,11 @@ def of_text(path: Path, name: str | None) -> Parts:
     problem = _problem(made, references, name)
     if problem is not None:
         # What is imported for options only is not needed, so it is missed here and not before.
-        lost = f"; neither beside it nor in a folder above there is {', '.join(missing)}" if missing else ""
+        lost = (
+            f"; cannot find {', '.join(missing)} in the same directory or a parent directory"
+            if missing
+            else ""
+        )
         raise ConfigError(f"{path}: {_in_words(problem, text)}{lost}")
     return made, references
 
@@ -42,7 +46,7 @@ def of_descriptors(path: Path, name: str | None) -> Parts:
     except message.DecodeError:
         files = ()
     if not files or not all(file.name for file in files):
-        raise ConfigError(f"{path} is neither .avsc, .json or .proto, nor a descriptor set of Protobuf")
+        raise ConfigError(f"{path} is not an .avsc, .json or .proto file, or a Protobuf descriptor set")
     main = next((file for file in files if name is not None and name in _names(file)), files[-1])
     needed = set(main.dependency)
     for file in reversed(files):
@@ -53,7 +57,7 @@ def of_descriptors(path: Path, name: str | None) -> Parts:
     problem = _problem(text, references, name)
     if problem is not None:
         missing = sorted(needed - {file.name for file in files} - WELL_KNOWN)
-        advice = f"; protoc adds {', '.join(missing)} with --include_imports" if missing else ""
+        advice = f"; run protoc with --include_imports to include {', '.join(missing)}" if missing else ""
         raise ConfigError(f"{path}: {_in_words(problem)}{advice}")
     return text, references
 
@@ -114,4 +118,4 @@ def _in_words(problem: str, text: str = "") -> str:
         return problem
     used = re.search(rf"(?<![\w.]){re.escape(name[1])}(?![\w.])", text)
     line = "" if used is None else f"line {text.count(chr(10), 0, used.start()) + 1}: "
-    return f"{line}there is no type {name[1]}"
+    return f"{line}unknown type {name[1]}"

@@ -33,15 +33,15 @@ _FEATURES: Final = "features."
 def descriptor_of(text: str) -> Any:
     """A FileDescriptorProto without a name. ValueError for what is not a `.proto` file."""
     if len(text) > MOST_TEXT:
-        raise ValueError("the schema is too long")
+        raise ValueError("too long to parse")
     try:
         file = Parser(setup_lexer=_refusing, setup_parser=_refusing).parse(
             without_comments(text)
         )  # It takes them in some places only.
     except RecursionError as error:
-        raise ValueError("the schema is nested too deeply") from error
+        raise ValueError("nested too deeply") from error
     except Exception as error:
-        raise ValueError(f"no .proto file: {str(error).partition(chr(10))[0]}") from error
+        raise ValueError(f"not a valid .proto file: {str(error).partition(chr(10))[0]}") from error
     return _file(file)
 
 
@@ -50,7 +50,7 @@ def descriptor_in(serialized: str) -> Any:
     try:
         return descriptor_pb2.FileDescriptorProto.FromString(b64decode(serialized))
     except DecodeError:
-        raise ValueError("not a .proto file, nor a descriptor of one") from None
+        raise ValueError("not a .proto file or a Protobuf descriptor") from None
 
 
 class _Refusing:

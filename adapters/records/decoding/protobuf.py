@@ -80,7 +80,7 @@ def message_in(file: Any, name: str | None) -> tuple[tuple[int, ...], Any]:
         if name in (None, found.full_name, found.full_name.removeprefix(f"{file.package}.")):
             return path, found
     known = ", ".join(message_names(file))
-    raise ValueError(f"there is no message {name or ''} in it{known and f', but {known}'}")
+    raise ValueError(f"the schema has no message {name or 'types'}{known and f' (available: {known})'}")
 
 
 def message_names(file: Any) -> tuple[str, ...]:
@@ -99,14 +99,14 @@ def message_path(payload: bytes) -> tuple[tuple[int, ...], int]:
     """Indexes from the file down to the message, and where the message begins. ValueError."""
     count, at = _zigzag(payload, 0)
     if not 0 <= count <= _MOST_STEPS:
-        raise ValueError("the path of the message is not a path")
+        raise ValueError("invalid Protobuf message index")
     if count == 0:
         return _FIRST, at
     steps = []
     for _ in range(count):
         step, at = _zigzag(payload, at)
         if step < 0:
-            raise ValueError("the path of the message is not a path")
+            raise ValueError("invalid Protobuf message index")
         steps.append(step)
     return tuple(steps), at
 
@@ -120,7 +120,7 @@ def _add(schema: Schema, name: str, pool: Any, known: set[str]) -> str:
     try:
         data = base64.b64decode(schema.text, validate=True)
     except binascii.Error:
-        raise ValueError("this registry gives no descriptors of Protobuf (format=serialized)") from None
+        raise ValueError("this registry does not return Protobuf descriptors (format=serialized)") from None
     file = descriptor_pb2.FileDescriptorProto.FromString(data)
     file.name = name
     # Some imports are for options only, as those that registries bring themselves: what is needed and absent is told.
@@ -136,10 +136,10 @@ def _zigzag(data: bytes, at: int) -> tuple[int, int]:
     value = 0
     for shift in range(0, 35, 7):
         if at >= len(data):
-            raise ValueError("the path of the message is cut off")
+            raise ValueError("truncated Protobuf message index")
         byte = data[at]
         at += 1
         value |= (byte & 0x7F) << shift
         if byte < 0x80:
             return (value >> 1) ^ -(value & 1), at
-    raise ValueError("the path of the message is not a path")
+    raise ValueError("invalid Protobuf message index")

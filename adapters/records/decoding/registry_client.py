@@ -148,18 +148,18 @@ class RegistryClient:
             rules = tuple(_writing_rules(answer.get("ruleSet") or {}))
             return Newest(int(answer["id"]), None if guid is None else UUID(guid), rules)
         except (LookupError, TypeError, ValueError, AttributeError):
-            raise Failed("the registry's answer holds no id of a schema") from None
+            raise Failed("the registry's response contains no schema ID") from None
 
     def _schema(
         self, what: str, path: str, left: list[int], query: Query = (), *, is_whole: bool = False
     ) -> Schema:
         left[0] -= 1
         if left[0] < 0:
-            raise Failed(f"the schema refers to more than {_MOST_REFERENCES} others")
+            raise Failed(f"the schema has more than {_MOST_REFERENCES} references")
         answer = self.ask_object(what, path, query)
         kind, text = answer.get("schemaType") or "AVRO", _text_of(answer)
         if not isinstance(kind, str):
-            raise Failed("the registry's answer holds no schema")
+            raise Failed("the registry's response contains no schema")
         if kind == JSON and not is_whole:
             return Schema(kind, text)  # JSON is read without its schema, so what that refers to may be gone.
         if kind == PROTOBUF:
@@ -168,7 +168,7 @@ class RegistryClient:
         for named in answer.get("references") or ():
             subject = urllib.parse.quote(str(named.get("subject")), safe="")
             path = f"/subjects/{subject}/versions/{int(named.get('version', 0))}"
-            what = "a schema that is referred to"
+            what = "a referenced schema"
             further = self._schema(what, path, left, _EVEN_DELETED, is_whole=is_whole)
             references.append(Reference(str(named.get("name")), further))
         rules = tuple(_writing_rules(answer.get("ruleSet") or {})) if is_whole else ()
@@ -185,7 +185,7 @@ class RegistryClient:
     def ask_object(self, what: str, path: str, query: Query = (), sent: object = None) -> dict[str, Any]:
         answer = self.ask(what, path, query, sent)
         if not isinstance(answer, dict):
-            raise Failed("the registry's answer is not a JSON object")
+            raise Failed("the registry's response is not a JSON object")
         return answer
 
     def ask(
@@ -200,11 +200,13 @@ class RegistryClient:
             with error:
                 raise _refusal(what, error) from None
         except urllib.error.URLError as error:
-            raise Failed(f"no answer from the registry: {reason_of(error.reason)}", is_silent=True) from None
+            raise Failed(
+                f"no response from the registry: {reason_of(error.reason)}", is_silent=True
+            ) from None
         except (OSError, http.client.HTTPException) as error:
-            raise Unanswered(f"no answer from the registry: {reason_of(error)}", is_silent=True) from None
+            raise Unanswered(f"no response from the registry: {reason_of(error)}", is_silent=True) from None
         except (ValueError, RecursionError):
-            raise Unanswered("the registry's answer is not JSON") from None
+            raise Unanswered("the registry's response is not valid JSON") from None
 
     def _answer(self, path: str, data: bytes | None, method: str | None) -> bytes:
         """A server that does not answer goes last. Only a question that was not sent goes on to the next one."""
@@ -238,22 +240,24 @@ def _refusal(what: str, error: urllib.error.HTTPError) -> Failed:
         code, said = None, ""
     if error.code != _UNKNOWN:
         kind = Forbidden if error.code == _FORBIDDEN else Declined
-        return kind(f"the registry says HTTP {error.code}", said)
+        return kind(f"the registry returned HTTP {error.code}", said)
     if isinstance(code, int) and code // 100 == _UNKNOWN:
         return Absent(f"{what} is not in the registry", said)
     if "/guids/" in error.url:
         return NoSuchPath(
-            "the registry does not know schemas by GUID (HTTP 404), or the path of its address is wrong"
+            "the registry does not support schema GUIDs, or the path in its URL is wrong (HTTP 404)"
         )
     if _SLASH in error.url:
-        return NoSuchPath("a name with a slash does not reach the registry (HTTP 404): a proxy may change it")
-    return NoSuchPath("no schema registry at this path (HTTP 404): check its address")
+        return NoSuchPath(
+            "the registry returned HTTP 404 for a name that contains a slash; a proxy may be rewriting the path"
+        )
+    return NoSuchPath("no Schema Registry at this path (HTTP 404); check the URL")
 
 
 def _text_of(answer: dict[str, Any]) -> str:
     text = answer.get("schema")
     if not isinstance(text, str):
-        raise Failed("the registry's answer holds no schema")
+        raise Failed("the registry's response contains no schema")
     return text.removeprefix(_BYTE_ORDER_MARK)
 
 
@@ -284,4 +288,4 @@ def parsed(url: str) -> WebAddress:
 
 def addresses_of(url: str) -> tuple[WebAddress, ...]:
     """ConfigError for what is not an http or https address, or a list of them."""
-    return parse_web_addresses((url,), "--schema-registry: give an address such as http://registry:8081")
+    return parse_web_addresses((url,), "--schema-registry: expected a URL such as http://registry:8081")

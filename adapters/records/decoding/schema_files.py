@@ -26,11 +26,11 @@ def read_schema(file: SchemaFile) -> Schema:
     try:
         if kind in _JSON_NAMES:
             if file.message is not None:
-                raise ConfigError(f"{path} is not a file of Protobuf: it has no message {file.message}")
+                raise ConfigError(f"cannot use message {file.message}: {path} is not a Protobuf file")
             return _of_json(path, is_avro=kind == _JSON_NAMES[0])
         from ktui.adapters.records.decoding import proto_files
     except ImportError:
-        raise ConfigError(f"{path}: reading it needs kafka-ktui[registry]") from None
+        raise ConfigError(f"{path}: reading this file requires kafka-ktui[registry]") from None
     read = proto_files.of_text if kind == _PROTO else proto_files.of_descriptors
     return Schema(PROTOBUF, *read(path, file.message), message=file.message)
 
@@ -77,6 +77,6 @@ def json_in(text: str, path: Path) -> Any:
         return json.loads(text)
     except json.JSONDecodeError as error:
         quotes = quote_complaint(text.split("\n")[error.lineno - 1])
-        raise ConfigError(f"{path}: line {error.lineno}: not JSON: {quotes or error.msg}") from None
+        raise ConfigError(f"{path}: line {error.lineno}: invalid JSON: {quotes or error.msg}") from None
     except (ValueError, RecursionError) as error:
-        raise ConfigError(f"{path}: not JSON: {error}") from None
+        raise ConfigError(f"{path}: invalid JSON: {error}") from None

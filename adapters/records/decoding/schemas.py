@@ -116,7 +116,7 @@ class SchemaRegistry:
             self._waiting[wanted] = set()
             asked.add_done_callback(lambda done: self._take(wanted, done.result()))
         self._waiting[wanted].add(on_change)
-        return NoSchema(f"schema {wanted} is being read")
+        return NoSchema(f"loading schema {wanted}")
 
     def _why_not_asked(self, wanted: SchemaId | IdFor, on_change: Callable[[], object]) -> NoSchema | None:
         """None: it is worth a question."""
@@ -129,15 +129,13 @@ class SchemaRegistry:
             at for at in self._missed.get(wanted.subject, ()) if now < at + _RETRY_S
         ]
         if len(missed) >= _MOST_MISSED:
-            reason = (
-                f"the registry has none of the first {_MOST_MISSED} schemas that these records seem to name"
-            )
+            reason = f"the first {_MOST_MISSED} schema IDs found in these records are not in the registry"
             return NoSchema(reason, missed[0] + _RETRY_S)
         asked = [one for one in self._waiting if isinstance(one, IdFor) and one.subject == wanted.subject]
         if wanted in asked or len(missed) + len(asked) < _MOST_MISSED:
             return None
         self._waiting[asked[0]].add(on_change)
-        return NoSchema(f"schema {wanted} is being read")
+        return NoSchema(f"loading schema {wanted}")
 
     async def ready(self, wanted: Iterable[Wanted]) -> None:
         """Until all of these are there, or it is known why not; for those who cannot be told later."""
@@ -153,7 +151,7 @@ class SchemaRegistry:
 
             return read_schema(wanted)
         if self._client is None:
-            raise Failed("no schema registry is known")
+            raise Failed("no Schema Registry is configured")
         return self._client.schema(wanted)
 
     def _take(self, wanted: Wanted, outcome: Schema | Exception) -> None:

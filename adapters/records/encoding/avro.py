@@ -86,7 +86,7 @@ class _Fitting:
             return fit(self, node, logical.write(content, node), path)
         except (ValueError, TypeError, OverflowError):
             room = (
-                f" of at most {node['precision']} digits, {node.get('scale', 0)} behind the point,"
+                f" with precision {node['precision']} and scale {node.get('scale', 0)},"
                 if "precision" in node
                 else ""
             )
@@ -119,7 +119,11 @@ class _Fitting:
                 break
         if len(fitting) > 1:
             names = [name for name, _ in fitting]
-            raise _Ambiguous(path, f'it may be {" or ".join(names)}: write {{"{names[0]}": …}} for the first')
+            raise _Ambiguous(
+                path,
+                f'ambiguous union value, could be {" or ".join(names)}; write {{"{names[0]}": …}} to select the '
+                "first",
+            )
         if fitting:
             return fitting[0]
         if len(complaints) == 1:  # It says more, such as which field of a record.
@@ -179,7 +183,7 @@ class _Fitting:
         if data is None:
             raise expected(f'{_name(node)} as text or {{"base64": "…"}}', path, content)
         if len(data) != node.get("size", len(data)):
-            raise Misfit(path, f"expected {_name(node)} of {node['size']} bytes, not of {len(data)}")
+            raise Misfit(path, f"expected {_name(node)} of {node['size']} bytes, got {len(data)}")
         return data
 
     def _enum(self, node: Any, content: object, path: str) -> object:
@@ -211,7 +215,7 @@ class _Fitting:
             return self.of(field["type"], content[field["name"]], path)
         if DEFAULT not in field:
             named = field["type"] if isinstance(field["type"], list) else [field["type"]]
-            raise Misfit(path, f"expected {' or '.join(map(_name, named))}; it is missing and has no default")
+            raise Misfit(path, f"missing field with no default; expected {' or '.join(map(_name, named))}")
         return _Fitting(self._named, is_default=True).of(field["type"], field[DEFAULT], path)
 
 

@@ -67,7 +67,7 @@ def encoder_of(schema: Schema) -> Encoder:
         try:
             wrong = best_match(validator.iter_errors(instance))
         except Unresolvable as error:
-            raise Misfit("", f"the schema refers to {error.ref}, which did not come with it") from None
+            raise Misfit("", f"cannot resolve the schema reference {error.ref}") from None
         except (ValueError, re.error) as error:
             raise Misfit("", str(error)) from None
         if wrong is not None:

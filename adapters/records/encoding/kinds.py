@@ -16,11 +16,11 @@ _MODULES: Final = {"AVRO": "avro", PROTOBUF: "protobuf", JSON: "json_schema"}
 def encoder_of(schema: Schema, what: str) -> Encoder:
     """`what` names the schema for people. ConfigError for one that cannot be used."""
     if schema.kind not in _MODULES:
-        raise ConfigError(f"{what}: schemas of the type {schema.kind} are not known")
+        raise ConfigError(f"{what}: unsupported schema type {schema.kind}")
     try:
         module = importlib.import_module(f"ktui.adapters.records.encoding.{_MODULES[schema.kind]}")
     except ImportError:
-        raise ConfigError(f"{what}: writing {schema.kind} needs kafka-ktui[registry]") from None
+        raise ConfigError(f"{what}: encoding {schema.kind} requires kafka-ktui[registry]") from None
     try:
         made: Encoder = module.encoder_of(schema)
     except Exception as error:  # noqa: BLE001 - each library has errors of its own for what is not a schema
@@ -37,8 +37,8 @@ def _complaining(encode: Encode) -> Encode:
         try:
             return encode(content)
         except UnicodeEncodeError:
-            raise Misfit("", "half of a surrogate pair is not text") from None
+            raise Misfit("", "the text contains an unpaired surrogate") from None
         except RecursionError:
-            raise Misfit("", "it is nested too deeply") from None
+            raise Misfit("", "the data is nested too deeply") from None
 
     return checked

@@ -22,7 +22,7 @@ def expected(what: str, path: str, content: object) -> Misfit:
     """
     text = json.dumps(content, ensure_ascii=False)
     shown = text if len(text) <= _LONGEST else f"{text[: _LONGEST - 1]}…"
-    return Misfit(path, f"expected {what}, not {shown}")
+    return Misfit(path, f"expected {what}, got {shown}")
 
 
 def inner(path: str, name: str) -> str:

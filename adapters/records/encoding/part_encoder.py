@@ -47,7 +47,9 @@ class PartEncoder:
         try:
             return self.by_type(str(name))
         except ValueError as error:
-            advice = f"`jq -c 'del(.decoded.{part}_type)'` lets it be written as that all the same"
+            advice = (
+                f"to encode it that way anyway, pipe the input through `jq -c 'del(.decoded.{part}_type)'`"
+            )
             raise ValueError(f"the {part} {error}; {advice}") from None
 
     def _by_path(self, data: bytes | None, part: RecordPart, headers: Headers) -> PartEncoder | None:
@@ -70,26 +72,28 @@ class PartEncoder:
         decoded = _decoded(given)
         problem = decoded.get(f"{part}_not_decoded")
         if problem is not None:
-            raise ValueError(f"the {part} was not decoded when it was read: {problem}")
+            raise ValueError(f"the {part} was not decoded when it was exported: {problem}")
         told, name = given.get(part), str(part)
         data = bytes_in(told)
         if name in decoded and data is None:
-            changed = "null" if told is None else "not as it was read"
-            raise ValueError(f'"{part}" is {changed}, and "decoded" has one: take out what is not meant')
+            changed = "null" if told is None else "no longer the original bytes"
+            raise ValueError(
+                f'"{part}" is {changed}, but "decoded" also has a {part}; remove the one you do not want to send'
+            )
         if told is None:
             return None
         try:
             if data is None or name not in decoded:
                 if data is not None and written_by(data, part, headers) is not None:
                     raise ValueError(
-                        "it was written by a schema, and not decoded: name the registry where it is read"
+                        "it uses a schema but was not decoded; export it again with --schema-registry"
                     )
                 return self._of_content_or_text(told)
             return self._again(data, decoded[name], decoded.get(f"{part}_fingerprint"), part, headers)
         except RecursionError:
-            raise ValueError(f"the {part}: it is nested too deeply") from None
+            raise ValueError(f"the {part} is nested too deeply") from None
         except ValueError as error:
-            raise ValueError(f"the {part}: {error}") from None
+            raise ValueError(f"invalid {part}: {error}") from None
 
     def _of_content_or_text(self, content: object) -> bytes:
         """A text may hold the JSON that fits: so records without a schema are copied to a topic that has one."""

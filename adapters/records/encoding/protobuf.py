@@ -51,7 +51,7 @@ class _Writer:
             raise self._misfit(message.DESCRIPTOR, content, "") or Misfit("", str(error)) from None
         missing = message.FindInitializationErrors()
         if missing:
-            raise Misfit(missing[0], "it is missing, and required")
+            raise Misfit(missing[0], "required field is missing")
 
     def _misfit(self, kind: Any, content: object, path: str) -> Misfit | None:
         """Which field is to blame: the one that does not fit alone. None: each does."""

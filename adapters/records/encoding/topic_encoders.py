@@ -53,7 +53,9 @@ class TopicEncoders:
         try:
             return self.key.of(text.decode())
         except ValueError as error:
-            raise ValueError(f"the key: {complaint if isinstance(complaint, Misfit) else error}") from None
+            raise ValueError(
+                f"invalid key: {complaint if isinstance(complaint, Misfit) else error}"
+            ) from None
 
     def headers_of(self, headers: Headers, key: bytes | None, value: bytes | None) -> Headers:
         """With those that name the schemas of a record, and without those of what it was read from."""
@@ -114,10 +116,10 @@ def encoder_as_written(
     elif registry is not None:
         schema = registry.schema(wanted, is_whole=True)
     else:
-        raise ConfigError("no schema registry is known")
+        raise ConfigError("no Schema Registry is configured")
     if schema.writing_rules:
         rules = ", ".join(schema.writing_rules)
-        raise ConfigError(f"{what} has rules for whoever writes, and ktui cannot carry them out: {rules}")
+        raise ConfigError(f"{what} has data contract rules for producers that ktui cannot apply: {rules}")
     prefix = data[: written.start]
     reference = type_reference(data[written.start :]) if schema.kind == PROTOBUF else b""
     usual = _of_schema(schema, what, lambda path: (prefix + (reference or path) if prefix else b"", None))
@@ -130,17 +132,19 @@ def _newest(
     found = registry.newest(subject)
     if found.writing_rules:
         raise ConfigError(
-            f"the newest schema of {subject} has rules for whoever writes, and ktui cannot carry them out: "
-            f"{', '.join(found.writing_rules)}. What they encrypt or check would be written as it is"
+            f"the latest schema of {subject} has data contract rules for producers that ktui cannot apply: "
+            f"{', '.join(found.writing_rules)}. Records would be written without the encryption or validation "
+            "that the rules require"
         )
     schema = registry.schema(IdFor(found.number, subject), is_whole=True)
     if message is not None and schema.kind != PROTOBUF:
         raise ConfigError(
-            f"the newest schema of {subject} is not a schema of Protobuf: it has no message {message}"
+            f"cannot use message {message}: the latest schema of {subject} is not a Protobuf schema"
         )
     if in_headers and found.guid is None:
         raise ConfigError(
-            "the registry gives schemas no GUIDs, which stand in headers: Confluent 8 and later do"
+            "schema IDs in headers require schema GUIDs, which this registry does not provide (Confluent 8 "
+            "and later do)"
         )
 
     def named(path: bytes) -> tuple[bytes, bytes | None]:
@@ -148,7 +152,7 @@ def _newest(
             return b"", guid_header(found.guid, path)
         return bytes([MAGIC]) + found.number.to_bytes(4, "big") + path, None
 
-    return _of_schema(replace(schema, message=message), f"the newest schema of {subject}", named)
+    return _of_schema(replace(schema, message=message), f"the latest schema of {subject}", named)
 
 
 def _of_schema(
@@ -172,7 +176,7 @@ def _of_schema(
         if not types:
             return usual
         if name not in types:
-            raise ValueError(f"is a {name}, and {what} writes {' or '.join(types)}")
+            raise ValueError(f"has type {name}, but {what} encodes {' or '.join(types)}")
         return made(replace(schema, message=name))
 
     usual = made(schema, by_type)
@@ -185,4 +189,4 @@ def _parsed(text: bytes) -> object:
     try:
         return parse_json(text)
     except (ValueError, RecursionError) as error:
-        raise ValueError(f"not JSON: {error}") from None
+        raise ValueError(f"invalid JSON: {error}") from None

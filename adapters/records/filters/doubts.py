@@ -46,22 +46,22 @@ def _of_text(text: str, following: c.Condition | None) -> Iterator[str]:
     found = _COLON.fullmatch(text)
     if found is not None:
         value = found[2] or (_text(following.part) if isinstance(following, c.AnyContains) else "VALUE")
-        yield f"{text} was looked for as a text; a condition is written {found[1]}={value}"
+        yield f"{text} was treated as search text; to filter on a field, write {found[1]}={value}"
     elif text.lower() in _VERBS:
-        yield f"{text} was looked for as a text; conditions have signs, as in status=failed"
+        yield f"{text} was treated as search text; conditions use operators, as in status=failed"
 
 
 def _of_key(key: str) -> Iterator[str]:
     if _LIST.fullmatch(key):
         first, second = re.split("[,|]", key)[:2]
-        yield f"{key} was looked for as one key; for one of several write key={first} or key={second}"
+        yield f"{key} was treated as a single key; to match several keys, write key={first} or key={second}"
 
 
 def _of_expression(pattern: re.Pattern[str]) -> Iterator[str]:
     found = _SLASHES.fullmatch(pattern.pattern)
     if found is not None:
         flags = "(?i)" if "i" in found[2] else ""
-        yield f"the slashes were looked for too; a regular expression is written ~{flags}{found[1]}"
+        yield f"the slashes were treated as part of the pattern; write the regular expression as ~{flags}{found[1]}"
 
 
 def _text(data: bytes) -> str:

@@ -97,11 +97,11 @@ class Filter:
     def contradiction(self) -> str | None:
         """Why no record can match, in one sentence; None: one may."""
         if len(set(self._keys())) > 1:
-            return "a record has one key: join the conditions on it by or"
+            return 'a record has only one key; join the key conditions with "or"'
         if self.partitions is not None and not self.partitions:
-            return "a record is in one partition: name all that are wanted in one list, as partition=0,4-6"
+            return "a record is in only one partition; list the partitions together, e.g. partition=0,4-6"
         if self.since is not None and self.until is not None and self.since >= self.until:
-            return "no time is both behind the one moment and before the other"
+            return "the time range is empty: its start is not before its end"
         return None
 
     @cached_property

@@ -16,7 +16,7 @@ def compiled(pattern: str) -> re.Pattern[str]:
         with warnings.catch_warnings(action="ignore", category=FutureWarning):
             return re.compile(pattern)
     except (re.error, RecursionError, OverflowError) as error:
-        raise ValueError(f"the regular expression {pattern!r} cannot be used: {error}") from None
+        raise ValueError(f"invalid regular expression {pattern!r}: {error}") from None
 
 
 def partitions_of(text: str) -> frozenset[int]:
@@ -25,9 +25,9 @@ def partitions_of(text: str) -> frozenset[int]:
     for part in text.split(","):
         match = _PARTS.fullmatch(part.strip())
         if match is None:
-            raise ValueError(f"{text!r} is not a list of partitions; give 3, or 0,4-6")
+            raise ValueError(f"invalid partition list {text!r}; use a form such as 3 or 0,4-6")
         first, last = int(match[1]), int(match[2] or match[1])
         if not first <= last < _MOST_PARTITIONS:
-            raise ValueError(f"{part!r} is not a range of partitions")
+            raise ValueError(f"invalid partition range {part!r}")
         found.update(range(first, last + 1))
     return frozenset(found)

@@ -46,14 +46,14 @@ _NO_WORD: Final = re.compile(r"[=<>~!^*|()\[\]{}\"'“”„\u2018\u2019«»≤�
 _WORDS_FOR_SIGNS: Final = re.compile(r"(?i)(?:is|in|equals|contains|like|matches|between|before|after)\b")
 _DIGIT: Final = re.compile(r"\d")
 _ELSEWHERE: Final = {
-    "key": "a key is looked at as a whole: key=K, key^=K, key*=K or key~REGEX",
-    "offset": "begin at an offset with --from or :from, as +5000; .offset is a field of values",
-    "timestamp": "time>=… is when a record was written; .timestamp is a field of values",
-    "partitions": "write partition=0,4-6; .partitions is a field of values",
-    "header": "name the header, as in header.trace=abc; .header is a field of values",
-    "headers": "name the header, as in header.trace=abc; .headers is a field of values",
-    "topic": "name the topics after tail, as order*,payments; .topic is a field of values",
-    "tombstone": "write tombstone alone, or !tombstone; .tombstone is a field of values",
+    "key": "keys cannot be filtered by field; use key=K, key^=K, key*=K or key~REGEX",
+    "offset": "to start at an offset, use --from or :from, e.g. +5000; for a value field, write .offset",
+    "timestamp": "to filter by record timestamp, use time>=…; for a value field, write .timestamp",
+    "partitions": "to select partitions, use partition=0,4-6; for a value field, write .partitions",
+    "header": "specify the header name, as in header.trace=abc; for a value field, write .header",
+    "headers": "specify the header name, as in header.trace=abc; for a value field, write .headers",
+    "topic": "list the topics after tail, e.g. order*,payments; for a value field, write .topic",
+    "tombstone": "use tombstone or !tombstone without a value; for a value field, write .tombstone",
 }
 
 
@@ -92,7 +92,7 @@ def term_at(words: Words, now: Now) -> Term:
         return _one(c.HasHeader(header[1]))
     if words.take(_TRACE) is not None:
         if words.sign() != "=":
-            raise ValueError("trace:id takes =, as in trace:id=4bf92f3577b34da6")
+            raise ValueError("trace:id only supports =, as in trace:id=4bf92f3577b34da6")
         return _one(of_trace(_as_it_stands(words.operand("trace:id="))), TermEnd.OPERAND)
     if words.take(_TOMBSTONE) is not None:
         return _one(c.ValueIs(None))
@@ -127,10 +127,10 @@ def _of_word(words: Words) -> Term:
     is_list = words.depth and "," in word
     if not word or _NO_WORD.search(word) or is_list:
         words.position = start
-        words.fail('this is not understood; a text with signs, brackets or quotes stands in quotes, as "a=b"')
+        words.fail('invalid syntax; quote text that contains operators, brackets or quotes, e.g. "a=b"')
     is_field = word.lower() in ("key", "value", "partition", "time") and words.sees(_WORDS_FOR_SIGNS)
     if is_field or (word.lower() == "partition" and words.sees(_DIGIT)):
-        words.fail(f"after {word} a sign is expected, such as = or ~")
+        words.fail(f"expected an operator such as = or ~ after {word}")
     return _one(_containing(c.AnyContains, word), TermEnd.WORD)
 
 
@@ -145,7 +145,7 @@ def _of_record(words: Words, field: re.Match[str], now: Now) -> Term:
     allowed = ("=", "^=", "*=", "~") if name.startswith("key") else ("=", "*=", "~")
     shown = field["name"]
     if plain not in allowed:
-        raise ValueError(f"{shown} takes =, !=, {', '.join(allowed[1:-1])} or ~, not {sign}")
+        raise ValueError(f"{shown} supports =, !=, {', '.join(allowed[1:-1])} and ~, but not {sign}")
     operand = words.operand(f"{shown}{sign}", is_pattern=plain == "~")
     if not operand.is_quoted and plain == "=":
         _check_plain(words, shown, operand.text)
@@ -162,21 +162,22 @@ def _check_plain(words: Words, name: str, word: str) -> None:
     """A text that is compared whole holds no placeholder, no comma of a list, and no further term."""
     if word[0] == "*" or word[-1] == "*":
         words.fail(
-            f'{word}: write {name}*=… for "contains", and "{word}" in quotes if the star is a part of it'
+            f'{word}: wildcards are not supported; use {name}*=… for "contains", or "{word}" in quotes to '
+            "match a literal *"
         )
     if word[-1] in ",;":
         words.fail(
-            f'{word}: join conditions by "and", and put it in quotes if the {word[-1]} is a part of it'
+            f'{word}: join conditions with "and", or quote the value if the "{word[-1]}" is part of it'
         )
     if _FIELD.match(word):
-        words.fail(f'after {name} a value is expected, before {word}; "" is the empty text')
+        words.fail(f'expected a value for {name} before {word}; use "" for an empty string')
 
 
 def _of_partition(words: Words, sign: str) -> Term:
     if sign == "!=":
-        raise ValueError("there is no opposite of a list of partitions; name the others instead")
+        raise ValueError("a partition list cannot be negated; list the partitions you want instead")
     if sign != "=":
-        raise ValueError("partition takes =, as in partition=0,4-6")
+        raise ValueError("partition only supports =, as in partition=0,4-6")
     listed = words.take(_PARTITIONS)
     text = listed[0] if listed is not None else words.operand("partition=").text
     return Term(Filter((), partitions_of(text)), TermEnd.NUMBER)
@@ -184,7 +185,7 @@ def _of_partition(words: Words, sign: str) -> Term:
 
 def _time(words: Words, sign: str, now: Now) -> c.Condition:
     if sign not in (">=", ">", "<", "<="):
-        raise ValueError("time takes >=, >, < and <=, as in time>=-5m")
+        raise ValueError("time only supports >=, >, < and <=, as in time>=-5m")
     quoted = words.quoted()
     at_ms = _moment(words, sign, now) if quoted is None else moment_ms(unquoted(quoted), *now)
     if sign in (">", "<="):
@@ -214,7 +215,7 @@ def _moment(words: Words, sign: str, now: Now) -> int:
 
 def _key(sign: str, operand: Operand, form: str | None) -> c.Condition:
     if form is not None and form not in set(KeyFormat):
-        raise ValueError(f"key:{form} is not known; known are {', '.join(KeyFormat)}")
+        raise ValueError(f"unknown key format key:{form}; valid formats are {', '.join(KeyFormat)}")
     text = _as_it_stands(operand)
     if sign == "~":
         return c.KeyMatches(compiled(text))
@@ -261,7 +262,7 @@ def _bare_path(words: Words, text: str) -> FieldPath:
     path, end = path_at(f".{text}", 0)
     first, *rest = path.steps
     if end <= len(text):
-        words.fail(f'{text} is not a field; write .["{text}"] if it is a name')
+        words.fail(f'invalid field path {text}; for a field with this name, write .["{text}"]')
     if rest and first == "value":
         return FieldPath(tuple(rest))
     elsewhere = _ELSEWHERE.get(str(first).lower())

@@ -75,7 +75,7 @@ class _Parser:
         if len(parts) == 1:
             return parts[0]
         if any(part.partitions is not None for part in parts):
-            raise ValueError("partition=… holds for all of a filter: it cannot stand beside or")
+            raise ValueError('partition=… applies to the whole filter and cannot be combined with "or"')
         return Filter((c.AnyOf(tuple(_as_one(part) for part in parts)),))
 
     def _both(self) -> Filter:
@@ -87,12 +87,12 @@ class _Parser:
     def _one(self) -> Filter:
         words = self._words
         if words.is_over():
-            words.fail(f"after {self._joint} a condition is missing")
+            words.fail(f'expected a condition after "{self._joint}"')
         if not words.depth and words.sees(_CLOSE):
-            words.fail("a parenthesis is closed that was not opened")
+            words.fail("unmatched closing parenthesis")
         self._depth += 1
         if self._depth > _DEEPEST:
-            words.fail("it is nested too deeply")
+            words.fail("the filter is nested too deeply")
         try:
             if self._takes(_NOT, "not") or self._takes(_OPPOSITE, "!"):
                 return _opposite(self._one())
@@ -108,10 +108,10 @@ class _Parser:
         self._joint, self._last = "", TermEnd.OTHER
         found = self.all()
         if not words.take(_CLOSE):
-            words.fail("a closing parenthesis is missing")
+            words.fail("missing closing parenthesis")
         words.depth -= 1
         if found is EVERYTHING:
-            words.fail("there is nothing between the parentheses")
+            words.fail("empty parentheses")
         self._joint, self._last = "", TermEnd.OTHER
         return found
 
@@ -119,7 +119,7 @@ class _Parser:
         words = self._words
         for pattern, word in ((_AND, "and"), (_OR, "or")):
             if words.sees(pattern):
-                words.fail(f"before {word} a condition is missing")
+                words.fail(f'expected a condition before "{word}"')
         start = words.position
         term = term_at(words, self._now)
         words.check_end()
@@ -130,20 +130,21 @@ class _Parser:
 
     def _check_word(self, word: str) -> None:
         """A text without quotes must not be what belongs to the condition before it."""
-        last, in_quotes = self._last, f'"{word}" in quotes is a text to look for'
+        last, in_quotes = self._last, f'to search for the text, put "{word}" in quotes'
         if self._joint == "not":
             raise ValueError(
-                f'write !{word} for records without it; "not {word}" in quotes is a text to look for'
+                f'use !{word} for records without this text; to search for the phrase, put "not {word}" in '
+                "quotes"
             )
         if self._joint == "or" and last in (TermEnd.OPERAND, TermEnd.TEXT, TermEnd.NUMBER):
-            raise ValueError(f"after or write the whole condition, not only {word}; {in_quotes}")
+            raise ValueError(f'expected a full condition after "or", not just {word}; {in_quotes}')
         if self._joint:
             return
         if last is TermEnd.PATH:
-            raise ValueError(f"between the field and {word} a sign is missing, such as =; {in_quotes}")
+            raise ValueError(f"expected an operator such as = between the field and {word}; {in_quotes}")
         if last is TermEnd.TEXT or (last is TermEnd.NUMBER and word[0].isdigit()):
             raise ValueError(
-                f"{word} is not joined to what stands before it: put both in quotes, or write and"
+                f'unexpected {word} after a value; quote them together, or join the conditions with "and"'
             )
 
     def _takes(self, pattern: re.Pattern[str], joint: str) -> bool:
@@ -159,5 +160,5 @@ def _as_one(part: Filter) -> c.Condition:
 
 def _opposite(part: Filter) -> Filter:
     if part.partitions is not None:
-        raise ValueError("there is no opposite of a list of partitions; name the others instead")
+        raise ValueError("a partition list cannot be negated; list the partitions you want instead")
     return Filter((c.Without(_as_one(part)),))

@@ -65,7 +65,7 @@ class Words:
             return None
         found = self.take(_QUOTED)
         if found is None:
-            self.fail("a closing quote is missing")
+            self.fail("missing closing quote")
         return found[0]
 
     def word(self, *, is_pattern: bool = False) -> str:
@@ -96,10 +96,10 @@ class Words:
         is_joint = word.lower() in ("and", "or", "not") and self.sees(_MAY_FOLLOW) is None
         if not word or is_joint:
             self.position = start
-            self.fail(f'after {sign} a value is expected; "" is the empty text')
+            self.fail(f'expected a value after {sign}; use "" for an empty string')
         if word[0] in ("=~" if is_pattern else "=<>~!"):
             self.position = start
-            self.fail(f"{word[0]} after {sign} is not understood; a text that begins so stands in quotes")
+            self.fail(f"unexpected {word[0]} after {sign}; quote a value that starts with this character")
         return Operand(word, is_quoted=False)
 
     def _json(self) -> str | None:
@@ -118,12 +118,10 @@ class Words:
         """ValueError where what was read does not end here."""
         is_past_blanks = self.text[self.position - 1 : self.position].isspace()
         if not is_past_blanks and _END_OF_TERM.match(self.text, self.position) is None:
-            self.fail(
-                "this was not expected; put a text with such characters in quotes, or a blank before it"
-            )
+            self.fail("unexpected character; quote the text, or add a space before the character")
 
     def fail(self, what: str) -> NoReturn:
         where = self.text[self.position :].strip()
         if len(where) > _LONGEST:
             where = where[: _LONGEST - 1] + "…"
-        raise ValueError(f"{what}, at {where}" if where else what)
+        raise ValueError(f"{what} (at {where})" if where else what)

@@ -50,7 +50,7 @@ def traces_of(headers: Iterable[tuple[str, bytes | None]]) -> Iterator[Trace]:
 def typed_id(text: str) -> str:
     """Of an id, or of a whole header that was pasted. ValueError."""
     if not _unquote(text.strip()).strip().strip("0"):
-        raise ValueError(f"{text!r} is not the id of a trace")
+        raise ValueError(f"{text!r} is not a valid trace ID")
     return _id_in(text)
 
 

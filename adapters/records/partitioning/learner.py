@@ -131,18 +131,22 @@ class Learner:
         if self.count == 1:
             return known
         if self.knows_schemas and is_text(key):
-            return self._unread(known, "keys have a schema, so where one lies is not known")
+            return self._unread(known, "keys use a schema, so the key's partition is unknown")
         if not self._alive:
             return self._unread(known, self._why_none())
         if not key and _LIBRDKAFKA in self._alive:
-            return self._unread(known, "librdkafka puts empty keys anywhere")
+            return self._unread(known, "librdkafka sends empty keys to any partition")
         if not self._is_enough():
-            few = f"{self.keys} different keys" if self.keys != 1 else "one key"
-            return self._unread(known, f"{few} in {self.samples} samples are too few to tell the partitioner")
+            few = f"{self.keys} distinct keys" if self.keys != 1 else "1 distinct key"
+            return self._unread(
+                known, f"too few keys to identify the partitioner ({few} in {self.samples} samples)"
+            )
         places = {partition_of(name, key, self.count) for name in self._alive}
         if len(places) > 1:
             names = " and ".join(self._alive[:2])
-            return self._unread(known, f"{names} both explain the samples and place the key differently")
+            return self._unread(
+                known, f"{names} both match the samples but map this key to different partitions"
+            )
         return Evidence(self._alive[0], self.samples, self.keys, places.pop())
 
     def best_fit(self) -> Fit | None:
@@ -190,12 +194,14 @@ def _why_none(pairs: list[tuple[int, bytes]], count: int) -> str:
     others = sum(growth.hear(partition, key) for partition, key in pairs)
     fitting = len(pairs) - others
     if fitting * 2 < len(pairs):
-        return f"no known partitioner explains the {len(pairs)} keys that were looked at"
-    share = f"{best} explains {fitting} of {len(pairs)} keys"
+        return f"no known partitioner matches the {len(pairs)} sampled keys"
+    share = f"{best} matches {fitting} of {len(pairs)} keys"
     before = growth.candidate
     if before is not None and others > 1:
-        return f"{share}, the others lie where it put them among {before} partitions: the topic was expanded"
-    return f"{share}, the others lie elsewhere: more than one partitioner, or partitions were added"
+        return (
+            f"{share}, and the rest match an earlier count of {before} partitions, so partitions were added"
+        )
+    return f"{share}, so either several partitioners are in use or partitions were added"
 
 
 def _fitting(name: str, pairs: list[tuple[int, bytes]], count: int) -> int:

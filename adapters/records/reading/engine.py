@@ -84,7 +84,7 @@ class Engine:
         except Exception as error:
             log.exception("the tail of %s failed", self.state.spec.topic)
             self.state.fail(
-                AdapterError(f"unexpected {type(error).__name__}: {error}; the log has the details")
+                AdapterError(f"unexpected {type(error).__name__}: {error}; see the log for details")
             )
         finally:
             tasks = [task for _, task in self._readers.values()]
@@ -93,7 +93,7 @@ class Engine:
             if tasks:
                 await asyncio.wait(tasks)
             if self.state.stopped is None:
-                self.state.finish(StopReason.INTERRUPT, "It was stopped.")
+                self.state.finish(StopReason.INTERRUPT, "Reading was stopped.")
             self.state.found.set()
 
     def begin_again(self, pool: BrokerPool, lookup: Lookup) -> None:
@@ -153,7 +153,7 @@ class Engine:
             if not run.cursors:
                 run.fail(error)
             else:
-                run.note(f"The leaders of the partitions are not known: {error}.")
+                run.note(f"Cannot find the partition leaders: {error}.")
             return
         finally:
             self._looked_at = _now()
@@ -170,7 +170,7 @@ class Engine:
         if now - self._unknown_since < _GONE_S:
             return
         if run.cursors:
-            run.finish(StopReason.DELETED, f"The topic {run.spec.topic} was deleted.")
+            run.finish(StopReason.DELETED, f"Topic {run.spec.topic} was deleted.")
         else:
             run.fail(no_such_topic(run.spec.topic))
 
@@ -179,7 +179,7 @@ class Engine:
         if run.cursors and run.topic_id is not None and found.id not in (None, run.topic_id):
             run.finish(
                 StopReason.DELETED,
-                f"The topic {run.spec.topic} was deleted, and another one was created with its name.",
+                f"Topic {run.spec.topic} was deleted and recreated.",
             )
             return
         run.topic_id = found.id
@@ -196,14 +196,14 @@ class Engine:
                 cursor.leader, cursor.leader_epoch = partition.leader, partition.leader_epoch
             cursor.needs_leader = False
             if partition.leader < 0:
-                cursor.trouble = "it has no leader now"
+                cursor.trouble = "it currently has no leader"
                 cursor.asked(_now())
         absent = sorted((run.filter.partitions or frozenset()) - run.cursors.keys())
         if not before and absent:
             run.fail(
                 ConfigError(
-                    f"topic {run.spec.topic} has {len(run.cursors)} partitions, 0 to {len(run.cursors) - 1}:"
-                    f" there is no partition {absent[0]}"
+                    f"partition {absent[0]} does not exist: topic {run.spec.topic} has {len(run.cursors)} "
+                    f"partitions (0 to {len(run.cursors) - 1})"
                 )
             )
         if before and len(run.cursors) > before:
@@ -212,9 +212,9 @@ class Engine:
 
     def _was_expanded(self, before: int) -> None:
         run = self.state
-        run.note(f"Partitions were added: {before} before, {len(run.cursors)} now.")
+        run.note(f"The partition count increased from {before} to {len(run.cursors)}.")
         if run.filter.exact_key is not None:
-            why = f"partitions were added while it was read ({before} before, {len(run.cursors)} now)"
+            why = f"the partition count increased from {before} to {len(run.cursors)} while reading"
             run.distrust(why)
 
     def _must_learn(self) -> bool:
@@ -276,8 +276,8 @@ class Engine:
         for cursor in left:
             if cursor.is_cut_short:
                 self.state.note(
-                    f"Partition {cursor.partition}: its log ends at {cursor.high_watermark:,} now;"
-                    f" it ended at {cursor.stop:,} when the reading began."
+                    f"Partition {cursor.partition} was truncated while reading: its end offset dropped from "
+                    f"{cursor.stop:,} to {cursor.high_watermark:,}."
                 )
                 cursor.stop = cursor.position
         if troubled := [cursor for cursor in left if not cursor.is_done]:
@@ -327,19 +327,21 @@ class Engine:
 
 def how_it_ended(unreadable: int, held_back: int = 0) -> str:
     """What a tail says that has reached its end."""
-    what = "one batch" if unreadable == 1 else f"{unreadable:,} batches"
+    what = "1 batch" if unreadable == 1 else f"{unreadable:,} batches"
     if held_back:
         also = f", and {what} could not be read" if unreadable else ""
-        return f"Records behind an open transaction were not read{also}."
+        return f"Records after the start of an open transaction were not read{also}."
     if not unreadable:
-        return "Everything up to the end was read."
-    return f"The end was reached, but {what} could not be read."
+        return "All records were read."
+    return f"Reached the end, but {what} could not be read."
 
 
 def no_such_topic(name: str) -> RequestError:
     """There is no such topic, or this principal may not see it."""
     code = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-    return RequestError(code, code.name, f"There is no topic {name}, or this principal may not see it.")
+    return RequestError(
+        code, code.name, f"Topic {name} does not exist, or you are not authorized to describe it."
+    )
 
 
 class UnreadablePartitions(AdapterError):
@@ -347,9 +349,9 @@ class UnreadablePartitions(AdapterError):
 
     def __init__(self, cursors: list[PartitionCursor]) -> None:
         first = cursors[0]
-        more = f", and {len(cursors) - 1} more" if len(cursors) > 1 else ""
+        more = f" (and {len(cursors) - 1} more)" if len(cursors) > 1 else ""
         why = first.trouble or "it has no leader"
-        super().__init__(f"Partition {first.partition} could not be read to its end: {why}{more}.")
+        super().__init__(f"Partition {first.partition}{more} could not be read to the end: {why}.")
 
 
 def run_view_of(run: TailContext) -> TailSnapshot:

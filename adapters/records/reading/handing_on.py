@@ -68,5 +68,7 @@ async def _more(run: TailContext, within_s: float | None) -> None:
 def left_out(partitions: list[int], waited_s: float = SILENT_S) -> str:
     """Whose records come whenever they do."""
     its = "its" if len(partitions) == 1 else "their"
-    silence = f"{named(partitions)} gave nothing for {waited_s:g} s"
-    return f"{silence}: the others went on, so {its} records may come late."
+    silence = f"{named(partitions)} returned no data for {waited_s:g}s"
+    return (
+        f"{silence}. Reading continued with the other partitions, so {its} records may appear out of order."
+    )

@@ -39,9 +39,7 @@ class Lookup:
         answer = await in_steps(MetadataDecoder().named(raw))
         brokers, cluster_id = answer.header.brokers, answer.header.cluster_id
         if self._expected is not None and cluster_id != self._expected:
-            raise WrongCluster(
-                f"this is cluster {cluster_id}, not {self._expected} as --expect-cluster-id says"
-            )
+            raise WrongCluster(f"the cluster ID is {cluster_id}, but --expect-cluster-id is {self._expected}")
         self._pool.learn({broker.id: Address(broker.host, broker.port) for broker in brokers})
         code = answer.topic_errors.get(self._topic, 0)
         if code in NO_SUCH_TOPIC:

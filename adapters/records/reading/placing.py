@@ -25,7 +25,7 @@ from ktui.adapters.records.tail_start import Back, Earliest, Latest, Offset, Sin
 _RETRY_S = 0.2
 _NONE = -1
 """Instead of an offset: no record is as young."""
-_BEGIN_ELSEWHERE = "begin at an offset instead, as -100, +5000 or earliest"
+_BEGIN_ELSEWHERE = "Start at an offset instead, e.g. -100, +5000 or earliest"
 
 PartitionEnds = Mapping[int, int | AdapterError]
 
@@ -35,8 +35,8 @@ class NoTimes(NotSupported):
 
     def __init__(self, topic: str) -> None:
         super().__init__(
-            f"the records of {topic} have no time, as their message format is older than 0.10:"
-            f" {_BEGIN_ELSEWHERE}"
+            f"The records in {topic} have no timestamps, because their message format is older than 0.10. "
+            f"{_BEGIN_ELSEWHERE}."
         )
 
 
@@ -63,7 +63,10 @@ async def place(run: TailContext, lookup: Lookup) -> None:
     if generation != run.generation:
         return
     if untimed:
-        run.note(f"{named(untimed)}: no record has a time, so none is found by one; {_BEGIN_ELSEWHERE}.")
+        run.note(
+            f"{named(untimed)}: the records have no timestamps, so they cannot be found by time. "
+            f"{_BEGIN_ELSEWHERE}."
+        )
     for cursor in cursors:
         _put(run, cursor, (earliest, watermarks, latest, since), start)
     run.is_dirty = True
@@ -94,11 +97,15 @@ def _put_in_range(run: TailContext, cursor: PartitionCursor, first: int, end: in
         run.lost += skipped
         cursor.position = first
         run.note(
-            f"Partition {cursor.partition}: {skipped:,} offsets from {before:,} on were deleted before they were read."
+            f"Partition {cursor.partition}: {skipped:,} offsets starting at {before:,} were deleted before "
+            "they could be read."
         )
     elif before > end:
         cursor.position, cursor.last_epoch = end, -1
-        run.note(f"Partition {cursor.partition}: its log ends at {end:,} now, before what was read already.")
+        run.note(
+            f"Partition {cursor.partition} was truncated to offset {end:,}, which removed records that were "
+            "already read."
+        )
     run.is_dirty = True
 
 
@@ -144,7 +151,9 @@ def _put(
     if error is not None or earliest is None or watermark is None or latest is None:
         cursor.needs_leader = True
         cursor.failed(
-            asyncio.get_running_loop().time(), str(error or "its offsets were not told"), pause_s=_RETRY_S
+            asyncio.get_running_loop().time(),
+            str(error or "the broker did not return its offsets"),
+            pause_s=_RETRY_S,
         )
         return
     cursor.works()

@@ -279,13 +279,13 @@ class BrokerReader:
 
     def _was_cut_back(self, cursor: PartitionCursor, end: int) -> None:
         self._run.note(
-            f"Partition {cursor.partition}: its log was cut back to offset {end} when another broker took over; "
-            f"what was shown from there on is gone."
+            f"Partition {cursor.partition} was truncated to offset {end} after a leader change. Records shown "
+            "from that offset onward no longer exist."
         )
         cursor.position, cursor.last_epoch = min(cursor.position or end, end), NOTHING
 
     async def _rest(self, seconds: float) -> None:
-        self._run.note(f"Broker {self.node} holds us back: {seconds:.3g} s (quota).")
+        self._run.note(f"Broker {self.node} throttled this client for {seconds:.3g}s (quota exceeded).")
         await asyncio.sleep(seconds)
 
     async def _work_through(self, jobs: Sequence[ScanJob], generation: int) -> None:

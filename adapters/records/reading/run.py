@@ -128,7 +128,7 @@ class TailContext:
         found = self.learner.evidence(key)
         if self.spec.reads_all_partitions:
             why = found.why_all if found.samples else None
-            found = replace(found, partition=None, why_all=why or "all partitions were asked for")
+            found = replace(found, partition=None, why_all=why or "all partitions were requested")
         self.evidence = found
 
     def distrust(self, why: str) -> None:
@@ -246,7 +246,10 @@ class TailContext:
             self._is_giving = False
         if most is not None and self.matched >= most:
             self.finish(
-                StopReason.MAX, f"{most} records have matched." if most != 1 else "1 record has matched."
+                StopReason.MAX,
+                f"Stopped after {most} matching records."
+                if most != 1
+                else "Stopped after 1 matching record.",
             )
 
     def finish(self, reason: StopReason, sentence: str) -> None:

@@ -87,7 +87,7 @@ class Sampling:
             self._hear(end, fetched.data, fetched.batches)
         except AdapterError as error:
             self._is_throttled |= isinstance(error, ThrottledError)
-            run.note(f"No samples of partition {end.partition}: {error}.")
+            run.note(f"Cannot sample partition {end.partition}: {error}.")
 
     def _hear(self, end: _End, data: bytes, batches: Sequence[RecordBatch]) -> None:
         self._run.weigh(batches)

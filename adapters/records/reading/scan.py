@@ -149,7 +149,10 @@ def _batch(job: ScanJob, batch: RecordBatch, wish: ScanFilter) -> Iterator[ScanS
         return
     if not is_intact(job.data, batch):
         yield ScanStep(
-            0, (), f"partition {job.partition}: the batch at offset {batch.base_offset} is damaged (checksum)"
+            0,
+            (),
+            f"partition {job.partition}: the batch at offset {batch.base_offset} is corrupt (checksum "
+            "mismatch)",
         )
         return
     kind = _timestamp_type(batch)

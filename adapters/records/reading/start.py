@@ -171,13 +171,15 @@ class LiveTail:
             run.reread()
             self._engine.abandon_all()
         elif has_left_out:
-            run.note("Records that the last filter left out were not looked through; :from reads them again.")
+            run.note(
+                "Records excluded by the previous filter were not searched. Use :from to read them again."
+            )
         run.spec = replace(run.spec, filter=wanted)
         run.restart_counts(looked_through)
         if wanted.looks_at_values and (unsure := run.receiver.unsure):
             run.note(
-                f"Long values are kept cut: the ends of {unsure:,} were not looked through;"
-                " :from reads them again."
+                f"Long values are truncated in memory, so {unsure:,} could not be searched in full. Use :from "
+                "to read them again."
             )
         run.judge()
         run.choose()

@@ -11,12 +11,14 @@ from ktui.adapters.typed.json_fields import ABSENT, json_of
 
 Headers = Sequence[tuple[str, bytes | None]]
 _KEY_HEADER, _VALUE_HEADER = ID_HEADERS.values()
-NO_JSON: Final = "Some values are not JSON: they have no fields, and conditions on fields do not match them."
-NO_REGISTRY: Final = "Some values have a schema: their fields are known with --schema-registry only."
-NO_TIME: Final = "Some records have no time, as of old clients: conditions on time do not match them."
+NO_JSON: Final = "Some values are not JSON, so field conditions do not match them."
+NO_REGISTRY: Final = "Some values use a schema. Filtering on their fields requires --schema-registry."
+NO_TIME: Final = (
+    "Some records have no timestamp (written by old clients), so time conditions do not match them."
+)
 KEYS_AS_BYTES: Final = (
-    "Some keys have a schema, and were compared as bytes: --schema-registry reads them."
-    " Keys that are numbers want their form, as key:int64=5."
+    "Some keys use a schema and were compared as bytes. Use --schema-registry to decode them. For numeric "
+    "keys, specify the format, e.g. key:int64=5."
 )
 _MOST_UNKNOWN: Final = 20
 """Beginnings of keys that the registry does not know, after which they are taken for numbers."""

@@ -55,10 +55,10 @@ class Search:
             run.fail(error)
         except Exception as error:
             log.exception("the search in %s failed", run.spec.topic)
-            run.fail(AdapterError(f"unexpected {type(error).__name__}: {error}; the log has the details"))
+            run.fail(AdapterError(f"unexpected {type(error).__name__}: {error}; see the log for details"))
         finally:
             publishing.cancel()
-            run.finish(StopReason.INTERRUPT, "It was stopped.")
+            run.finish(StopReason.INTERRUPT, "The search was stopped.")
             run.state = TailState.ENDED
             self._tell()
             await asyncio.gather(asyncio.wait([publishing]), *(pool.close() for pool in self._pools))
@@ -79,10 +79,10 @@ class Search:
     def _prepare(self, names: list[str]) -> None:
         run = self.state
         if run.spec.follows and len(names) > MOST_FOLLOWED:
-            many = f"This names {len(names)} topics, and ktui follows at most {MOST_FOLLOWED}"
+            many = f"{len(names)} topics match, but ktui can follow at most {MOST_FOLLOWED}"
             if self._on_view is None:
-                raise ConfigError(f"{many}: name fewer, or leave out -f.")
-            run.note(f"{many}: it reads what is there now and stops.")
+                raise ConfigError(f"{many}. Select fewer topics, or omit -f.")
+            run.note(f"{many}. It will read the existing records and then stop.")
             run.spec = replace(run.spec, follows=False)
         # A fetch that follows waits for records, and no other can pass it on its connection.
         count = len(names) if run.spec.follows else min(len(names), _POOLS)
@@ -106,9 +106,9 @@ class Search:
                 run.wake.clear()
             self._finish()
         finally:
-            run.finish(StopReason.INTERRUPT, "It was stopped.")
+            run.finish(StopReason.INTERRUPT, "The search was stopped.")
             for topic in run.topics.values():
-                topic.finish(StopReason.INTERRUPT, "It was stopped.")
+                topic.finish(StopReason.INTERRUPT, "The search was stopped.")
             for task in reading:
                 task.cancel()
             await asyncio.wait(reading)

@@ -36,14 +36,19 @@ def topics_of(text: str, known: Iterable[str]) -> list[str]:
     for word in words_of(text):
         fitting = [name for name in names if _fits(word, name)]
         if not fitting:
-            none = f"no topic matches {word}" if is_pattern(word) else f"there is no topic {word}"
-            raise NoSuchTopics(f"{none}, or this principal may not see it")
+            none = (
+                f"No topic matches {word}, or you are not authorized to describe the matching topics"
+                if is_pattern(word)
+                else f"Topic {word} does not exist, or you are not authorized to describe it"
+            )
+            raise NoSuchTopics(none)
         found |= dict.fromkeys(fitting)
     if not found:
-        raise ConfigError("no topic is named")
+        raise ConfigError("no topic specified")
     if len(found) > MOST_TOPICS:
         raise ConfigError(
-            f"{text} names {len(found):,} topics, and ktui searches at most {MOST_TOPICS}: name fewer, such as order*"
+            f"{text} matches {len(found):,} topics, but ktui can search at most {MOST_TOPICS}. Use a narrower "
+            "pattern, such as order*."
         )
     return list(found)
 

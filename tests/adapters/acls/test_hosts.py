@@ -102,4 +102,4 @@ def test_only_hosts_that_cannot_match_get_a_warning() -> None:
     for host in ("10.0.0.0/8", "2001:db8::/32", "2001:db8:0:0:0:0:0:1", "10.0.0.1"):
         assert not list(idle_warnings(rule(READ, host=host), has_cidr=True))
     (warning,) = idle_warnings(rule(READ, host="10.0.0.0/8"), has_cidr=False)
-    assert warning.startswith("No client comes from 10.0.0.0/8")
+    assert warning.startswith("10.0.0.0/8 matches no client")

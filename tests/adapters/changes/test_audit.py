@@ -70,7 +70,7 @@ def test_text_that_is_not_unicode_and_line_breaks_stay_inside_one_line(tmp_path:
 def test_unwritable_means_refused(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
     audit = Audit(tmp_path / "file" / "audit.jsonl")
-    with pytest.raises(GuardRefused, match="nothing was changed") as caught:
+    with pytest.raises(GuardRefused, match="Nothing was changed") as caught:
         audit.intent(INTENT)
     assert caught.value.guard is GuardName.AUDIT
     assert "could not be written" in (audit.result(INTENT, "done", "") or "")
@@ -78,5 +78,5 @@ def test_unwritable_means_refused(tmp_path: Path) -> None:
 
 def test_a_full_disk_means_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(os, "write", lambda handle, data: len(data) - 1)
-    with pytest.raises(GuardRefused, match="disk full"):
+    with pytest.raises(GuardRefused, match="the disk may be full"):
         Audit(tmp_path / "audit.jsonl").intent(INTENT)

@@ -31,7 +31,7 @@ async def test_no_answer_is_not_the_answer_none(question: Awaitable[None], told:
 
 
 def test_nobody_asks_it_for_yes_or_no() -> None:
-    with pytest.raises(TypeError, match="Not known is neither yes nor no"):
+    with pytest.raises(TypeError, match="UNKNOWN has no truth value"):
         bool(UNKNOWN)
     assert or_none(UNKNOWN) is None
     assert or_none(0) == 0

@@ -34,7 +34,7 @@ def test_an_expected_cluster_that_cannot_be_told_is_refused(cluster_id: str | No
 
 def test_another_cluster_than_the_one_planned_for() -> None:
     check_cluster("a", "a")
-    with pytest.raises(GuardRefused, match="planned for cluster a, but cluster b answers"):
+    with pytest.raises(GuardRefused, match="planned for cluster a, but ktui is now connected to cluster b"):
         check_cluster("a", "b")
 
 
@@ -61,10 +61,11 @@ def test_what_is_typed_for_each_kind_of_confirmation() -> None:
     several = Subject.topics("a", "b")
     check_typed(several, "deleted", Confirmation.phrase("delete 2 topics"), "delete 2 topics")
     with pytest.raises(
-        GuardRefused, match=r"2 topics were not deleted: the phrase typed was 'delete 3 topics'\."
+        GuardRefused,
+        match=r"2 topics were not deleted: the phrase you typed, 'delete 3 topics', does not match\.",
     ):
         check_typed(several, "deleted", Confirmation.phrase("delete 2 topics"), "delete 3 topics")
-    with pytest.raises(GuardRefused, match=r"not deleted: it was not confirmed\."):
+    with pytest.raises(GuardRefused, match=r"not deleted: the change was not confirmed\."):
         check_typed(ORDERS, "deleted", YES, None)
 
 

@@ -211,7 +211,7 @@ async def test_rights_on_a_group_are_asked_of_its_coordinator(
     admin = BrokerAdmin(context.pool)
     told = await admin.rights(SubjectKind.GROUP, "billing")
     assert told == (None if kind is None else {AclOperation.READ})
-    with pytest.raises(RequestError, match="no group other"):
+    with pytest.raises(RequestError, match="Group other does not exist"):
         await admin.rights(SubjectKind.GROUP, "other")
 
 

@@ -51,7 +51,7 @@ async def test_a_time_is_refused_where_an_offset_is_expected(
     stage: Stage, change: Change, option: str
 ) -> None:
     with pytest.raises(
-        RequestError, match=f"behind the end of every partition. If it is a time, give it with {option}"
+        RequestError, match=f"beyond the end of every partition. If it is a timestamp, use {option}"
     ):
         await stage.plan(change)
 
@@ -73,7 +73,7 @@ async def test_records_without_a_time_are_not_taken_for_older(
     if at >= 0:
         await stage.plan(change)
         return
-    with pytest.raises(RequestError, match="records of orders 0 have no time, so an offset must be given"):
+    with pytest.raises(RequestError, match=r"records in orders 0 have no timestamps\. Specify an offset"):
         await stage.plan(change)
 
 
@@ -81,7 +81,7 @@ async def test_nothing_is_deleted_by_a_time_that_records_are_not_seen_to_have(st
     """Nobody answers in time, or there is no right to read them."""
     LittleCluster(stage.admin, has_times=False)
     with pytest.raises(
-        RequestError, match="records of orders 0 cannot be seen to have a time, so an offset must be"
+        RequestError, match=r"records in orders 0 could not be checked for timestamps\. Specify an offset"
     ):
         await stage.plan(DeleteRecords("orders", time_ms=99))
 

@@ -102,7 +102,7 @@ async def test_connection_lost_after_it_took_effect(stage: Stage, name: str) -> 
     )
     assert outcome.is_done, outcome
     assert any("connection was lost" in note for note in outcome.notes)
-    assert any("Unknown so far; checking." in sentence for sentence in told)
+    assert any("Checking whether the change was applied." in sentence for sentence in told)
 
 
 @EVERY
@@ -153,7 +153,7 @@ async def test_what_kafka_takes_by_name_spares_a_topic_made_anew(stage: Stage, c
     LittleCluster(stage.admin)
     plan = await stage.operator.plan(change)
     stage.admin.put("orders", ((1, 2), (2, 3)), topic_id=SECOND_ID)
-    with pytest.raises(RequestError, match="left alone"):
+    with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
     assert stage.admin.link.changes == []
 
@@ -171,7 +171,10 @@ async def test_a_topic_is_empty_only_where_no_offset_is_held(stage: Stage, first
         offsets,
         not offsets,
     )
-    assert any("It has tiered storage: what is there is deleted too" in text for text in plan.warnings)
+    assert any(
+        "The topic uses tiered storage. Its remote data will also be deleted" in text
+        for text in plan.warnings
+    )
 
 
 async def test_a_topic_with_a_partition_that_cannot_be_asked_is_not_called_empty(stage: Stage) -> None:
@@ -187,7 +190,7 @@ async def test_several_topics_are_all_or_none(stage: Stage) -> None:
     plan = await stage.operator.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
     assert [fact.split()[0] for fact in plan.facts] == ["orders", "others"]
     stage.admin.put("others", ((1,),), topic_id=SECOND_ID)
-    with pytest.raises(RequestError, match="left alone"):
+    with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await stage.operator.apply(plan, typed="delete 2 topics")
     assert stage.admin.sent == []
     with pytest.raises(ConfigError, match="requires 2 to 50 topics"):
@@ -229,7 +232,7 @@ async def test_secret_values_are_neither_shown_nor_written_down(stage: Stage) ->
     [
         (AddPartitions("orders", 2), "it already has"),
         (AddPartitions("orders", 1), "partitions cannot be removed"),
-        (AddPartitions("nope", 9), "no topic nope"),
+        (AddPartitions("nope", 9), "Topic nope does not exist"),
         (AlterConfig(ConfigOwner.topic("orders"), {"no.such": "1"}), "no.such is not a topic config"),
         (AlterConfig(ConfigOwner.broker(1), {"node.id": "1"}), "is read-only"),
         (DeleteRecords("orders", 0), "no records before offset 0"),

@@ -120,10 +120,11 @@ async def test_created_without_the_right_to_look(admin: FakeAdmin, operator_of: 
     plan = await operator.plan(CreateTopic("orders", 2, 1))
     outcome = await operator.apply(plan)
     assert (outcome.state, outcome.sentence) == (OutcomeState.DONE, "Created orders.")
-    assert "needs the right Describe" in outcome.notes[0]
+    assert "requires Describe" in outcome.notes[0]
     admin.error = ConnectionBroke("it broke")
     with pytest.raises(
-        UnknownOutcome, match="unknown whether orders was created: its partitions may not be seen"
+        UnknownOutcome,
+        match="unknown whether orders was created: you are not authorized to describe the topic",
     ):
         await operator.apply(plan)
 
@@ -137,7 +138,7 @@ async def test_a_broker_that_lags_behind_is_waited_for(admin: FakeAdmin, operato
     admin.other_views = [admin.topics["orders"]]
     outcome = await operator.apply(plan, typed="orders")
     assert outcome.state is OutcomeState.QUEUED
-    assert "some brokers still tell of it" in outcome.sentence
+    assert "some brokers still report it" in outcome.sentence
 
 
 async def test_bad_values_and_taken_names_are_refused_before_anything(
@@ -200,9 +201,9 @@ async def test_a_name_taken_between_plan_and_apply(admin: FakeAdmin, operator_of
             ChangeResult(40, "Unknown topic config name: x"),
             "invalid: Unknown topic config name: x.",
         ),
-        (ChangeResult(41), "controller is moving"),
+        (ChangeResult(41), "controller is changing"),
         (ChangeResult(44, "too many"), "the request violates a cluster policy: too many."),
-        (ChangeResult(89, throttled_s=7.0), "quota for changes"),
+        (ChangeResult(89, throttled_s=7.0), "controller mutation quota"),
         (ChangeResult(9999), "error 9999"),
     ],
 )
@@ -298,7 +299,7 @@ async def test_deleted_by_id_with_its_definition_saved(
         2,
         4096,
     )
-    assert any("auto.create.topics.enable is on" in warning for warning in plan.warnings)
+    assert any("auto.create.topics.enable is true, so" in warning for warning in plan.warnings)
     outcome = await operator.apply(plan, typed="orders")
     assert outcome.is_done
     assert admin.sent == [DeleteTopic("orders", FIRST_ID)]
@@ -317,7 +318,7 @@ async def test_a_topic_made_anew_meanwhile_survives(
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
     admin.put("orders", ((1, 2),), topic_id=SECOND_ID)
-    with pytest.raises(RequestError, match=r"another topic of that name .* was left alone"):
+    with pytest.raises(RequestError, match=r"deleted and recreated .* was not changed"):
         await operator.apply(plan, typed="orders")
     assert admin.topics["orders"].id == SECOND_ID
     assert list(paths.definitions.iterdir()) == []
@@ -345,8 +346,8 @@ async def test_a_topic_made_anew_right_after_is_told_of(admin: FakeAdmin, operat
         (ChangeResult(29), "requires Delete and Describe"),
         (ChangeResult(42, "Topic deletion is disabled."), "delete.topic.enable=false"),
         (ChangeResult(73), "delete.topic.enable=false"),
-        (ChangeResult(44), "was not deleted: a policy"),
-        (ChangeResult(89), "try again soon"),
+        (ChangeResult(44), "was not deleted: the request violates a cluster policy"),
+        (ChangeResult(89), "Try again shortly"),
     ],
 )
 async def test_each_refusal_of_a_deletion_is_its_own_sentence(
@@ -372,11 +373,11 @@ async def test_zookeeper_mode_is_queued_until_the_marker_is_gone(
     admin.marked["orders"] = mark
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
-    assert any("Broker 2 is down: the deletion is queued" in warning for warning in plan.warnings)
+    assert any("Broker 2 is down. The deletion will be queued" in warning for warning in plan.warnings)
     outcome = await operator.apply(plan, typed="orders")
     assert outcome.state is OutcomeState.QUEUED
     assert not outcome.is_done
-    assert ("broker 2 is down" if mark else "cannot be seen") in outcome.sentence
+    assert ("broker 2 is down" if mark else "requires ZooKeeper access") in outcome.sentence
     assert phases(paths)[-1] == ("result", "queued")
 
 

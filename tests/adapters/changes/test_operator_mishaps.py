@@ -34,7 +34,7 @@ async def test_connection_lost_and_the_topic_is_there(admin: FakeAdmin, operator
     assert outcome.is_done
     assert "connection was lost" in outcome.notes[0]
     assert stages[-1].stage is ChangeStage.LOST
-    assert "checking" in stages[-1].sentence
+    assert "Checking whether" in stages[-1].sentence
 
 
 async def test_connection_lost_and_nothing_to_be_seen(
@@ -62,7 +62,7 @@ async def test_connection_lost_while_deleting(admin: FakeAdmin, operator_of: Mak
     operator = operator_of()
     plan = await operator.plan(DeleteTopic("orders"))
     admin.error, admin.takes_effect = ConnectionBroke("gone"), False
-    with pytest.raises(UnknownOutcome, match="still tell of it"):
+    with pytest.raises(UnknownOutcome, match="still report it"):
         await operator.apply(plan, typed="orders")
     admin.takes_effect = True
     assert (await operator.apply(plan, typed="orders")).is_done
@@ -75,7 +75,7 @@ async def test_the_controller_being_slow_is_looked_after(admin: FakeAdmin, opera
     admin.on_change = lambda: admin.put("orders", ((1,),))
     outcome = await operator.apply(plan)
     assert outcome.is_done
-    assert "did not finish in the time" in outcome.notes[0]
+    assert "did not finish before the request timed out" in outcome.notes[0]
 
 
 async def test_not_sent_is_told_from_unknown(admin: FakeAdmin, operator_of: Make, paths: Paths) -> None:
@@ -92,7 +92,7 @@ async def test_all_rights_are_named_with_the_first_that_is_missing(
 ) -> None:
     admin.look_error = AuthorizationError(29, "TOPIC_AUTHORIZATION_FAILED", "needs Describe on topic orders")
     with pytest.raises(
-        AuthorizationError, match=r"^needs Describe on topic orders\. To delete a topic it takes Delete"
+        AuthorizationError, match=r"^needs Describe on topic orders\. To delete a topic, you need Delete"
     ):
         await operator_of().plan(DeleteTopic("orders"))
 
@@ -124,7 +124,7 @@ async def test_an_interrupted_change_is_written_down(
     with pytest.raises(asyncio.CancelledError):
         await task
     assert phases(paths) == [("intent", None), ("result", "unknown")]
-    sentence = "Interrupted: the cluster has accepted the change of orders and goes on with it."
+    sentence = "Interrupted: the cluster has accepted the change to orders and will continue to apply it."
     assert told[-1] == ChangeProgress(ChangeStage.INTERRUPTED, sentence)
 
 
@@ -132,7 +132,7 @@ def test_what_is_told_of_an_interrupted_change_fits_how_far_it_was() -> None:
     spec = DeleteTopic("orders")
     said = {stage: operation_of(spec).interrupted(spec, stage) for stage in ChangeStage}
     assert said[ChangeStage.CHECKING] == "Interrupted: orders was not deleted."
-    unknown = "Interrupted before the answer came: whether orders was deleted is not known."
+    unknown = "Interrupted before the response arrived. It is unknown whether orders was deleted."
     assert said[ChangeStage.SENT] == said[ChangeStage.LOST] == unknown
 
 
@@ -149,7 +149,7 @@ async def test_a_result_that_cannot_be_written_is_told(
     admin.on_change = break_audit
     outcome = await operator.apply(plan)
     assert outcome.is_done
-    assert "could not be written to the audit file" in outcome.notes[-1]
+    assert "could not be written to the audit log" in outcome.notes[-1]
 
 
 @pytest.mark.parametrize(

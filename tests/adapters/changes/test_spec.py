@@ -25,14 +25,14 @@ def test_a_spec_may_leave_everything_to_the_cluster() -> None:
         (CreateTopic("a", 2**31), "2,147,483,648"),
         (CreateTopic("a", 1, 0), "replication factor must be"),
         (CreateTopic("a", 1, 32768), "32,768"),
-        (CreateTopic("a", 1, assignment=((1,),)), "no numbers besides it"),
+        (CreateTopic("a", 1, assignment=((1,),)), "cannot be combined with a partition count"),
         (CreateTopic("a", assignment=()), "at least one"),
         (CreateTopic("a", assignment=((1,), ())), "at least one broker"),
         (CreateTopic("a", assignment=((1, 1),)), "twice for partition 0"),
-        (CreateTopic("a", assignment=((1, 2), (3,))), "partition 1 1 replicas"),
-        (CreateTopic("a", assignment=((2**31,),)), "not a broker id"),
-        (CreateTopic("a", configs={"": "1"}), "needs a name"),
-        (CreateTopic("a", configs={"k": "\udc80"}), "not text"),
+        (CreateTopic("a", assignment=((1, 2), (3,))), "partition 1 has 1"),
+        (CreateTopic("a", assignment=((2**31,),)), "invalid broker ID"),
+        (CreateTopic("a", configs={"": "1"}), "name is missing"),
+        (CreateTopic("a", configs={"k": "\udc80"}), "not valid UTF-8"),
     ],
 )
 def test_a_value_that_cannot_be_used_is_named(spec: CreateTopic, part: str) -> None:
@@ -48,7 +48,7 @@ def test_assignment_as_kafka_topics_takes_it() -> None:
 
 @pytest.mark.parametrize("text", ["", "1:", "1;2", "1:2,,3", "a", "-1", "²"])
 def test_bad_assignment_is_one_sentence(text: str) -> None:
-    with pytest.raises(ConfigError, match="write brokers by colon"):
+    with pytest.raises(ConfigError, match="Separate brokers with colons"):
         parse_assignment(text)
 
 

@@ -43,12 +43,12 @@ async def test_all_tell_of_the_same() -> None:
 
 
 async def test_one_broker_that_lags_behind_does_not_hide_that_it_was_made_anew() -> None:
-    with pytest.raises(RequestError, match="left alone"):
+    with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await look([OLD, NEW, NEW])
 
 
 async def test_all_tell_of_another_one() -> None:
-    with pytest.raises(RequestError, match="left alone"):
+    with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await look([NEW, NEW])
 
 
@@ -58,12 +58,12 @@ async def test_a_broker_that_has_not_heard_yet_is_waited_for() -> None:
 
 
 async def test_brokers_that_do_not_come_to_agree() -> None:
-    with pytest.raises(RequestError, match="Not all brokers tell of orders"):
+    with pytest.raises(RequestError, match="Only some brokers report topic orders"):
         await look([OLD, None])
 
 
 async def test_it_is_gone() -> None:
-    with pytest.raises(RequestError, match="There is no topic orders"):
+    with pytest.raises(RequestError, match="Topic orders does not exist"):
         await look([None, None])
 
 
@@ -78,5 +78,5 @@ async def test_what_may_not_be_seen_is_left_to_the_cluster() -> None:
 async def test_without_topic_ids_it_only_has_to_be_there() -> None:
     bare = replace(OLD, id=None)
     await still_the_same(Brokers([bare, bare]), "orders", None, BRIEF)
-    with pytest.raises(RequestError, match="There is no topic orders"):
+    with pytest.raises(RequestError, match="Topic orders does not exist"):
         await still_the_same(Brokers([None, None]), "orders", None, BRIEF)

@@ -62,7 +62,9 @@ async def test_a_coordinator_that_does_not_get_ready_is_named() -> None:
     async with running(coordinator):
         pool = pool_of({1: coordinator.address})
         reader = GroupReader(pool, snapshot_of({1: coordinator.address}), timeout_s=0.3)
-        with pytest.raises(RequestError, match=r"there is no group billing, .* \(broker 1 did not answer\)"):
+        with pytest.raises(
+            RequestError, match=r"Group billing does not exist, .* \(broker 1 did not respond\)"
+        ):
             await reader.find("billing")
         assert "still loading its groups" in reader.faults[0].reason
         await pool.close()

@@ -79,7 +79,7 @@ async def test_a_group_whose_topics_may_not_be_described_is_not_known_to_keep_up
     assert (told.lag, told.lost, told.behind_s, told.status) == (None, None, None, None)
     assert (
         told.reason
-        == "nothing was committed on topics that this principal may describe; needs Describe on Topic"
+        == "no committed offsets on the topics that you are authorized to describe; needs Describe on Topic"
     )
 
 

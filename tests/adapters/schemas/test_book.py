@@ -43,8 +43,8 @@ async def test_a_question_without_an_answer_takes_nothing_away() -> None:
         stub.answers = dict.fromkeys(stub.answers, 500)
         await reader.look(ShownSubjects(["a"], "a"))
         assert (book.subjects["a"], set(book.pages)) == (subject, {page})
-        assert (book.names, book.error) == (("a",), "the registry says HTTP 500")
-        assert book.problems == {"a": "the registry says HTTP 500"}
+        assert (book.names, book.error) == (("a",), "the registry returned HTTP 500")
+        assert book.problems == {"a": "the registry returned HTTP 500"}
 
 
 async def test_nothing_is_asked_that_is_not_shown() -> None:

@@ -113,7 +113,7 @@ def test_what_it_refers_to_is_compared_too() -> None:
         ("AVRO", '{"type": "record", "name": "R", "fields": 3}', "not a schema of the type AVRO"),
         ("AVRO", '{"type":"array","items":' * 100_000, "nested too deeply"),
         ("JSON", "7", "not a schema of the type JSON"),
-        ("PROTOBUF", "message {", "is not valid PROTOBUF: no .proto file: line 1"),
+        ("PROTOBUF", "message {", "is not valid PROTOBUF: not a valid .proto file: line 1"),
     ],
 )
 def test_what_is_no_schema(kind: str, text: str, told: str) -> None:

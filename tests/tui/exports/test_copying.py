@@ -141,7 +141,7 @@ async def test_random_records_by_a_schema_that_is_laid_out_otherwise(stub: StubR
             try:
                 copy = await copied(stub, made, made._replace(schema=json.dumps(other)), payload)
             except ConfigError as refusal:
-                outcomes["refused" if " it may be " in str(refusal) else str(refusal)] += 1
+                outcomes["refused" if "ambiguous union value" in str(refusal) else str(refusal)] += 1
                 continue
             assert copy is not None
             assert types_in(other, copy) == types_in(schema, payload), (schema, other)
@@ -217,7 +217,7 @@ async def test_a_record_stays_what_it_was(stub: StubRegistry) -> None:
 
 
 async def test_a_record_of_another_type_is_refused(stub: StubRegistry) -> None:
-    told = "line 2: the value is a shop.Refund, and the newest schema of new-value writes shop.Charge; `jq -c"
+    told = "line 2: the value has type shop.Refund, but the latest schema of new-value encodes shop.Charge; to encode"
     with pytest.raises(ConfigError, match=told):
         await copied(stub, avro(REFUND), avro(CHARGE), b"\x0e")
     with pytest.raises(ConfigError, match=told):
@@ -272,17 +272,18 @@ async def test_lines_that_do_not_say_what_they_were(stub: StubRegistry) -> None:
         line["value"] = None
 
     with pytest.raises(
-        ConfigError, match="line 2: the value: it was written by a schema, and not decoded: name the"
+        ConfigError, match="line 2: invalid value: it uses a schema but was not decoded; export it"
     ):
         await copied(stub, avro(CHARGE), avro(CHARGE), b"\x0e", by_no_registry)
 
     def other(line: Any) -> None:
         line["value"] = {"cents": 8}
 
-    with pytest.raises(ConfigError, match='line 2: "value" is null, and "decoded" has one: take out'):
+    with pytest.raises(ConfigError, match='line 2: "value" is null, but "decoded" also has a value; remove'):
         await copied(stub, avro(CHARGE), avro(CHARGE), b"\x0e", deleted)
     with pytest.raises(
-        ConfigError, match='line 2: "value" is not as it was read, and "decoded" has one: take'
+        ConfigError,
+        match='line 2: "value" is no longer the original bytes, but "decoded" also has a value; remove',
     ):
         await copied(stub, avro(CHARGE), avro(CHARGE), b"\x0e", other)
 
@@ -310,7 +311,7 @@ async def test_what_is_nested_deeply_ends_neither_reading_nor_writing(stub: Stub
     by_json = Made("JSON", "{}", random.Random.randbytes)  # type: ignore[arg-type]
     deep = '{"a":' * 700 + "1" + "}" * 700
     with pytest.raises(
-        ConfigError, match="the value was not decoded when it was read: it is nested too deeply"
+        ConfigError, match="the value was not decoded when it was exported: the data is nested too deeply"
     ):
         await copied(stub, by_json, by_json, deep.encode())
     lines = JsonLines(encoders=newest_encoders(RegistryClient(stub.url, 5), "new", in_headers=False))
@@ -318,7 +319,7 @@ async def test_what_is_nested_deeply_ends_neither_reading_nor_writing(stub: Stub
     copy = lines.record(f"{start}{deep}}}}}".encode(), 1)
     assert copy is not None
     assert copy.value == b"\0\0\0\0\x09" + deep.encode()
-    with pytest.raises(ConfigError, match="line 1: the value: it is nested too deeply"):
+    with pytest.raises(ConfigError, match="line 1: the value is nested too deeply"):
         lines.record(f"{start}{deep.replace('1', '2')}}}}}".encode(), 1)
 
 

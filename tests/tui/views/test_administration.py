@@ -133,7 +133,9 @@ async def test_a_refusal_of_the_dry_run_is_told_before_anything_is_typed(stage: 
         await ui.press("tab", "tab")
         await ui.type("5")
         await ui.press("ctrl+s")
-        await ui.until(lambda: "✕ payments was not changed: a policy" in ui.text and "Friday" in ui.text)
+        await ui.until(
+            lambda: "✕ payments was not changed: the request violates" in ui.text and "Friday" in ui.text
+        )
         await ui.until(lambda: "Press esc to return to the form, then ctrl+s to try again." in ui.text)
 
 

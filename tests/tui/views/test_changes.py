@@ -154,9 +154,9 @@ async def test_mistakes_are_told_while_typing_and_nothing_is_sent(cluster: Any, 
         await opened(ui, "n")
         await ui.type("orders")
         await ui.press("tab")
-        assert "! There is a topic of this name already." in ui.text
+        assert "! A topic with this name already exists." in ui.text
         await ui.press("ctrl+s")
-        assert "There is a topic of this name already." in ui.text
+        assert "A topic with this name already exists." in ui.text
         assert admin.sent == []
 
 

@@ -126,7 +126,7 @@ async def test_without_an_address_it_says_how_to_give_one() -> None:
 async def test_what_failed_is_restarted_by_one_key(stub: StubWorker, ui: Console) -> None:
     await go(ui, "connectors", CAUSE)
     await ui.press("A")
-    await ui.until(lambda: "bad is restarted and runs." in ui.text)
+    await ui.until(lambda: "bad was restarted and is running." in ui.text)
     assert stub.changes == ["POST /connectors/bad/restart?includeTasks=true&onlyFailed=true"]
     await ui.until(lambda: "● OK" in ui.header and "A restart" not in ui.keys)
     await ui.press("A")
@@ -144,7 +144,7 @@ async def test_keys_do_not_wait_for_a_worker_that_is_silent(stub: StubWorker, ui
     await ui.press("2")
     assert ui.lines[2].startswith("Brokers")
     stub.goes_on.set()
-    await ui.until(lambda: "bad is restarted and runs." in ui.text and "Restarting" not in ui.text)
+    await ui.until(lambda: "bad was restarted and is running." in ui.text and "Restarting" not in ui.text)
 
 
 @pytest.mark.thorough
@@ -174,7 +174,7 @@ async def test_one_is_found_understood_and_restarted_by_two_keys(stub: StubWorke
     await ui.until(lambda: CAUSE in ui.text and "[tasks]" in ui.text)
     assert ui.line_with("10.0.0.7:8083").split()[:2] == ["1", "failed"]
     await ui.press("A")
-    await ui.until(lambda: "bad is restarted and runs." in ui.text)
+    await ui.until(lambda: "bad was restarted and is running." in ui.text)
 
 
 async def test_the_key_beside_it_restarts_it_below_something_worse(stub: StubWorker, ui: Console) -> None:
@@ -182,7 +182,7 @@ async def test_the_key_beside_it_restarts_it_below_something_worse(stub: StubWor
     await ui.give(without_broker_2(small()))
     await ui.until(lambda: "refuse" in ui.text and "press A to restart" in ui.line_with("connector bad"))
     await ui.press("A")
-    await ui.until(lambda: "bad is restarted and runs." in ui.text)
+    await ui.until(lambda: "bad was restarted and is running." in ui.text)
     assert stub.changes == ["POST /connectors/bad/restart?includeTasks=true&onlyFailed=true"]
 
 

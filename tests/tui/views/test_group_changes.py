@@ -111,7 +111,7 @@ async def test_nobody_is_told_to_stop_members_for_a_change_that_is_not_permitted
     async with on_billing(stage) as ui:
         await opened(ui, "R")
         await ui.press("left", "ctrl+s")
-        await ui.until(lambda: "Not permitted" in ui.text)
+        await ui.until(lambda: "Not authorized" in ui.text)
         assert "Keep this dialog open" not in ui.text
 
 
@@ -234,14 +234,14 @@ async def test_all_that_an_application_needs_is_one_form(stage: Stage) -> None:
         await ui.press("tab", "tab", "right", "tab", "tab")
         await ui.type("orders, payments")
         await ui.press("ctrl+s")
-        await ui.until(lambda: "Name the group of the consumer." in ui.text)
+        await ui.until(lambda: "The consumer role requires a group." in ui.text)
         await ui.press("tab")
         await ui.type("the billing, new")
         await ui.press("ctrl+s")
         await ui.until(lambda: "+ Allow User:app Read on Group the billing, new" in ui.text)
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "Created 5 rules." in ui.text)
+        await ui.until(lambda: "Created 5 ACLs." in ui.text)
         topics = [rule.name for rule in stage.groups.rules if rule.kind == "Topic"]
         assert topics == ["orders", "orders", "payments", "payments"]
 
@@ -264,12 +264,12 @@ async def test_a_rule_is_made_and_deleted(stage: Stage) -> None:
         assert "This is the first ACL on Topic payments" in ui.text
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "Created 1 rule." in ui.text)
+        await ui.until(lambda: "Created 1 ACL." in ui.text)
         assert len(stage.groups.rules) == 2
         await ui.press("enter")
         await opened(ui, "ctrl+d")
         await ui.until(lambda: "- Allow User:alice Read on Topic orders" in ui.text)
         await ui.type("User:alice")
         await ui.press("enter")
-        await ui.until(lambda: "Deleted 1 rule." in ui.text)
+        await ui.until(lambda: "Deleted 1 ACL." in ui.text)
         assert READ not in stage.groups.rules

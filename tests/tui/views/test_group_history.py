@@ -172,10 +172,10 @@ async def test_a_past_that_may_not_be_read_says_so(monkeypatch: pytest.MonkeyPat
 
 
 def test_who_may_not_see_all_topics_is_not_told_that_it_kept_up() -> None:
-    told = replace(history(0), behind=(), errors=("the lag on payments is not known: needs Describe",))
+    told = replace(history(0), behind=(), errors=("the lag on payments is unknown: needs Describe",))
     first, error = (plain(line) for line in rows.facts(told, Times(is_utc=True)))
     assert first.startswith("Lag history is incomplete, lag ?")
-    assert error == "▲ the lag on payments is not known: needs Describe"
+    assert error == "▲ the lag on payments is unknown: needs Describe"
     document = history_document(told)
     assert document["errors"] == list(told.errors)
     assert {point["lag"] for point in document["lag"]} == {None}

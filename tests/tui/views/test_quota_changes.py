@@ -60,7 +60,7 @@ async def test_the_first_quota_is_made_in_an_empty_list(quotas: LittleQuotas, tm
         await opened(ui, "a")
         assert "Name " not in ui.text
         await ui.press("ctrl+s")
-        assert "Say whom it is for" in ui.text
+        assert "Specify a user, a client ID" in ui.text
         await ui.press("right", "tab")
         await ui.type("bob")
         await ui.press("tab", "tab", "tab")
@@ -69,7 +69,7 @@ async def test_the_first_quota_is_made_in_an_empty_list(quotas: LittleQuotas, tm
         await ui.until(lambda: "producer rate   none → 20 MB/s" in ui.text)
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "Set limits of user bob: producer rate 20 MB/s." in ui.text)
+        await ui.until(lambda: "Set quotas for user bob: producer rate 20 MB/s." in ui.text)
     assert quotas.quotas == {(("user", "bob"),): {"producer_byte_rate": 20e6}}
 
 
@@ -104,7 +104,7 @@ async def test_the_limits_of_the_one_under_the_cursor_stand_in_the_form(
         assert "consumer rate   none → 1 MB/s" in ui.text
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "Set limits of user alice" in ui.text)
+        await ui.until(lambda: "Set quotas for user alice" in ui.text)
     assert quotas.quotas == {ALICE: {"consumer_byte_rate": 1e6}}
 
 
@@ -122,7 +122,7 @@ async def test_what_was_left_alone_in_the_form_is_not_set_back(quotas: LittleQuo
         assert "producer rate" not in ui.text
         await ui.type("yes")
         await ui.press("enter")
-        await ui.until(lambda: "Set limits of user alice" in ui.text)
+        await ui.until(lambda: "Set quotas for user alice" in ui.text)
     assert quotas.quotas == {ALICE: {"producer_byte_rate": 1e6, "consumer_byte_rate": 2e6}}
 
 
@@ -132,7 +132,7 @@ async def test_it_is_deleted_by_its_typed_name(quotas: LittleQuotas, tmp_path: P
         await ui.until(lambda: "producer rate   5 MB/s → none" in ui.text)
         await ui.type("alice")
         await ui.press("enter")
-        await ui.until(lambda: "Deleted limits of user alice: producer rate." in ui.text)
+        await ui.until(lambda: "Deleted quotas for user alice: producer rate." in ui.text)
     assert quotas.quotas == {}
 
 

@@ -98,7 +98,7 @@ async def test_a_registry_that_hangs_holds_up_nothing(monkeypatch: pytest.Monkey
             assert "orders" in ui.text
             await go(ui, "schemas")
             await ui.until(
-                lambda: "Schemas could not be read: no answer from the registry: timed out." in ui.text
+                lambda: "Schemas could not be read: no response from the registry: timed out." in ui.text
             )
             stub.pause.set()
             await ui.pass_time(RETRY_S)
@@ -106,7 +106,7 @@ async def test_a_registry_that_hangs_holds_up_nothing(monkeypatch: pytest.Monkey
             stub.answers["/subjects"] = 500
             await ui.press("r")
             await ui.pass_time(1)
-            await ui.until(lambda: "the registry says HTTP 500" in ui.text)
+            await ui.until(lambda: "the registry returned HTTP 500" in ui.text)
             assert "Schemas  1 of 1" in ui.text
 
 

@@ -416,7 +416,7 @@ def test_one_run_at_a_time(stage: Stage) -> None:
     ("given", "said"),
     [({"causes": ("00000000",)}, "no dead letters with cause 00000000"),
      ({"only": (0, 6)}, "no matching dead letter at 0:6"),
-     ({"to": "nowhere"}, "no topic nowhere"), ({"topic": "nowhere"}, "no topic nowhere")],
+     ({"to": "nowhere"}, "Topic nowhere does not exist"), ({"topic": "nowhere"}, "Topic nowhere does not exist")],
 )  # fmt: skip
 def test_what_is_not_there_is_refused(stage: Stage, given: dict[str, Any], said: str) -> None:
     with pytest.raises(RequestError, match=said) as caught:

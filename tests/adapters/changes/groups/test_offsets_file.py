@@ -32,18 +32,22 @@ def test_of_other_groups_nothing_is_taken(tmp_path: Path) -> None:
     file.write_text("billing,orders,0,5\nother,orders,0,6\n")
     notes: list[str] = []
     assert read_offsets(file, ["other"], notes.append) == {"other": {("orders", 0): 6}}
-    assert notes == [f"{file}: the lines of group 'billing' (first: line 1) are passed over"]
+    assert notes == [f"{file}: ignoring the lines of group 'billing' (first at line 1)"]
 
 
 @pytest.mark.parametrize(
     ("text", "groups", "sentence"),
     [
-        ("orders,0,5\norders,x,5\n", "a", "line 2: 'x' is not a partition: write a whole number"),
-        ("orders,0,5\n\norders,1,1.2E+09\n", "a", "line 3: '1.2E+09' is not an offset"),
-        ("orders,0,-1\n", "a", "line 1: '-1' is not an offset"),
-        ("orders 0 5\n", "a", "line 1: write topic,partition,offset"),
-        ("orders,0,5\norders,0,6\n", "a", "line 2: orders 0 has another offset further up"),
-        ("orders,0,5\n", "ab", "line 1: for several groups write group,topic,partition,offset"),
+        ("orders,0,5\norders,x,5\n", "a", "line 2: invalid partition 'x': expected a whole number"),
+        ("orders,0,5\n\norders,1,1.2E+09\n", "a", "line 3: invalid offset '1.2E+09'"),
+        ("orders,0,-1\n", "a", "line 1: invalid offset '-1'"),
+        ("orders 0 5\n", "a", "line 1: expected topic,partition,offset"),
+        ("orders,0,5\norders,0,6\n", "a", "line 2: an earlier line has a different offset for orders-0"),
+        (
+            "orders,0,5\n",
+            "ab",
+            "line 1: with multiple groups, each line must be group,topic,partition,offset",
+        ),
         ("a,orders,0,5\n", "ab", "has no offsets for b"),
         ("", "a", "has no offsets for a"),
     ],

@@ -57,7 +57,7 @@ async def test_new_rules_are_made_and_old_ones_left(stage: Stage) -> None:
         "ktui acl delete --allow-principal User:alice --operation Write --topic orders"
     )
     outcome = await stage.operator.apply(plan, typed="yes")
-    assert outcome.sentence == "Created 1 rule."
+    assert outcome.sentence == "Created 1 ACL."
     assert stage.groups.rules == [READ, WRITE]
     assert "these ACLs already exist" in await stage.refused(CreateAcls((READ, WRITE)))
 
@@ -65,15 +65,21 @@ async def test_new_rules_are_made_and_old_ones_left(stage: Stage) -> None:
 @pytest.mark.parametrize(
     ("fields", "warning"),
     [
-        ({"name": "orders*"}, 'For names that begin with "orders" give that, as prefixed.'),
-        ({"name": "orders*", "pattern": "prefixed"}, "The * in orders* stands for itself."),
-        ({"principal": "user:alice"}, "user:alice is nobody: Kafka writes User:alice."),
-        ({"principal": "User:app-*"}, "The * in User:app-* stands for itself"),
-        ({"host": "app1.example"}, "No client comes from app1.example"),
-        ({"host": "10.0.0.0/8"}, "10.0.0.0/8 may match no client"),
-        ({"host": "10.0.0.0/33"}, "No client comes from 10.0.0.0/33"),
+        (
+            {"name": "orders*"},
+            'To match names that start with "orders", use that name with the prefixed pattern type.',
+        ),
+        ({"name": "orders*", "pattern": "prefixed"}, "The * in orders* is not a wildcard."),
+        (
+            {"principal": "user:alice"},
+            "user:alice matches no user, because the principal type must match exactly. Use User:alice.",
+        ),
+        ({"principal": "User:app-*"}, "The * in User:app-* is not a wildcard"),
+        ({"host": "app1.example"}, "app1.example matches no client"),
+        ({"host": "10.0.0.0/8"}, "10.0.0.0/8 might not match any client"),
+        ({"host": "10.0.0.0/33"}, "10.0.0.0/33 matches no client"),
         ({"host": "2001:db8::1"}, "Write 2001:db8:0:0:0:0:0:1 instead"),
-        ({"kind": "Group"}, "Write on a Group does nothing"),
+        ({"kind": "Group"}, "Write has no effect on a Group"),
     ],
 )
 async def test_a_rule_that_is_about_nobody_or_nothing(
@@ -87,8 +93,11 @@ async def test_the_first_rule_of_a_resource_locks_others_out(stage: Stage) -> No
     plan = await stage.plan(CreateAcls((replace(READ, name="others"),)))
     assert "This is the first ACL on Topic others" in plan.warnings[0]
     plan = await stage.plan(CreateAcls((DENY_ALL,)))
-    assert "every Group that begins with g" in plan.warnings[0]
-    assert "denies everybody from 10.0.0.1 but super users All on every Group" in plan.warnings[1]
+    assert "every Group with the prefix g" in plan.warnings[0]
+    assert (
+        "denies All on every Group with the prefix g to all users connecting from 10.0.0.1 except super users"
+        in plan.warnings[1]
+    )
     assert plan.kafka_command is not None
     assert plan.kafka_command.endswith(
         "--add --deny-principal 'User:*' --operation All --group g --resource-pattern-type prefixed "
@@ -180,19 +189,19 @@ async def test_all_that_an_application_needs_as_kafka_acls_has_it(
 @pytest.mark.parametrize(
     ("options", "why"),
     [
-        ("--consumer --topic orders", "Name the group"),
-        ("--producer", "Name the topics"),
-        ("--producer --topic orders --group billing", "needs no rule about Group billing"),
+        ("--consumer --topic orders", "requires a group"),
+        ("--producer", "require a topic"),
+        ("--producer --topic orders --group billing", "does not need an ACL on Group billing"),
         (
             "--consumer --topic orders --group billing --transactional-id tx",
-            "no rule about TransactionalId tx",
+            "not need an ACL on TransactionalId tx",
         ),
-        ("--consumer --topic orders --group billing --idempotent", "goes with a producer"),
-        ("--producer --topic orders --operation Read", "name no operation"),
-        ("--topic orders", "Name an operation"),
-        ("--operation Read", "Name an operation"),
-        ("--operation Read --topic orders --deny-host 10.0.0.1", "goes with --allow-principal"),
-        ("--operation Read --cluster --resource-pattern-type prefixed", "no prefix"),
+        ("--consumer --topic orders --group billing --idempotent", "requires the producer role"),
+        ("--producer --topic orders --operation Read", "cannot be combined with an operation"),
+        ("--topic orders", "Specify an operation"),
+        ("--operation Read", "Specify an operation"),
+        ("--operation Read --topic orders --deny-host 10.0.0.1", "--allow-host with --allow-principal"),
+        ("--operation Read --cluster --resource-pattern-type prefixed", "cannot use the prefixed"),
     ],
 )
 def test_what_makes_no_rules(options: str, why: str) -> None:
@@ -221,7 +230,7 @@ async def test_what_consumers_and_producers_share_may_be_gone_already(stage: Sta
     assert len(plan.facts) == 2
     assert plan.warnings[0] == "This ACL does not exist: Allow User:alice Describe on Topic orders."
     assert plan.command == f"ktui acl delete {words} --confirm User:alice"
-    assert (await stage.operator.apply(plan, typed="User:alice")).sentence == "Deleted 2 rules."
+    assert (await stage.operator.apply(plan, typed="User:alice")).sentence == "Deleted 2 ACLs."
     assert stage.groups.rules == []
 
 
@@ -252,7 +261,7 @@ async def test_blanks_at_the_end_of_a_principal_are_seen_and_kept(stage: Stage) 
 async def test_a_prefix_is_new_where_there_are_rules_for_single_names_only(stage: Stage) -> None:
     prefix = replace(READ, pattern="prefixed")
     assert (
-        "first ACL on every Topic that begins with orders"
+        "first ACL on every Topic with the prefix orders"
         in (await stage.plan(CreateAcls((prefix,)))).warnings[0]
     )
     stage.groups.rules = [replace(prefix, name="ord")]
@@ -264,7 +273,7 @@ async def test_rules_are_deleted(stage: Stage) -> None:
     assert plan.confirmation.expected == "User:alice"
     assert "No ACLs will remain on Topic orders" in plan.warnings[0]
     outcome = await stage.operator.apply(plan, typed="User:alice")
-    assert outcome.sentence == "Deleted 1 rule."
+    assert outcome.sentence == "Deleted 1 ACL."
     assert stage.groups.rules == []
     assert "This ACL does not exist: Allow User:alice" in await stage.refused(DeleteAcls((READ,)))
 
@@ -313,7 +322,7 @@ async def test_lost_answers(stage: Stage, change: Change, api: ApiKey) -> None:
 async def test_lost_and_not_to_be_found_out(stage: Stage, change: Change, api: ApiKey) -> None:
     stage.groups.breaks[api] = ConnectionBroke("it broke")
     stage.groups.takes_effect = False
-    with pytest.raises(UnknownOutcome, match="is not known"):
+    with pytest.raises(UnknownOutcome, match="unknown whether"):
         await stage.do(change)
 
 

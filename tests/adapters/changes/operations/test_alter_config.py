@@ -106,7 +106,7 @@ async def test_what_each_broker_has_is_asked_of_one_that_answers(admin: FakeAdmi
     admin.dead = {1, 2}
     assert "node.id" in await read_configs(admin, ConfigOwner.all_brokers())
     admin.dead = {1, 2, 3}
-    with pytest.raises(NoResponseError, match="No broker tells its settings"):
+    with pytest.raises(NoResponseError, match="No broker returned its configs"):
         await read_configs(admin, ConfigOwner.all_brokers())
 
 

@@ -64,7 +64,7 @@ async def test_one_is_refused_and_the_others_are_changed(operator_of: Make, litt
     assert outcome.state is OutcomeState.INCOMPLETE
     assert outcome.sentence == "Changed 2 of 3 topics: retention.ms=1d."
     assert outcome.notes == (
-        "Not permitted: payments was not changed; needs the right AlterConfigs on topic payments.",
+        "Not authorized: payments was not changed. Requires AlterConfigs on topic payments.",
     )
     assert retentions(little) == ["86400000", "1000", "86400000"]
 
@@ -74,7 +74,7 @@ async def test_all_are_refused(operator_of: Make, little: LittleCluster) -> None
     little.refusing = dict.fromkeys(NAMES, 29)
     with pytest.raises(
         AuthorizationError,
-        match=r"^Not permitted: orders was not changed; .*\. The other topics were not changed either\.$",
+        match=r"^Not authorized: orders was not changed\. .*\. The other topics were not changed either\.$",
     ):
         await operator_of().apply(plan, typed="yes")
 
@@ -122,7 +122,7 @@ async def test_none_is_changed_when_one_was_made_anew(
 ) -> None:
     plan = await operator_of().plan(alter_configs_of(OWNERS, DAY))
     admin.put("refunds", ((1, 2),), topic_id=SECOND_ID)
-    with pytest.raises(RequestError, match="left alone"):
+    with pytest.raises(RequestError, match="deleted and recreated in the meantime"):
         await operator_of().apply(plan, typed="yes")
     assert retentions(little) == ["1000", "1000", None]
 

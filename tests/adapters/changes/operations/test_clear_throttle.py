@@ -63,7 +63,9 @@ async def test_who_may_not_ask_is_told_the_rights(
         raise AuthorizationError(31, "CLUSTER_AUTHORIZATION_FAILED", "needs DescribeConfigs on Cluster")
 
     admin.link.answer(ApiKey.DESCRIBE_CONFIGS, refuse)
-    with pytest.raises(AuthorizationError, match="To remove a throttle it takes AlterConfigs on Cluster and"):
+    with pytest.raises(
+        AuthorizationError, match="To remove a throttle, you need AlterConfigs on Cluster and"
+    ):
         await operator.plan(CLEAR)
 
 

@@ -65,7 +65,7 @@ def make(stub: StubWorker, operator: Operator, tmp_path: Path) -> Iterator[Make]
 
 async def test_one_value_changes_and_secrets_are_sent_as_they_were(stub: StubWorker, make: Make) -> None:
     sets = {"topics": Secret("new"), "pin": Secret("***"), "url": Secret("http://***@s3/")}
-    assert await make(partial(EditConnector, sets=sets)) == "to-s3 is changed and runs."
+    assert await make(partial(EditConnector, sets=sets)) == "to-s3 was changed and is running."
     config = {"connector.class": KIND, "topics": "new", "pin": "hunter1", "url": "http://me:hunter4@s3/"}
     assert stub.sent[-1] == config
     await make(partial(EditConnector, deletes=("url",), sets={"pin": Secret("hunter5")}))
@@ -111,7 +111,7 @@ async def test_an_edit_that_never_arrived_is_not_told_as_done(stub: StubWorker, 
     worker = Worker(parse_web_address(stub.url, ""), timeout_s=2)
     plan = await operator.plan(EditConnector(worker, "to-s3", {"topics": Secret("new")}))
     stub.unanswered = {"PUT /connectors/to-s3/config"}
-    with pytest.raises(UnknownOutcome, match="Whether to-s3 was changed is not known"):
+    with pytest.raises(UnknownOutcome, match="unknown whether to-s3 was changed"):
         await operator.apply(plan, typed=plan.confirmation.expected)
 
 
@@ -131,7 +131,7 @@ async def test_one_that_was_made_and_failed_is_told_although_its_answer_was_lost
 async def test_a_new_connector_may_begin_stopped(stub: StubWorker, make: Make) -> None:
     del stub.connectors["to-s3"]
     kind = partial(CreateConnector, values=NEW, initial_state="STOPPED")
-    assert await make(kind) == "to-s3 is created and stays stopped."
+    assert await make(kind) == "to-s3 was created and is still stopped."
     assert stub.sent[-1]["initial_state"] == "STOPPED"
 
 
@@ -164,7 +164,7 @@ async def test_offsets_of_a_source_are_told_by_what_their_fields_say(
     stub.takes_effect = False
     stub.offsets = [{**told, "offset": {"id": 7, "at": 1}}]
     assert (await operator.apply(plan, typed="to-s3")).state is OutcomeState.DONE
-    with pytest.raises(RequestError, match="are these already"):
+    with pytest.raises(RequestError, match="already has these offsets"):
         await operator.plan(change)
 
 
@@ -180,20 +180,20 @@ async def test_offsets_that_a_connector_keeps_elsewhere_are_pointed_at(
     outcome = await operator.apply(plan, typed="to-s3")
     assert outcome.is_done
     assert outcome.notes == (
-        "This connector may keep offsets of its own elsewhere: those have to be changed there.",
+        "This connector may also store offsets in an external system. Change those separately.",
     )
 
 
 async def test_offsets_are_changed_of_a_stopped_connector_only(stub: StubWorker, make: Make) -> None:
     wanted = tuple(parse_offsets(["orders:0=7"]))
-    with pytest.raises(RequestError, match="it is running; stop it first"):
+    with pytest.raises(RequestError, match=r"the connector is running\. Stop it first"):
         await make(partial(SetConnectorOffsets, offsets=wanted))
     stub.put("to-s3", state="STOPPED")
     assert await make(partial(SetConnectorOffsets, offsets=wanted)) == "to-s3 is set to these offsets."
     assert stub.offsets == [
         {"partition": {"kafka_topic": "orders", "kafka_partition": 0}, "offset": {"kafka_offset": 7}}
     ]
-    with pytest.raises(RequestError, match="are these already"):
+    with pytest.raises(RequestError, match="already has these offsets"):
         await make(partial(SetConnectorOffsets, offsets=wanted))
     assert await make(ResetConnectorOffsets) == "to-s3 is reset."
     assert stub.offsets == []

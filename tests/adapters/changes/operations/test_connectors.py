@@ -51,7 +51,7 @@ def make(stub: StubWorker, tmp_path: Path) -> Make:
 
 async def test_only_what_failed_is_restarted(stub: StubWorker, make: Make) -> None:
     outcome = await make(RestartConnector)
-    assert outcome == Outcome(OutcomeState.DONE, "to-s3 is restarted and runs.")
+    assert outcome == Outcome(OutcomeState.DONE, "to-s3 was restarted and is running.")
     assert stub.changes == ["POST /connectors/to-s3/restart?includeTasks=true&onlyFailed=true"]
     with pytest.raises(RequestError, match="neither to-s3 nor any of its tasks has failed"):
         await make(RestartConnector)
@@ -66,14 +66,14 @@ async def test_what_fails_again_is_told_with_its_cause(stub: StubWorker, make: M
 
 async def test_a_worker_before_3_restarts_each_task(stub: StubWorker, make: Make) -> None:
     stub.restarts_alone = True
-    assert await make(RestartConnector) == Outcome(OutcomeState.DONE, "to-s3 is restarted and runs.")
+    assert await make(RestartConnector) == Outcome(OutcomeState.DONE, "to-s3 was restarted and is running.")
     assert stub.changes[1:] == ["POST /connectors/to-s3/tasks/1/restart"]
 
 
 async def test_a_restart_that_stopped_half_way_is_not_said_to_be_none(stub: StubWorker, make: Make) -> None:
     stub.restarts_alone = True
     stub.refuses["POST /connectors/to-s3/tasks"] = (500, {"message": "no"})
-    with pytest.raises(UnknownOutcome, match="Whether to-s3 was restarted is not known"):
+    with pytest.raises(UnknownOutcome, match="unknown whether to-s3 was restarted"):
         await make(RestartConnector)
 
 
@@ -119,7 +119,7 @@ async def test_nothing_is_sent_to_a_worker_of_another_cluster(
     stub: StubWorker, make: Make, kind: type[ConnectorChange]
 ) -> None:
     stub.refuses["GET /"] = (200, {"kafka_cluster_id": "other"})
-    with pytest.raises(GuardRefused, match="belongs to cluster other, not to cluster-a"):
+    with pytest.raises(GuardRefused, match="belongs to cluster other, not cluster-a"):
         await make(kind)
     assert stub.changes == []
 
@@ -132,5 +132,5 @@ async def test_a_rebalance_refuses_it(stub: StubWorker, make: Make) -> None:
 
 async def test_a_leader_that_is_dead_leaves_it_open(stub: StubWorker, make: Make) -> None:
     stub.refuses["PUT"] = (500, {"message": "IO Error trying to forward REST request: refused"})
-    with pytest.raises(UnknownOutcome, match="Whether to-s3 was paused is not known"):
+    with pytest.raises(UnknownOutcome, match="unknown whether to-s3 was paused"):
         await make(PauseConnector)

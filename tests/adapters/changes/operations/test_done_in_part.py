@@ -70,8 +70,8 @@ async def test_topics_of_which_one_was_not_deleted_are_not_called_queued(
 @pytest.mark.parametrize(
     ("change", "sentence", "left"),
     [
-        (CreateAcls((WRITE, ALTER)), "Created 1 of 2 rules.", [READ, WRITE]),
-        (DeleteAcls((READ, ALTER)), "Deleted 1 of 2 rules.", [ALTER]),
+        (CreateAcls((WRITE, ALTER)), "Created 1 of 2 ACLs.", [READ, WRITE]),
+        (DeleteAcls((READ, ALTER)), "Deleted 1 of 2 ACLs.", [ALTER]),
     ],
 )
 async def test_rules_of_which_one_was_refused(

@@ -13,7 +13,7 @@ from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster, with_orders
 
 OFF_2 = Reassign({("orders", 0): (1, 3)}, drained=2)
-REMAIN = "3 partitions of 1 topic that this login may not describe remain on broker 2."
+REMAIN = "3 partitions remain on broker 2, in 1 topic that you are not authorized to describe."
 
 
 @pytest.fixture
@@ -46,12 +46,15 @@ async def test_a_broker_that_does_not_tell(
     """One that is down is often drained, and nobody can look into it: that is said, and is not a failure."""
     operator = operator_of()
     admin.dead = {2}
-    assert "may not describe remain on broker 2 is not known" in (await operator.plan(OFF_2)).warnings[0]
+    assert (
+        "Broker 2 could not be checked for topics that you are not authorized to describe"
+        in (await operator.plan(OFF_2)).warnings[0]
+    )
     del admin.brokers[2]
     plan = await operator.plan(OFF_2)
     outcome = await operator.apply(plan, typed="yes")
     assert outcome.is_done
-    assert outcome.notes[0].startswith("Broker 2 is down, so whether it holds topics")
+    assert outcome.notes[0].startswith("Broker 2 is down, so ktui cannot check it for topics")
     assert plan.warnings[0] == outcome.notes[0]
 
 

@@ -165,10 +165,10 @@ async def test_a_record_is_skipped_only_where_there_is_one(stage: Stage) -> None
     with pytest.raises(ConfigError, match="Specify the partition"):
         await stage.plan(ResetOffsets("billing", ResetTarget.SKIP))
     stage.offsets["orders", 0] = 10
-    assert "it has read all of orders 0" in await stage.refused(
+    assert "it is already at the end of orders 0" in await stage.refused(
         ResetOffsets("billing", ResetTarget.SKIP, only=(("orders", (0,)),))
     )
-    assert "it has committed nothing on others 0" in await stage.refused(
+    assert "it has no committed offset for others 0" in await stage.refused(
         ResetOffsets("billing", ResetTarget.SKIP, only=(("others", (0,)),))
     )
 
@@ -187,7 +187,7 @@ async def test_offsets_of_a_file(stage: Stage) -> None:
 
 async def test_what_is_there_already_is_not_sent(stage: Stage) -> None:
     outcome = await stage.do(ResetOffsets("billing", ResetTarget.OFFSET, 3, only=(("orders", (0,)),)))
-    assert outcome.sentence == "billing is there already; nothing was sent."
+    assert outcome.sentence == "billing is already at these offsets. Nothing was sent."
     assert stage.admin.link.changes == []
 
 
@@ -212,7 +212,9 @@ EACH = pytest.mark.parametrize("change", CHANGES, ids=lambda change: type(change
 async def test_refused_while_members_are_there(stage: Stage, change: Change) -> None:
     stage.groups.members["billing"] = [MEMBER]
     told = await stage.refused(change)
-    assert f"stop {'them' if isinstance(change, DeleteGroupOffsets) else 'it'} first" in told.lower()
+    assert (
+        f"stop {'them' if isinstance(change, DeleteGroupOffsets) else 'the consumer'} first" in told.lower()
+    )
     stage.groups.members["billing"] = [MEMBER, MEMBER]
     assert "stop them first" in (await stage.refused(change)).lower()
     assert stage.admin.link.changes == []
@@ -222,7 +224,7 @@ async def test_refused_while_members_are_there(stage: Stage, change: Change) -> 
 async def test_refused_when_members_come_between_plan_and_apply(stage: Stage, change: Change) -> None:
     plan = await stage.plan(change)
     stage.groups.members["billing"] = [MEMBER]
-    with pytest.raises(RequestError, match=r"[Ss]top (it|them) first"):
+    with pytest.raises(RequestError, match=r"Stop (the consumer|them) first"):
         await stage.operator.apply(plan, typed=plan.confirmation.expected)
     assert stage.admin.link.changes == []
 
@@ -231,7 +233,7 @@ async def test_refused_when_members_come_between_plan_and_apply(stage: Stage, ch
 async def test_a_group_that_is_not_there(stage: Stage, change: Change) -> None:
     del stage.groups.offsets["billing"]
     told = await stage.refused(change)
-    assert told.startswith("There is no group billing, or this principal may not Describe it.")
+    assert told.startswith("Group billing does not exist, or you are not authorized to describe it.")
     assert ("specify its topics" in told) is isinstance(change, ResetOffsets)
 
 
@@ -294,7 +296,7 @@ async def test_the_coordinator_says_no(stage: Stage, change: Change, code: int) 
     before = dict(stage.offsets)
     with pytest.raises(AuthorizationError if code == 30 else RequestError) as caught:
         await stage.do(change)
-    assert str(caught.value).startswith(("billing was not", "Not permitted: billing was not"))
+    assert str(caught.value).startswith(("billing was not", "Not authorized: billing was not"))
     assert stage.offsets == before
 
 
@@ -332,14 +334,16 @@ async def test_offsets_of_a_topic_that_no_member_reads(stage: Stage) -> None:
 
 async def test_a_share_group_is_left_alone(stage: Stage) -> None:
     stage.groups.types["billing"] = "share"
-    assert "is a share group" in await stage.refused(ResetOffsets("billing", ResetTarget.EARLIEST))
+    assert "not supported for share groups" in await stage.refused(
+        ResetOffsets("billing", ResetTarget.EARLIEST)
+    )
 
 
 def test_topics_and_partitions_as_they_are_written() -> None:
     assert parse_only("orders") == ("orders", None)
     assert parse_only("orders:0, 2") == ("orders", (0, 2))
     for bad in ("", ":1", "orders:", "orders:x", "orders:-1"):
-        with pytest.raises(ConfigError, match="write a topic"):
+        with pytest.raises(ConfigError, match="expected a topic"):
             parse_only(bad)
 
 
@@ -368,16 +372,16 @@ async def test_who_reads_a_topic(stage: Stage) -> None:
     stage.groups.members["billing"] = [MEMBER, other]
     assert await readers_of(stage.admin, topic) == (ReadingGroup("billing", 1, 13),)
     plan = await stage.plan(DeleteTopic("orders"))
-    assert plan.warnings[0] == "It is read now by billing (1 member, lag 13)."
+    assert plan.warnings[0] == "This topic is being consumed by billing (1 member, lag 13)."
     stage.groups.members["billing"] = []
     plan = await stage.plan(DeleteTopic("orders"))
-    assert not any("read now" in warning for warning in plan.warnings)
+    assert not any("being consumed" in warning for warning in plan.warnings)
 
 
 async def test_readers_that_could_not_be_asked_for_are_not_known(stage: Stage) -> None:
     del stage.admin.link.answers[ApiKey.LIST_GROUPS]
     plan = await stage.plan(DeleteTopic("orders"))
-    assert plan.warnings[0].startswith("Which groups read it now is not known")
+    assert plan.warnings[0].startswith("Cannot determine which groups are consuming this topic")
 
 
 async def test_readers_are_unknown_while_an_offsets_partition_is_offline(stage: Stage) -> None:
@@ -389,7 +393,7 @@ async def test_readers_are_unknown_while_an_offsets_partition_is_offline(stage: 
     stage.admin.brokers = {1: "one:9092"}
     stage.groups.members["billing"] = [MEMBER]
     plan = await stage.plan(DeleteTopic("orders"))
-    assert plan.warnings[0] == "It is read now by billing (1 member, lag 13)."
+    assert plan.warnings[0] == "This topic is being consumed by billing (1 member, lag 13)."
 
 
 async def test_the_lag_of_readers_counts_what_is_there(stage: Stage) -> None:
@@ -406,19 +410,19 @@ async def test_what_is_said_of_several_topics_names_those_that_it_is_about(stage
     stage.admin.brokers = {1: "one:9092"}
     stage.groups.members["billing"] = [MEMBER]
     plan = await stage.plan(DeleteTopics((DeleteTopic("orders"), DeleteTopic("others"))))
-    assert plan.warnings[0] == "orders: It is read now by billing (1 member, lag 13)."
-    assert "others: Its configuration cannot be read" in " ".join(plan.warnings)
-    assert any(warning.startswith("auto.create.topics.enable is on") for warning in plan.warnings)
+    assert plan.warnings[0] == "orders: This topic is being consumed by billing (1 member, lag 13)."
+    assert "others: The topic's configs cannot be read" in " ".join(plan.warnings)
+    assert any(warning.startswith("auto.create.topics.enable is true, so") for warning in plan.warnings)
 
 
 async def test_offsets_that_may_not_be_told_are_not_taken_for_none(stage: Stage) -> None:
     stage.offsets.clear()
     stage.offsets["secret", 0] = 9
     stage.groups.hidden = {"secret", "__consumer_offsets"}
-    told = "nothing was committed on topics that this principal may describe; needs Describe on Topic"
+    told = "no committed offsets on the topics that you are authorized to describe; needs Describe on Topic"
     assert told in await stage.refused(ResetOffsets("billing", ResetTarget.EARLIEST))
     said = await stage.refused(DeleteGroupOffsets("billing", ("secret",)))
-    assert "its offsets on secret are not told; needs Describe on topic secret." in said
+    assert "you are not authorized to read its offsets on secret. Requires Describe on topic secret." in said
     plan = await stage.plan(DeleteGroup("billing"))
     assert (plan.facts, plan.undo) == (
         (f"The offsets to be deleted cannot all be listed: {told}",),

@@ -68,7 +68,7 @@ async def test_limits_are_set_one_by_one(operator: Operator, quotas: LittleQuota
     await operator.validate(plan.change)
     assert quotas.quotas[ALICE] == {PRODUCER: 5e6}
     outcome = await operator.apply(plan, typed="yes")
-    assert outcome.sentence == "Set limits of user alice: producer rate 20 MB/s, consumer rate 5 MB/s."
+    assert outcome.sentence == "Set quotas for user alice: producer rate 20 MB/s, consumer rate 5 MB/s."
     assert quotas.quotas[ALICE] == asked
     line = audit_lines(paths)[0]
     assert line["subject"] == {"kind": "quota", "names": ["user alice"]}
@@ -80,10 +80,16 @@ async def test_limits_are_set_one_by_one(operator: Operator, quotas: LittleQuota
 @pytest.mark.parametrize(
     ("entity", "told"),
     [
-        ({"user": None}, "It reaches each user without a closer quota"),
-        ({"user": None, "client-id": "app"}, "It reaches client id app of each user without a closer quota"),
-        ({"client-id": None}, "It reaches each client id without a closer quota"),
-        ({"user": "bob", "client-id": "app"}, "All clients of user bob with the id app share it."),
+        ({"user": None}, "applies separately to each user, unless a more specific quota"),
+        (
+            {"user": None, "client-id": "app"},
+            "applies separately to client ID app of each user, unless a more specific quota",
+        ),
+        ({"client-id": None}, "applies separately to each client ID, unless a more specific quota"),
+        (
+            {"user": "bob", "client-id": "app"},
+            "The quota is shared by all clients of user bob with client ID app.",
+        ),
     ],
 )
 async def test_whom_it_reaches(operator: Operator, entity: dict[str, str | None], told: str) -> None:
@@ -96,7 +102,9 @@ async def test_what_to_know(operator: Operator, quotas: LittleQuotas) -> None:
     plan = await operator.plan(SetQuota({"user": None}, {PRODUCER: 1e6}))
     assert "A more specific producer rate quota takes precedence: user alice (5 MB/s)." in plan.warnings
     assert "Clients that exceed the new quota will be throttled immediately." in plan.warnings
-    assert "Each broker counts on its own: 3 of them let 3 times as much through." in plan.facts
+    assert (
+        "Quotas are enforced per broker, so 3 brokers allow up to 3 times this rate in total." in plan.facts
+    )
     higher = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 6e6}))
     assert higher.warnings == ()
     named = await operator.plan(SetQuota({"user": "User:alice"}, {PRODUCER: 1e6}))
@@ -104,11 +112,14 @@ async def test_what_to_know(operator: Operator, quotas: LittleQuotas) -> None:
 
 
 async def test_what_holds_when_a_limit_is_gone(operator: Operator, quotas: LittleQuotas) -> None:
-    assert (await operator.plan(DeleteQuota(OF_ALICE))).warnings == ("Nothing else limits it then.",)
+    assert (await operator.plan(DeleteQuota(OF_ALICE))).warnings == ("No other quota will apply.",)
     quotas.quotas[("user", None),] = {PRODUCER: 1e6}
     for change in (DeleteQuota(OF_ALICE), SetQuota(OF_ALICE, {PRODUCER: None})):
         plan = await operator.plan(change)
-        assert "Its producer rate is then limited only by user (default) (1 MB/s)." in plan.warnings
+        assert (
+            "After this change, its producer rate is limited only by user (default) (1 MB/s)."
+            in plan.warnings
+        )
 
 
 async def test_some_limits_are_deleted_or_all(operator: Operator, quotas: LittleQuotas) -> None:
@@ -123,7 +134,7 @@ async def test_some_limits_are_deleted_or_all(operator: Operator, quotas: Little
     assert plan.undo == "ktui quota set --user alice --producer-rate 5000000 --request-percentage 12.5"
     await operator.validate(DeleteQuota(OF_ALICE))
     outcome = await operator.apply(plan, typed="alice")
-    assert outcome.sentence == "Deleted limits of user alice: producer rate, request percentage."
+    assert outcome.sentence == "Deleted quotas for user alice: producer rate, request percentage."
     assert quotas.quotas == {}
     with pytest.raises(RequestError, match="it has no quotas"):
         await operator.plan(DeleteQuota(OF_ALICE))
@@ -137,15 +148,15 @@ async def test_a_limit_that_is_not_there_is_not_deleted(operator: Operator) -> N
 @pytest.mark.parametrize(
     ("change", "sentence"),
     [
-        (SetQuota({}, {PRODUCER: 1.0}), "Say whom it is for"),
+        (SetQuota({}, {PRODUCER: 1.0}), "Specify a user, a client ID"),
         (SetQuota(OF_ALICE), "at least one quota"),
-        (SetQuota({"ip": "10.0.0.1", "user": "a"}, {PRODUCER: 1.0}), "not for both"),
+        (SetQuota({"ip": "10.0.0.1", "user": "a"}, {PRODUCER: 1.0}), "cannot also specify"),
         (SetQuota({"ip": "10.0.0.1"}, {PRODUCER: 1.0}), "producer rate quota does not apply to IP addresses"),
         (
             SetQuota(OF_ALICE, {"connection_creation_rate": 1.0}),
             "connection rate quota does not apply to users",
         ),
-        (DeleteQuota({"user": "alice", "cell": "7"}), "Quotas for 'cell' are not known here"),
+        (DeleteQuota({"user": "alice", "cell": "7"}), "Quota entity type 'cell' is not supported"),
     ],
 )
 async def test_what_no_cluster_takes(operator: Operator, change: Change, sentence: str) -> None:
@@ -157,7 +168,7 @@ async def test_it_is_refused_without_the_right(operator: Operator, quotas: Littl
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
     quotas.errors[ApiKey.ALTER_CLIENT_QUOTAS] = (31, None)
     with pytest.raises(
-        AuthorizationError, match="user alice was not changed; needs the right AlterConfigs on Cluster"
+        AuthorizationError, match=r"user alice was not changed\. Requires AlterConfigs on Cluster"
     ):
         await operator.apply(plan, typed="yes")
 
@@ -170,7 +181,7 @@ async def test_a_lost_answer_is_found_out(operator: Operator, admin: FakeAdmin, 
     assert "The connection was lost" in outcome.notes[0]
     admin.takes_effect = False
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 2e6}))
-    with pytest.raises(UnknownOutcome, match="Whether user alice was changed is not known"):
+    with pytest.raises(UnknownOutcome, match="unknown whether the quotas for user alice were changed"):
         await operator.apply(plan, typed="yes")
 
 
@@ -179,7 +190,7 @@ async def test_what_others_changed_meanwhile_is_looked_at_again(
 ) -> None:
     plan = await operator.plan(DeleteQuota(OF_ALICE))
     quotas.quotas[ALICE] = {PRODUCER: 7e6}
-    with pytest.raises(RequestError, match="Look at it again"):
+    with pytest.raises(RequestError, match="Review them and try again"):
         await operator.apply(plan, typed="alice")
     assert quotas.quotas[ALICE] == {PRODUCER: 7e6}
 
@@ -189,7 +200,7 @@ async def test_an_answer_about_nothing_is_a_lost_one(
 ) -> None:
     admin.link.answer(ApiKey.ALTER_CLIENT_QUOTAS, lambda request: {"entries": []})
     plan = await operator.plan(SetQuota(OF_ALICE, {PRODUCER: 1e6}))
-    with pytest.raises(UnknownOutcome, match="Whether user alice was changed is not known"):
+    with pytest.raises(UnknownOutcome, match="unknown whether the quotas for user alice were changed"):
         await operator.apply(plan, typed="yes")
 
 
@@ -211,8 +222,8 @@ async def test_an_old_broker(operator: Operator, admin: FakeAdmin) -> None:
     ("option", "typed", "sentence"),
     [
         ("--producer-rate", "fast", "expected bytes per second, such as 20M"),
-        ("--request-percentage", "0", "must be a number above 0"),
-        ("--connection-rate", "nan", "must be a number above 0"),
+        ("--request-percentage", "0", "must be a number greater than 0"),
+        ("--connection-rate", "nan", "must be a number greater than 0"),
         ("--user", "", "must not be empty"),
     ],
 )

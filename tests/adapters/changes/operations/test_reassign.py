@@ -74,7 +74,7 @@ async def test_a_copy_that_was_added_after_the_plan_is_not_taken_away(
 ) -> None:
     plan = await operator.plan(Reassign({ORDERS: (2, 1)}, waits=False))
     admin.put("orders", ((1, 2, 3), (2, 3)))
-    with pytest.raises(RequestError, match="Nothing was moved: orders-0 has other replicas by now"):
+    with pytest.raises(RequestError, match="Nothing was reassigned: the replicas of orders-0 have changed"):
         await operator.apply(plan, typed="yes")
     assert not cluster.moving
 
@@ -90,7 +90,7 @@ async def test_the_end_of_one_move_leaves_the_throttle_of_another_on(
     long, short = await begun(operator, cluster, *moves)
     cluster.arrive(*OTHERS)
     (note,) = (await short).notes
-    assert "stays on broker 1, 2, 3, where other partitions are being moved" in note
+    assert "remains on broker 1, 2, 3, where other reassignments are in progress" in note
     assert throttled(cluster) == {"1", "2", "3"}
     cluster.arrive(*ORDERS)
     assert (await long).is_done
@@ -119,7 +119,7 @@ async def test_moves_outlast_controllers_that_do_not_answer(
     monkeypatch.setattr(arrival, "_BLIND", 0)
     (task,) = await begun(operator, cluster, Reassign({ORDERS: (1, 2)}, throttle=RATE))
     admin.link.answer(ApiKey.LIST_PARTITION_REASSIGNMENTS, silent)
-    with pytest.raises(UnknownOutcome, match=r"does not tell of its moves.*throttle stays in place"):
+    with pytest.raises(UnknownOutcome, match=r"stopped reporting its reassignments.*throttle stays in place"):
         await task
     assert throttled(cluster) == {"1", "2", "3"}
 
@@ -182,7 +182,7 @@ async def test_a_throttle_that_others_may_need_stays_on(
     cluster.arrive(*ORDERS)
     outcome = await task
     assert (outcome.state, outcome.sentence) == (OutcomeState.INCOMPLETE, "Reassigned 1 partition.")
-    assert "so the throttle stays on; to end it: ktui partition reassign" in outcome.notes[0]
+    assert "for other reassignments. To remove it, run: ktui partition reassign" in outcome.notes[0]
     assert throttled(cluster) == {"1", "2", "3"}
 
 
@@ -270,7 +270,8 @@ async def test_a_move_that_nobody_carries_out_is_not_said_to_be_cancelled(
     assert outcome.state is OutcomeState.INCOMPLETE
     assert outcome.sentence == "Reassigned 0 partitions."
     assert outcome.notes == (
-        "orders-0 is on 1, 2 and not being moved any more: the move was cancelled, or not carried out.",
+        "orders-0 has replicas 1, 2 and is no longer being reassigned. The reassignment was cancelled or was "
+        "not carried out.",
     )
 
 
@@ -281,7 +282,7 @@ async def test_a_topic_that_is_deleted_on_the_way_has_not_arrived(
     del admin.topics["orders"], cluster.moving[ORDERS]
     outcome = await task
     assert outcome.sentence == "Reassigned 0 partitions."
-    assert outcome.notes == ("orders-0 is not there any more, or this principal may not see it.",)
+    assert outcome.notes == ("orders-0 no longer exists, or you are not authorized to describe it.",)
 
 
 async def test_where_partitions_are_is_not_guessed(
@@ -309,4 +310,4 @@ async def test_an_interrupted_move_tells_of_its_throttle(operator: Operator, clu
     with pytest.raises(asyncio.CancelledError):
         await task
     assert throttled(cluster)
-    assert "goes on with it. The throttle stays in place until" in told[-1].sentence
+    assert "will continue to apply it. The throttle stays in place until" in told[-1].sentence

@@ -67,7 +67,7 @@ async def test_one_that_breaks_the_rule_is_not_sent(stub: StubRegistry, operator
 async def test_the_registry_refuses(stub: StubRegistry, operator: Operator) -> None:
     plan = await operator.plan(change(stub))
     stub.answers[REGISTER] = 409
-    with pytest.raises(RequestError, match=r"order\.avsc was not registered: the registry says HTTP 409"):
+    with pytest.raises(RequestError, match=r"order\.avsc was not registered: the registry returned HTTP 409"):
         await operator.apply(plan)
 
 

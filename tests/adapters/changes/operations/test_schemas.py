@@ -131,7 +131,7 @@ async def test_a_version_that_was_registered_meanwhile_stays(
     server.add("orders-value", '"string"')
     server.changes.clear()
     with pytest.raises(
-        RequestError, match="orders-value was not deleted: somebody else changed it meanwhile"
+        RequestError, match="orders-value was not deleted: it has been modified since the plan was made"
     ):
         await operator.apply(plan, typed="orders-value")
     assert server.changes == []
@@ -159,7 +159,7 @@ async def test_nothing_is_deleted_for_good_while_it_is_not_known_who_refers_to_i
     registry: SubjectRegistry, operator: Operator, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     def is_silent(version: SubjectVersion) -> tuple[SubjectVersion, ...]:
-        raise Failed("no answer from the registry")
+        raise Failed("no response from the registry")
 
     monkeypatch.setattr(registry, "referring", is_silent)
     with pytest.raises(RequestError, match="did not report whether other schemas reference it"):
@@ -230,7 +230,7 @@ async def test_a_rule_that_somebody_else_set_meanwhile_stays(
 ) -> None:
     plan = await operator.plan(SetCompatibility(registry, "orders-value", "NONE"))
     server.rules["orders-value"] = "FULL"
-    with pytest.raises(RequestError, match="somebody else changed it meanwhile"):
+    with pytest.raises(RequestError, match="it has been modified since the plan was made"):
         await operator.apply(plan, typed="yes")
     assert server.rules["orders-value"] == "FULL"
 

@@ -156,7 +156,7 @@ async def test_somebody_was_quicker(
 ) -> None:
     plan = await operator.plan(change)
     users.users[change.user] = {"SCRAM-SHA-512": (4096, OLD)}
-    with pytest.raises(RequestError, match="somebody has changed the user meanwhile"):
+    with pytest.raises(RequestError, match="credentials have changed since the plan was made"):
         await operator.apply(plan, typed=plan.confirmation.expected)
     assert users.admin.link.changes == []
 
@@ -219,7 +219,7 @@ async def test_brokers_without_scram_users(operator: Operator) -> None:
 
 async def test_no_right(users: LittleUsers, operator: Operator) -> None:
     users.errors[ALTER] = (31, None)
-    with pytest.raises(AuthorizationError, match="needs the right Alter on Cluster"):
+    with pytest.raises(AuthorizationError, match="Requires Alter on Cluster"):
         await do(operator, BOB)
 
 

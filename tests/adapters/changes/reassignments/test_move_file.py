@@ -34,9 +34,7 @@ def test_the_file_for_the_way_back_is_read_and_its_directories_are_left_to_the_b
     told: list[str] = []
     rows = [row(log_dirs=["/data/disk1", "/data/disk2"]), row(partition=1, log_dirs=["any", "any"])]
     assert read_moves(written(tmp_path, {"partitions": rows}), told.append)[("orders", 0)] == (1, 2)
-    assert [sentence.partition(":")[0] for sentence in told] == [
-        "the brokers choose the directories themselves"
-    ]
+    assert [sentence.partition(":")[0] for sentence in told] == ["log_dirs in the file is ignored"]
     assert read_moves(written(tmp_path, {"partitions": rows[1:]}), told.append)
     assert len(told) == 1
 
@@ -46,20 +44,20 @@ def test_all_that_generate_prints_is_not_one_document(tmp_path: Path) -> None:
     document = json.dumps({"version": 1, "partitions": [row()]})
     headings = ("Current partition replica assignment", "Proposed partition reassignment configuration")
     file.write_text("\n".join(f"{heading}\n{document}\n" for heading in headings))
-    with pytest.raises(ConfigError, match='keep only the JSON below "Proposed partition reassignment conf'):
+    with pytest.raises(ConfigError, match='Keep only the JSON below "Proposed partition reassignment conf'):
         read_moves(file)
 
 
 @pytest.mark.parametrize(
     ("wrong", "why"),
     [
-        ({"log_dirs": ["any"]}, "log_dirs must be a list as long as replicas"),
+        ({"log_dirs": ["any"]}, "log_dirs must be a list of the same length as replicas"),
         ({"replicas": "12"}, "replicas must be a list"),
-        ({"replicas": [1, 2.5]}, "2.5 is not a broker id"),
-        ({"replicas": [True]}, "True is not a broker id"),
-        ({"partition": None}, "its partition is missing"),
-        ({"topic": 7}, "its topic is missing"),
-        ({"partition": 1}, "names orders-1 twice"),
+        ({"replicas": [1, 2.5]}, "2.5 is not a valid broker ID"),
+        ({"replicas": [True]}, "True is not a valid broker ID"),
+        ({"partition": None}, "partition is missing"),
+        ({"topic": 7}, "topic is missing"),
+        ({"partition": 1}, "lists orders-1 twice"),
     ],
 )
 def test_entries_that_cannot_be_carried_out(tmp_path: Path, wrong: dict[str, Any], why: str) -> None:
@@ -70,10 +68,10 @@ def test_entries_that_cannot_be_carried_out(tmp_path: Path, wrong: dict[str, Any
 @pytest.mark.parametrize(
     ("document", "why"),
     [
-        ([], 'no list "partitions"'),
-        ({"topics": []}, 'no list "partitions"'),
+        ([], 'no "partitions" list'),
+        ({"topics": []}, 'no "partitions" list'),
         ({"version": 2, "partitions": []}, "version 2"),
-        ({"partitions": ["orders"]}, "an object is wanted"),
+        ({"partitions": ["orders"]}, "expected an object"),
     ],
 )
 def test_other_files(tmp_path: Path, document: object, why: str) -> None:

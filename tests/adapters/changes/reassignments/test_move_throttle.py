@@ -69,7 +69,7 @@ async def test_a_throttle_that_stood_there_is_put_back(cluster: LittleCluster) -
     throttle = of(cluster)
     await throttle.put_on(5000)
     (note,) = (await throttle.take_off()).notes
-    assert note.startswith("Broker 1 is throttled again as before this move")
+    assert note.startswith("Broker 1 is back at the throttle rate from before this reassignment")
     assert cluster.brokers == {"1": {LEADER_RATE: "777"}, "2": {}, "3": {}}
 
 
@@ -78,7 +78,7 @@ async def test_a_throttle_of_an_unknown_rate_is_said_to_be_off(cluster: LittleCl
     throttle = of(cluster)
     await throttle.put_on(5000)
     (note,) = (await throttle.take_off()).notes
-    assert note.startswith("Broker 1 is not throttled any more")
+    assert note.startswith("Broker 1 is no longer throttled")
     assert cluster.brokers["1"] == {}
 
 
@@ -143,5 +143,5 @@ async def test_what_cannot_be_taken_off_is_named(cluster: LittleCluster, admin: 
     ended = await throttle.take_off()
     assert ended.is_left
     (note,) = ended.notes
-    assert "may still be on broker 2" in note
+    assert "may still be set on broker 2" in note
     assert "--clear-throttle" in note

@@ -56,7 +56,7 @@ def test_what_has_the_factor_already_stays() -> None:
 
 
 def test_more_replicas_than_brokers() -> None:
-    with pytest.raises(ConfigError, match="needs as many brokers; 6 are up"):
+    with pytest.raises(ConfigError, match=r"the number of brokers that are up \(6\)"):
         with_factor(rows(row(1)), 7, brokers())
     with pytest.raises(ConfigError):
         with_factor(rows(row(1)), 0, brokers())
@@ -72,11 +72,11 @@ def test_off_a_broker_that_is_down_and_unknown_by_rack() -> None:
 
 
 def test_nobody_left_to_take_it() -> None:
-    with pytest.raises(ConfigError, match="t needs 2 copies, and without broker 1 only 1 broker remains"):
+    with pytest.raises(ConfigError, match="t needs 2 replicas, but without broker 1 only 1 broker remains"):
         off_broker(rows(row(1, 2)), 1, Brokers({1: None, 2: None}))
     many = [*rows(row(1, 2, 3)), (("u", 0), row(3, 2, 1)), (("free", 0), row(1, 2))]
     with pytest.raises(
-        ConfigError, match="2 topics need 3 copies, and without broker 1 only 2 brokers remain"
+        ConfigError, match="2 topics need 3 replicas, but without broker 1 only 2 brokers remain"
     ):
         off_broker(many, 1, Brokers({1: None, 2: None, 3: None}))
 

@@ -15,13 +15,14 @@ def about_min_isr(factor: int, min_isr: int, *, is_strict: bool) -> list[str]:
 
 def test_only_brokers_before_kafka_3_7_could_never_write() -> None:
     assert about_min_isr(1, 2, is_strict=True) == [
-        "min.insync.replicas 2 is above replication factor 1: acks=all could never write."
+        "min.insync.replicas (2) exceeds the replication factor (1): acks=all writes would always fail."
     ]
     assert about_min_isr(1, 2, is_strict=False) == []
 
 
-@pytest.mark.parametrize(("min_isr", "word"), [(2, "equals"), (3, "is above")])
+@pytest.mark.parametrize(("min_isr", "word"), [(2, "equals"), (3, "exceeds")])
 def test_all_replicas_are_asked_for(min_isr: int, word: str) -> None:
     assert about_min_isr(2, min_isr, is_strict=False) == [
-        f"min.insync.replicas {word} the replication factor (2): one broker down stops writers with acks=all."
+        f"min.insync.replicas {word} the replication factor (2): acks=all writes will fail if one broker goes "
+        "down."
     ]

@@ -9,7 +9,7 @@ from ktui.adapters.groups.causes.facts import BrokerTrouble
 from ktui.adapters.groups.causes.inspection import OFFSETS, coordinator_trouble, leaderless
 from tests.tui.builders import NOW, broker, kraft, partition, topic
 
-GONE = "it has the partition and is not there"
+GONE = "it hosts the partition and is unavailable"
 
 
 def cluster(*, leader: int) -> ClusterSnapshot:

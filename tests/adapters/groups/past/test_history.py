@@ -133,4 +133,4 @@ async def test_the_lag_on_a_topic_that_may_not_be_described_is_not_known(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     told, _ = await history(monkeypatch, 1)
-    assert told.errors == (f"the lag on {TOPIC} is not known: needs Describe on topic {TOPIC}",)
+    assert told.errors == (f"the lag on {TOPIC} is unknown: needs Describe on topic {TOPIC}",)

@@ -92,7 +92,8 @@ async def test_differences_are_told_by_field() -> None:
     headers = draft.texts["headers"].removeprefix("n\n") + "\nfixed=yes"
     edited = draft.edited({"value": '{"amount":294,"items":[{"n":1.0},2]}', "headers": headers, "key": "c43"})
     assert edited.differences == (
-        "key: c42 → c43", "partition: 4 → by the key", "amount: 194 → 294", "items[0].n: 1 → 1.0", "items[1] added: 2",
+        "key: c42 → c43", "partition: 4 → chosen by key", "amount: 194 → 294", "items[0].n: 1 → 1.0",
+        "items[1] added: 2",
         "gone removed", "header n removed", 'header fixed added: "yes"',
     )  # fmt: skip
     assert edited.record is not None
@@ -106,7 +107,7 @@ async def test_headers_that_are_no_short_texts() -> None:
     edited = changed(draft, "headers", "0003", "0004")
     assert edited.record is not None
     assert edited.record.headers == (("n", b"\0\4"), trace)
-    assert "hexadecimal" in changed(draft, "headers", "0003", "003").faults["headers"]
+    assert "hex digits" in changed(draft, "headers", "0003", "003").faults["headers"]
     assert "too long to edit" in changed(draft, "headers", "trace", "other").faults["headers"]
 
 
@@ -145,7 +146,7 @@ async def test_each_fault_stands_at_its_text() -> None:
     edited = draft.edited({"key": "f", "value": '{\n"id": }', "headers": "x", "partition": "-1"})
     assert edited.record is None
     assert edited.faults.keys() == {"key", "value", "headers", "partition"}
-    assert edited.faults["value"].startswith("not JSON in line 2")
+    assert edited.faults["value"].startswith("invalid JSON at line 2")
 
 
 @pytest.mark.parametrize("in_header", [False, True])
@@ -176,7 +177,7 @@ async def test_what_cannot_be_written_again_goes_as_it_is(stub: StubRegistry) ->
     drafts = {
         "hide (ENCRYPT)": await opened(stub, value=framed(9, avro(ORDER, CONTENT))),
         "schema 99": await opened(stub, value=framed(99, avro(ORDER, CONTENT))),
-        "no registry": await opened(value=framed(7, avro(ORDER, CONTENT))),
+        "no Schema Registry": await opened(value=framed(7, avro(ORDER, CONTENT))),
         "64 KiB": await opened(value=b"x" * (LARGEST + 1)),
         "masked": await draft_of(record(), Decoder(masks=masks), None),
     }

@@ -180,5 +180,5 @@ def test_an_array_without_end_is_not_begun(items: object) -> None:
         {"name": "r", "type": empty if items == "R" else "int"},
         {"name": "a", "type": {"type": "array", "items": items}},
     ]
-    with pytest.raises(ValueError, match="an array of what takes no bytes"):
+    with pytest.raises(ValueError, match="arrays of zero-length items"):
         reader_of(Schema("AVRO", json.dumps({"type": "record", "name": "O", "fields": fields})))

@@ -55,7 +55,7 @@ class Reader:
     async def read(self, data: bytes) -> Reading:
         self._changed.clear()
         first = self.decoder.read(data, "orders", RecordPart.VALUE)
-        if "is being read" not in first.note:
+        if "loading schema" not in first.note:
             return first
         await asyncio.wait_for(self._changed.wait(), PATIENCE_S)
         return self.decoder.read(data, "orders", RecordPart.VALUE)
@@ -99,7 +99,7 @@ async def test_json_schema(stub: StubRegistry) -> None:
     )
     broken = await Reader(stub).read(framed(3, b'{"a": '))
     assert broken.form is TextForm.TEXT
-    assert broken.note.startswith("not by schema 3")
+    assert broken.note.startswith("cannot decode with schema 3")
 
 
 def descriptor() -> descriptor_pb2.FileDescriptorProto:
@@ -191,10 +191,10 @@ async def test_what_does_not_fit_its_schema_is_shown_as_it_is_with_a_mark(stub: 
     for payload in (good[:-1], good + b"x", b"", b"\xff" * 30):
         read = await reader.read(framed(12, payload))
         assert read.form not in (TextForm.AVRO, TextForm.PROTOBUF)
-        assert read.note.startswith("not by schema 12"), read
+        assert read.note.startswith("cannot decode with schema 12"), read
     for payload in (b"\x02\x08", b"\x63", b"", b"\x02", b"\x00\xff\xff", b"\x01"):
         read = await reader.read(framed(5, payload))
-        assert read.note.startswith("not by schema 5"), (payload, read)
+        assert read.note.startswith("cannot decode with schema 5"), (payload, read)
 
 
 @pytest.mark.parametrize(
@@ -206,10 +206,10 @@ async def test_what_does_not_fit_its_schema_is_shown_as_it_is_with_a_mark(stub: 
             "AVRO",
             "schema 4: shop.Gone",
         ),
-        ('syntax = "proto3"; message A {', "PROTOBUF", "the schema is no .proto file: line 1: "),
+        ('syntax = "proto3"; message A {', "PROTOBUF", "the schema is not a valid .proto file: line 1: "),
         ('syntax = "proto3"; message A { gone.B b = 1; }', "PROTOBUF", "schema 4: "),
         ("AAAA", "PROTOBUF", "schema 4: "),
-        ("{}", "THRIFT", "schema 4: THRIFT is not known"),
+        ("{}", "THRIFT", "schema 4: unsupported schema type THRIFT"),
     ],
 )
 async def test_a_schema_that_cannot_be_used(stub: StubRegistry, schema: object, kind: str, note: str) -> None:
@@ -222,15 +222,15 @@ async def test_a_schema_that_cannot_be_used(stub: StubRegistry, schema: object, 
     ("answer", "note"),
     [
         (None, "schema 8 is not in the registry"),
-        (404, "no schema registry at this path (HTTP 404): check its address"),
-        (401, "the registry says HTTP 401"),
-        (500, "the registry says HTTP 500"),
-        (b"<html>", "the registry's answer is not JSON"),
-        ([], "the registry's answer is not a JSON object"),
+        (404, "no Schema Registry at this path (HTTP 404); check the URL"),
+        (401, "the registry returned HTTP 401"),
+        (500, "the registry returned HTTP 500"),
+        (b"<html>", "the registry's response is not valid JSON"),
+        ([], "the registry's response is not a JSON object"),
         ({"schema": 5}, "the registry's response contains no schema"),
         (
             {"schema": "{}", "references": [{"name": "a", "subject": "s", "version": 1}]},
-            "a schema that is referred to is not in the registry",
+            "a referenced schema is not in the registry",
         ),
     ],
 )
@@ -249,10 +249,10 @@ async def test_a_registry_that_is_down_or_hangs_is_a_mark(stub: StubRegistry) ->
     gone = StubRegistry()
     reader = Reader(gone)
     gone._server.server_close()
-    assert (await reader.read(framed(1, b"x"))).note.startswith("no answer from the registry")
+    assert (await reader.read(framed(1, b"x"))).note.startswith("no response from the registry")
     stub.pause.clear()
     slow = Reader(stub, timeout_s=0.05)
-    assert (await slow.read(framed(1, b"x"))).note.startswith("no answer from the registry")
+    assert (await slow.read(framed(1, b"x"))).note.startswith("no response from the registry")
 
 
 async def test_each_schema_is_asked_for_once_until_a_failure_is_old(stub: StubRegistry) -> None:
@@ -262,14 +262,14 @@ async def test_each_schema_is_asked_for_once_until_a_failure_is_old(stub: StubRe
     decoder = Decoder(registry, on_change=changed.set)
     data = framed(12, avro(ORDER, CONTENT))
     for _ in range(50):
-        assert decoder.read(data, "orders", RecordPart.VALUE).note == "schema 12 is being read"
+        assert decoder.read(data, "orders", RecordPart.VALUE).note == "loading schema 12"
     await asyncio.wait_for(changed.wait(), PATIENCE_S)
     assert decoder.read(data, "orders", RecordPart.VALUE).note == "schema 12 is not in the registry"
     stub.add(12, ORDER)
     assert len(stub.asked) == 2  # For the topic's subject, and for the id alone.
     now[0] = 16.0
     changed.clear()
-    assert decoder.read(data, "orders", RecordPart.VALUE).note == "schema 12 is being read"
+    assert decoder.read(data, "orders", RecordPart.VALUE).note == "loading schema 12"
     await asyncio.wait_for(changed.wait(), PATIENCE_S)
     assert decoder.read(data, "orders", RecordPart.VALUE).form is TextForm.AVRO
     assert stub.logins[-1] == "Basic " + base64.b64encode(b"me:p@ss").decode()

@@ -114,7 +114,7 @@ def test_what_was_left_out_is_told_apart_in_proto3_and_editions() -> None:
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ("nonsense", "no .proto file: line 1: "),
+        ("nonsense", "not a valid .proto file: line 1: "),
         ("message A {\n int32 a = ; }", "line 2: "),
         ("message M{" * 2_000, "nested too deeply"),
         ("\x1b[31m", "line 1: "),

@@ -52,8 +52,8 @@ async def test_a_wrong_path_is_not_a_missing_schema(generation: Generation) -> N
         await registry.ready([1, GUID])
         told = [registry.get(wanted, lambda: None) for wanted in (1, GUID)]
         assert [found.reason for found in told if isinstance(found, NoSchema)] == [
-            "no schema registry at this path (HTTP 404): check its address",
-            "the registry does not know schemas by GUID (HTTP 404), or the path of its address is wrong",
+            "no Schema Registry at this path (HTTP 404); check the URL",
+            "the registry does not support schema GUIDs, or the path in its URL is wrong (HTTP 404)",
         ]
 
 
@@ -83,7 +83,7 @@ async def test_while_the_context_of_a_topic_cannot_be_asked_no_other_schema_stan
         stub.add(5, '"int"')
         stub.answers["/schemas/ids/5?subject=orders-value"] = 503
         reading = await read(stub, framed(5, b"\x04"))
-        assert (reading.is_by_schema, reading.note) == (False, "the registry says HTTP 503")
+        assert (reading.is_by_schema, reading.note) == (False, "the registry returned HTTP 503")
 
 
 async def test_records_that_only_begin_as_if_they_had_schemas_are_not_asked_about_one_by_one() -> None:
@@ -97,7 +97,7 @@ async def test_records_that_only_begin_as_if_they_had_schemas_are_not_asked_abou
         await decoder.prepare(numbers)
         assert len(set(stub.asked)) == 20
         reading = decoder.part_of(numbers[-1], RecordPart.VALUE)
-        assert reading.note == "the registry has none of the first 20 schemas that these records seem to name"
+        assert reading.note == "the first 20 schema IDs found in these records are not in the registry"
         written = record(value=framed(7, b"\x04c2"))._replace(topic="elsewhere")
         await decoder.prepare([written])
         assert decoder.part_of(written, RecordPart.VALUE).text == '"c2"'
@@ -117,7 +117,7 @@ async def test_a_registry_that_does_not_answer_is_asked_for_one_schema_at_a_time
     assert asked == [1]
     found = registry.get(2, lambda: None)
     assert isinstance(found, NoSchema)
-    assert found.reason.startswith("no answer from the registry")
+    assert found.reason.startswith("no response from the registry")
     now = 16.0
     await registry.ready([2])
     assert asked == [1, 2]

@@ -83,7 +83,8 @@ async def test_a_descriptor_set(tmp_path: Path) -> None:
     assert (await read_again(SchemaFile("orders", str(file), "Item"), b'{"sku":"b"}')).text == '{"sku":"b"}'
     file.write_bytes(descriptor_pb2.FileDescriptorSet(file=[order]).SerializeToString())
     with pytest.raises(
-        ConfigError, match=r"no type shared\.Item; protoc adds .*, shared/item\.proto with --include_imports"
+        ConfigError,
+        match=r"unknown type shared\.Item; run protoc with --include_imports to include .*, shared/item\.proto",
     ):
         read_schema(SchemaFile("orders", str(file)))
 
@@ -105,22 +106,23 @@ async def test_a_json_schema_in_several_files(tmp_path: Path) -> None:
     (tmp_path / "parts/sku.json").write_text('{"type": "string", "$comment": "see item.json"}')
     file = SchemaFile("orders", str(tmp_path / "order.json"))
     assert (await read_again(file)).text == LINE.decode()
-    with pytest.raises(ConfigError, match=r"line 1: first\.sku: expected string, not 5"):
+    with pytest.raises(ConfigError, match=r"line 1: first\.sku: expected string, got 5"):
         await read_again(file, b'{"first": {"sku": 5}}')
 
 
 @pytest.mark.parametrize(
     ("name", "text", "complaint"),
     [
-        ("a.avsc", '{\n"type": "record"\n"name": "A"}', "line 3: not JSON: Expecting ',' delimiter"),
-        ("a.avsc", '{\n"type": “record”}', "line 2: not JSON: “ is a typographic quote"),
-        ("a.avsc", json.dumps(ORDER, indent=1), "line 8: the type shop.Item is in no .avsc file beside it"),
-        ("a.avsc", '{"type": "record", "name": "A"', "line 1: not JSON"),
-        ("a.avsc", '{"type": "record"}', "not a schema of Avro: "),
+        ("a.avsc", '{\n"type": "record"\n"name": "A"}', "line 3: invalid JSON: Expecting ',' delimiter"),
+        ("a.avsc", '{\n"type": “record”}', "line 2: invalid JSON: “ is a typographic quote"),
+        ("a.avsc", json.dumps(ORDER, indent=1),
+         "line 8: type shop.Item is not defined in any .avsc file in the same directory"),
+        ("a.avsc", '{"type": "record", "name": "A"', "line 1: invalid JSON"),
+        ("a.avsc", '{"type": "record"}', "invalid Avro schema: "),
         ("a.proto", 'syntax = "proto3";\n/* a\n b */ message A {\n  strin a = ;\n}', "line 4: "),
-        ("a.proto", 'syntax = "proto3";\nmessage A {\n  Itm a = 1;\n}', "line 3: there is no type Itm"),
-        ("a.proto", ORDER_PROTO, "line 8: there is no type shared.Item; neither beside it nor in a folder "),
-        ("a.desc", "hello", "is neither .avsc, .json or .proto, nor a descriptor set of Protobuf"),
+        ("a.proto", 'syntax = "proto3";\nmessage A {\n  Itm a = 1;\n}', "line 3: unknown type Itm"),
+        ("a.proto", ORDER_PROTO, "line 8: unknown type shared.Item; cannot find "),
+        ("a.desc", "hello", "is not an .avsc, .json or .proto file, or a Protobuf descriptor set"),
     ],
 )  # fmt: skip
 def test_a_file_that_cannot_be_used(tmp_path: Path, name: str, text: str, complaint: str) -> None:
@@ -136,7 +138,7 @@ def test_a_type_in_two_files_that_differ(tmp_path: Path) -> None:
     (tmp_path / "item-1.avsc").write_text(json.dumps(ITEM))
     (tmp_path / "item-2.avsc").write_text(json.dumps({**ITEM, "fields": []}))
     with pytest.raises(
-        ConfigError, match=r"the type shop\.Item is in item-1\.avsc and item-2\.avsc, and differs"
+        ConfigError, match=r"type shop\.Item has conflicting definitions in item-1\.avsc and item-2\.avsc"
     ):
         read_schema(SchemaFile("orders", str(tmp_path / "order.avsc")))
 

@@ -122,8 +122,9 @@ async def test_keys_and_fields_for_conditions(stub: StubRegistry) -> None:
     assert told == []
     assert (keys(framed(2, b"x")), values(framed(2, b"x"))) == (None, ABSENT)
     assert told == [
-        "Some keys are not known, and are compared as bytes: schema 2 is not in the registry.",
-        "Fields of some values are not known, and do not match: schema 2 is not in the registry.",
+        "Some keys could not be decoded and are compared as bytes: schema 2 is not in the registry.",
+        "Some values could not be decoded, so field conditions do not match them: schema 2 is not in the "
+        "registry.",
     ]
 
 

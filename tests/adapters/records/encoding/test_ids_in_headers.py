@@ -72,5 +72,5 @@ async def test_what_the_others_write(stub: StubRegistry, client: SchemaRegistryC
 
 def test_a_registry_without_guids(stub: StubRegistry) -> None:
     del stub.answers["/subjects/orders-value/versions/latest"]["guid"]
-    with pytest.raises(ConfigError, match="the registry gives schemas no GUIDs"):
+    with pytest.raises(ConfigError, match="require schema GUIDs, which this registry does not provide"):
         newest_encoders(RegistryClient(stub.url, 5), "orders", in_headers=True)

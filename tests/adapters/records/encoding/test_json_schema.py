@@ -36,7 +36,7 @@ def test_what_fits_is_written_as_json() -> None:
 @pytest.mark.parametrize(
     ("content", "complaint"),
     [
-        ({"id": "x"}, 'id: expected integer, not "x"'),
+        ({"id": "x"}, 'id: expected integer, got "x"'),
         ({}, "'id' is a required property"),
         ({"id": 1, "no": 2}, "Additional properties are not allowed ('no' was unexpected)"),
         ({"id": 1, "items": [{}, {"price": -1}]}, "items[1].price: -1 is less than the minimum of 0"),
@@ -56,7 +56,7 @@ def test_nothing_is_fetched_from_elsewhere() -> None:
         lost = encoder_of(Schema("JSON", json.dumps({"$ref": address}))).encode
         with pytest.raises(Misfit) as told:
             lost({})
-        assert str(told.value) == f"the schema refers to {address}, which did not come with it"
+        assert str(told.value) == f"cannot resolve the schema reference {address}"
         assert stub.asked == []
 
 

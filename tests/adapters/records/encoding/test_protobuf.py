@@ -56,7 +56,7 @@ def test_the_path_says_which_message_it_is() -> None:
     assert encoder_of(schema()).path == b"\0"
     assert encoder_of(schema(message="Item.Note")).path == b"\x04\0\0"
     with pytest.raises(
-        ValueError, match=r"no message Cart in it, but shop\.Item, shop\.Item\.Note, shop\.Order"
+        ValueError, match=r"no message Cart \(available: shop\.Item, shop\.Item\.Note, shop\.Order"
     ):
         encoder_of(schema(message="Cart"))
 
@@ -64,20 +64,20 @@ def test_the_path_says_which_message_it_is() -> None:
 @pytest.mark.parametrize(
     ("text", "complaint"),
     [
-        ('{"order_id": "x"}', 'order_id: expected int64, not "x"'),
-        ('{"orderId": 1.5}', "orderId: expected int64, not 1.5"),
+        ('{"order_id": "x"}', 'order_id: expected int64, got "x"'),
+        ('{"orderId": 1.5}', "orderId: expected int64, got 1.5"),
         ('{"id": 1}', "id: shop.Order has no such field"),
-        ('{"items": [{"sku": "a"}, {"price": "x"}]}', 'items[1].price: expected double, not "x"'),
-        ('{"items": {"sku": "a"}}', 'items: expected array of shop.Item, not {"sku": "a"}'),
-        ('{"by_name": {"a": {"sku": 5}}}', "by_name.a.sku: expected string, not 5"),
-        ('{"by_name": []}', "by_name: expected map<string, shop.Item>, not []"),
-        ('{"at": "yesterday"}', 'at: expected google.protobuf.Timestamp such as 2026-01-31T12:00:00Z, not "yesterday"'),
-        ('{"state": "LOST"}', 'state: expected one of NEW, PAID, not "LOST"'),
-        ('{"first": ""}', 'first: expected shop.Item, not ""'),
-        ('{"first": []}', "first: expected shop.Item, not []"),
-        ('{"counts": [1, "x"]}', 'counts[1]: expected int32, not "x"'),
-        ("[]", "expected shop.Order, not []"),
-        ("5", "expected shop.Order, not 5"),
+        ('{"items": [{"sku": "a"}, {"price": "x"}]}', 'items[1].price: expected double, got "x"'),
+        ('{"items": {"sku": "a"}}', 'items: expected array of shop.Item, got {"sku": "a"}'),
+        ('{"by_name": {"a": {"sku": 5}}}', "by_name.a.sku: expected string, got 5"),
+        ('{"by_name": []}', "by_name: expected map<string, shop.Item>, got []"),
+        ('{"at": "yesterday"}', 'at: expected google.protobuf.Timestamp such as 2026-01-31T12:00:00Z, got "yesterday"'),
+        ('{"state": "LOST"}', 'state: expected one of NEW, PAID, got "LOST"'),
+        ('{"first": ""}', 'first: expected shop.Item, got ""'),
+        ('{"first": []}', "first: expected shop.Item, got []"),
+        ('{"counts": [1, "x"]}', 'counts[1]: expected int32, got "x"'),
+        ("[]", "expected shop.Order, got []"),
+        ("5", "expected shop.Order, got 5"),
         ('{"card": "a", "cash": true}', 'Message type "shop.Order" should not have multiple'),
     ],
 )  # fmt: skip
@@ -89,5 +89,5 @@ def test_what_does_not_fit_is_told_with_its_place(text: str, complaint: str) -> 
 
 def test_what_proto2_requires() -> None:
     text = 'syntax = "proto2"; message A { required string b = 1; repeated A c = 2; }'
-    with pytest.raises(Misfit, match=r"c\[0\]\.b: it is missing, and required"):
+    with pytest.raises(Misfit, match=r"c\[0\]\.b: required field is missing"):
         encoder_of(schema(text)).encode({"b": "x", "c": [{}]})

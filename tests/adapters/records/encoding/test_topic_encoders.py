@@ -65,7 +65,7 @@ def test_what_was_decoded_is_written_by_the_schema_of_this_topic(stub: StubRegis
     )
     given["decoded"] = {"value_not_decoded": "schema 9 is not in the registry"}
     with pytest.raises(
-        ConfigError, match="line 1: the value was not decoded when it was read: schema 9 is not"
+        ConfigError, match="line 1: the value was not decoded when it was exported: schema 9 is not"
     ):
         lines.record(json.dumps(given).encode(), 1)
 
@@ -73,9 +73,9 @@ def test_what_was_decoded_is_written_by_the_schema_of_this_topic(stub: StubRegis
 @pytest.mark.parametrize(
     ("line", "complaint"),
     [
-        (b'{"id": "x"}', 'line 3: id: expected int, not "x"'),
-        (b"{id}", "line 3: not JSON: Expecting property name"),
-        (b'{"id": 1, "id": 2}', 'line 3: not JSON: the field "id" appears twice'),
+        (b'{"id": "x"}', 'line 3: id: expected int, got "x"'),
+        (b"{id}", "line 3: invalid JSON: Expecting property name"),
+        (b'{"id": 1, "id": 2}', 'line 3: invalid JSON: the field "id" appears twice'),
         (b'{"id": "\\ud800"}', "line 3: id: expected int"),
         (
             b'{"key": "a", "value": {"id": 1}}',
@@ -93,11 +93,11 @@ def test_schemas_that_cannot_be_used(stub: StubRegistry) -> None:
     with pytest.raises(Absent, match="subject payments-value is not in the registry"):
         newest_encoders(RegistryClient(stub.url, 5), "payments")
     with pytest.raises(
-        ConfigError, match="orders-value is not a schema of Protobuf: it has no message Order"
+        ConfigError, match="message Order: the latest schema of orders-value is not a Protobuf schema"
     ):
         newest_encoders(RegistryClient(stub.url, 5), "orders", "Order")
     stub.add(101, '{"type": "record"}')
-    with pytest.raises(ConfigError, match="the newest schema of orders-value cannot be used: "):
+    with pytest.raises(ConfigError, match="the latest schema of orders-value cannot be used: "):
         encoders(stub)
 
 
@@ -107,7 +107,7 @@ def test_rules_for_writing_are_not_passed_over(stub: StubRegistry) -> None:
     encrypt = {"name": "pii", "kind": "TRANSFORM", "mode": "WRITEREAD", "type": "ENCRYPT", "tags": ["PII"]}
     newest["ruleSet"] = {"domainRules": [encrypt, {**encrypt, "name": "off", "disabled": True}]}
     with pytest.raises(
-        ConfigError, match=r"orders-value has rules for whoever writes, .*: pii \(ENCRYPT\)\. What"
+        ConfigError, match=r"orders-value has data contract rules for producers .*: pii \(ENCRYPT\)\. Records"
     ):
         encoders(stub)
     newest["ruleSet"] = {

@@ -11,17 +11,17 @@ from ktui.adapters.records.filters.filter_text import parse_filter
 @pytest.mark.parametrize(
     ("typed", "advice"),
     [
-        ("status:failed", "written status=failed"),
-        ("status: failed", "written status=failed"),
-        ("key:c42", "written key=c42"),
-        ("partition: 0", "written partition=0"),
-        ("!(customer.name:x)", "written customer.name=x"),
+        ("status:failed", "write status=failed"),
+        ("status: failed", "write status=failed"),
+        ("key:c42", "write key=c42"),
+        ("partition: 0", "write partition=0"),
+        ("!(customer.name:x)", "write customer.name=x"),
         ("status is failed", "as in status=failed"),
         ("key=c42,c43", "write key=c42 or key=c43"),
         ("amount>5 key=c42|c43", "write key=c42 or key=c43"),
-        ("msg ~ /time.?out/i", "written ~(?i)time.?out"),
-        ("key~/^c/", "written ~^c"),
-        ("value~/x/ or header.a~/y/", "written ~x"),
+        ("msg ~ /time.?out/i", "as ~(?i)time.?out"),
+        ("key~/^c/", "as ~^c"),
+        ("value~/x/ or header.a~/y/", "as ~x"),
     ],
 )
 def test_what_may_have_been_meant(typed: str, advice: str) -> None:

@@ -81,7 +81,7 @@ def test_every_partitioner_is_learned(name: str, count: int) -> None:
     found = learner.evidence(b"wanted")
     if found.partition is None:
         assert found.why_all is not None
-        assert "both explain" in found.why_all
+        assert "both match" in found.why_all
     else:
         assert found.partition == partition_of(name, b"wanted", count)
         assert found.partitioner is not None
@@ -98,7 +98,7 @@ def test_few_keys_are_no_evidence() -> None:
         learner.hear(partition_of("murmur2", key, 12), key)
     found = learner.evidence(b"x")
     assert found.partition is None
-    assert found.why_all == "5 different keys in 500 samples are too few to tell the partitioner"
+    assert found.why_all == "too few keys to identify the partitioner (5 distinct keys in 500 samples)"
     learner.hear(3, None)
     assert learner.samples == 500
 
@@ -111,8 +111,8 @@ def test_a_minority_is_seen() -> None:
     assert found.partition is None
     assert found.partitioner is None
     assert found.why_all is not None
-    assert found.why_all.startswith("murmur2 explains 5")
-    assert "more than one partitioner" in found.why_all
+    assert found.why_all.startswith("murmur2 matches 5")
+    assert "several partitioners" in found.why_all
 
 
 def test_an_expanded_topic_is_named() -> None:
@@ -122,7 +122,7 @@ def test_an_expanded_topic_is_named() -> None:
     found = learner.evidence(b"x")
     assert found.partition is None
     assert found.why_all is not None
-    assert "among 6 partitions: the topic was expanded" in found.why_all
+    assert "an earlier count of 6 partitions, so partitions were added" in found.why_all
 
 
 def test_to_say_why_no_key_is_hashed_for_every_number_of_partitions(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -136,7 +136,7 @@ def test_to_say_why_no_key_is_hashed_for_every_number_of_partitions(monkeypatch:
     for number, key in enumerate(keys(600)):
         learner.hear(partition_of("murmur2", key, 1_000) if number % 3 else chance.randrange(1_000), key)
     monkeypatch.setitem(PARTITIONERS, "murmur2", (counted, PARTITIONERS["murmur2"][1]))  # type: ignore[arg-type]
-    assert "more than one partitioner" in str(learner.evidence(b"x").why_all)
+    assert "several partitioners" in str(learner.evidence(b"x").why_all)
     assert len(hashed) <= 2 * 600
 
 
@@ -144,7 +144,7 @@ def test_random_places_fit_nothing() -> None:
     learner, chance = Learner(12), random.Random(5)
     for key in keys(600):
         learner.hear(chance.randrange(12), key)
-    assert learner.evidence(b"x").why_all == "no known partitioner explains the 600 keys that were looked at"
+    assert learner.evidence(b"x").why_all == "no known partitioner matches the 600 sampled keys"
 
 
 def test_looking_while_reading_gets_rarer() -> None:

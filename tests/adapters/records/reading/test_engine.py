@@ -72,7 +72,7 @@ def test_a_tail_with_an_end_ends_where_the_log_was_cut_before_it(monkeypatch: py
         tail._finish_if_done()
     assert tail.state.stopped is StopReason.END
     assert tail.state._notes == [
-        "Partition 0: its log ends at 90 now; it ended at 100 when the reading began."
+        "Partition 0 was truncated while reading: its end offset dropped from 100 to 90."
     ]
 
 
@@ -93,7 +93,9 @@ async def test_the_last_records_are_those_next_to_the_end(records_an_answer: int
     assert [record.offset for record in found] == list(range(10_000 - 2 * count, 10_000, 2))
 
 
-@pytest.mark.parametrize(("most", "said"), [(1, "1 record has matched."), (2, "2 records have matched.")])
+@pytest.mark.parametrize(
+    ("most", "said"), [(1, "Stopped after 1 matching record."), (2, "Stopped after 2 matching records.")]
+)
 async def test_the_end_by_a_number_of_records_is_told_in_english(most: int, said: str) -> None:
     run = TailContext(TailSpec("t", max_records=most), Keeper(1 << 20, None))
     await run.give([Record("t", 0, n, 1, TimestampType.CREATE, b"k", b"v") for n in range(3)])

@@ -68,7 +68,8 @@ async def test_fields_are_read_by_the_schema_and_what_cannot_be_is_told(registry
     run.spec = TailSpec("t", filter=parse_filter(WANTED, 0).reading_by(by_schema))
     assert await given(run) == [2, 5, 8, 9]
     assert run.view().notes == (
-        "Fields of some values are not known, and do not match: schema 8 is not in the registry.",
+        "Some values could not be decoded, so field conditions do not match them: schema 8 is not in the "
+        "registry.",
     )
     run.spec = TailSpec("t", filter=parse_filter(f"!({WANTED})", 0).reading_by(by_schema))
     run.receiver.restart(None)

@@ -163,7 +163,7 @@ def test_where_a_key_lies_that_a_schema_was_used_for_is_not_known() -> None:
     key = framed(1, b"\x06c42")
     learner.hear(partition_of("murmur2", key, 12), key)
     assert learner.is_contradicted
-    assert learner.evidence(b"c42").why_all == "keys have a schema, so where one lies is not known"
+    assert learner.evidence(b"c42").why_all == "keys use a schema, so the key's partition is unknown"
     assert learner.evidence(key).partition == partition_of("murmur2", key, 12)
 
 
@@ -171,7 +171,7 @@ def test_librdkafka_puts_empty_keys_anywhere() -> None:
     by_librdkafka, by_java = learned("crc32"), learned("murmur2")
     by_librdkafka.hear(7, b"")
     assert by_librdkafka.evidence(b"c42").partition is not None
-    assert by_librdkafka.evidence(b"").why_all == "librdkafka puts empty keys anywhere"
+    assert by_librdkafka.evidence(b"").why_all == "librdkafka sends empty keys to any partition"
     assert by_java.evidence(b"").partition == partition_of("murmur2", b"", 12)
 
 

@@ -39,7 +39,7 @@ async def test_what_the_last_filter_left_out(before: str, after: str, is_told: b
     tail.want(replace(tail.spec, filter=parse_filter(after, 0)))
     await asyncio.sleep(0.01)
     assert run.filter.text == after
-    assert any("were not looked through" in note for note in run.view().notes) is is_told
+    assert any("were not searched" in note for note in run.view().notes) is is_told
     tail._run.restart_places()
     assert run.view().notes == ()
 
@@ -62,7 +62,7 @@ async def test_a_tail_that_has_ended_shows_what_another_filter_leaves_of_it() ->
     views: asyncio.Queue[TailSnapshot] = asyncio.Queue()
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST), views.put_nowait)
     await tail._run.give([Record("t", 1, n, 1, TimestampType.CREATE, b"c%d" % n, b"a") for n in range(3)])
-    tail._run.finish(StopReason.INTERRUPT, "It was stopped.")
+    tail._run.finish(StopReason.INTERRUPT, "Reading was stopped.")
     tail.want(replace(tail.spec, filter=parse_filter("key=c1", 0)))
     view = await asyncio.wait_for(views.get(), PATIENCE_S)
     assert [record.key for record in view.window] == [b"c1"]
@@ -77,10 +77,10 @@ async def test_a_filter_that_would_never_end_says_so_and_leaves_what_is_kept(
     tail = LiveTail(Unconnected(ConnectionConfig()), TailSpec("t", EARLIEST), views.put_nowait)
     await tail._run.give([Record("t", 1, 7, 1, TimestampType.CREATE, b"c1", b"a" * 60)])
     if has_ended:
-        tail._run.finish(StopReason.END, "Everything up to the end was read.")
+        tail._run.finish(StopReason.END, "All records were read.")
     tail.want(replace(tail.spec, filter=parse_filter(r"value~(\w|\w\w)+[!?]", 0)))
     while not (view := await asyncio.wait_for(views.get(), PATIENCE_S)).notes:
         pass  # It is still being looked at.
-    assert "takes too long" in view.notes[0]
+    assert "is too slow" in view.notes[0]
     assert view.stopped is (StopReason.END if has_ended else StopReason.FAILED)
     assert len(view.window) == 1

@@ -36,7 +36,7 @@ async def test_a_moment_in_records_without_time_is_refused_at_once() -> None:
     await place(run, OldTopic())  # type: ignore[arg-type]
     assert run.stopped is StopReason.FAILED
     assert run.sentence is not None
-    assert run.sentence.startswith("the records of old have no time")
+    assert run.sentence.startswith("The records in old have no timestamps")
 
 
 class Untimed:
@@ -70,8 +70,8 @@ async def test_it_is_told_where_no_record_has_a_time_to_begin_at(
     notes = run.view().notes
     assert len(notes) == (who is not None)
     if who is not None:
-        assert notes[0].startswith(f"{who} no record has a time")
-        assert "begin at an offset instead" in notes[0]
+        assert notes[0].startswith(f"{who} the records have no timestamps")
+        assert "Start at an offset instead" in notes[0]
 
 
 @pytest.mark.parametrize(("count", "first"), [(1, 58), (10, 40), (100, 0)])
@@ -89,5 +89,5 @@ async def test_so_many_records_back_where_each_is_a_transaction(count: int, firs
 
 
 def test_what_could_not_be_read_is_not_said_to_be_read() -> None:
-    assert how_it_ended(0) == "Everything up to the end was read."
-    assert how_it_ended(2) == "The end was reached, but 2 batches could not be read."
+    assert how_it_ended(0) == "All records were read."
+    assert how_it_ended(2) == "Reached the end, but 2 batches could not be read."

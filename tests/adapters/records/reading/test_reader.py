@@ -221,7 +221,7 @@ async def test_a_log_that_was_cut_back() -> None:
     reader._claimed()
     assert reader._taken(answer(diverged_at=100), [cursor]) == []
     assert (cursor.position, cursor.last_epoch) == (100, -1)
-    assert "cut back to offset 100" in run.view().notes[0]
+    assert "truncated to offset 100" in run.view().notes[0]
 
 
 async def test_a_follower_that_is_nearer() -> None:

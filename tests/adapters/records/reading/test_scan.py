@@ -113,7 +113,7 @@ def test_damage_is_told_and_the_rest_is_read() -> None:
     broken[-3] ^= 1
     seen, found, damage = scanned(job(parts[0] + bytes(broken) + parts[2]), Wanted())
     assert (seen, [record.offset for record in found]) == (2, [0, 2])
-    assert damage == ["partition 3: the batch at offset 1 is damaged (checksum)"]
+    assert damage == ["partition 3: the batch at offset 1 is corrupt (checksum mismatch)"]
     unknown = bytearray(batch([Made(0, 1, b"k", b"v", [])]))
     unknown[22] |= 6
     from tests.adapters.records.reading.made_batches import signed

@@ -139,4 +139,4 @@ async def test_who_takes_slowly_makes_no_partition_silent() -> None:
 
 
 def test_many_silent_partitions_are_counted() -> None:
-    assert left_out(list(range(9))).startswith("Partitions 0, 1, 2, 3, 4, 5 and 3 more gave nothing")
+    assert left_out(list(range(9))).startswith("Partitions 0, 1, 2, 3, 4, 5 and 3 more returned no data")

@@ -98,7 +98,7 @@ def test_records_behind_an_open_transaction_are_not_a_gap(
     log.append([(KEY, b"paid")])
     _, view = search(cluster, monkeypatch)
     assert (view.topics_without, view.counts.held_back, view.is_complete) == ((), 2, False)
-    assert view.sentence == "Records behind an open transaction were not read."
+    assert view.sentence == "Records after the start of an open transaction were not read."
 
 
 def test_a_transaction_that_commits_during_the_search_is_read(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -21,8 +21,8 @@ def test_internal_topics_are_searched_only_when_they_are_asked_for() -> None:
 @pytest.mark.parametrize(
     ("text", "said"),
     [
-        ("orders,paymnets", "there is no topic paymnets"),
-        ("orders,x*", r"no topic matches x\*"),
+        ("orders,paymnets", "Topic paymnets does not exist"),
+        ("orders,x*", r"No topic matches x\*"),
         (",", "no topic"),
     ],
 )
@@ -32,5 +32,5 @@ def test_a_slip_is_not_taken_for_a_gap(text: str, said: str) -> None:
 
 
 def test_too_many_are_refused() -> None:
-    with pytest.raises(ConfigError, match="501 topics, and ktui searches at most 500"):
+    with pytest.raises(ConfigError, match="501 topics, but ktui can search at most 500"):
         topics_of("*", map(str, range(MOST_TOPICS + 1)))

@@ -51,11 +51,11 @@ def test_a_registry_alone_is_enough(run: Run, tmp_path: Path) -> None:
         assert (done.returncode, done.stderr) == (0, "")
         assert run("schema", "compatibility", "orders-value", "--set", "full", *at).returncode == 0
         refused = run("schema", "delete", "orders-value", "--confirm", "orders-value", "--read-only", *at)
-        assert (refused.returncode, "Read-only" in refused.stderr) == (3, True)
+        assert (refused.returncode, "read-only mode" in refused.stderr) == (3, True)
         foreign = run(
             "schema", "delete", "orders-value", "--confirm", "orders-value", "--expect-cluster-id", "a", *at
         )
-        assert (foreign.returncode, "id is not known, not a as expected" in foreign.stderr) == (3, True)
+        assert (foreign.returncode, "ID is unknown, but a was expected" in foreign.stderr) == (3, True)
         assert run("schema", "delete", "orders-value", "--confirm", "orders-value", *at).returncode == 0
     refusal = ("delete-schema", None, "refused by a guard")
     assert audited(tmp_path) == [

@@ -87,9 +87,9 @@ async def test_offsets_that_are_not_told_are_not_left_out_in_silence(
     """Whoever sets them again from the file would lose them."""
     groups.members["billing"], groups.hidden = [MEMBER], {"orders"}
     assert await export_offsets(ConnectionConfig(), ["audit", "billing"], []) == Exit.REFUSED
-    assert "some offsets of billing are unknown: how far it has read orders" in capsys.readouterr().err
+    assert "some offsets of billing are unknown: its committed offsets on orders" in capsys.readouterr().err
     with pytest.raises(
-        AuthorizationError, match="The offsets of audit were not exported: its offsets on orders"
+        AuthorizationError, match="The offsets of audit were not exported: you are not authorized"
     ):
         await export_offsets(ConnectionConfig(), ["audit"], ["orders"])
 
@@ -129,7 +129,7 @@ async def test_no_group_is_set_when_one_has_members(
     assert await reset_groups(ConnectionConfig(), changes, exports=False, executes=False) == 0
     assert capsys.readouterr().out.splitlines()[:2] == ["audit:", "orders 0   3 → 9   new lag 1"]
     groups.members["billing"] = [MEMBER]
-    with pytest.raises(RequestError, match="stop it first"):
+    with pytest.raises(RequestError, match="Stop the consumer first"):
         await reset_groups(ConnectionConfig(), changes, exports=False, executes=True)
     assert groups.offsets["audit"] == {("orders", 0): 3, ("orders", 1): 4}
     groups.members.clear()

@@ -69,7 +69,7 @@ async def test_a_topic_that_stands_still_and_one_that_is_not_there(
     cluster.moving = {("orders", 0): ((3,), (1,))}
     assert await partition_changing.cancel(ConnectionConfig(), ("others",)) == 0
     assert "No reassignments are running." in "".join(capsys.readouterr())
-    with pytest.raises(RequestError, match="no topic nobody"):
+    with pytest.raises(RequestError, match="Topic nobody does not exist"):
         await partition_changing.cancel(ConnectionConfig(), ("nobody",))
     assert cluster.moving
 
@@ -113,7 +113,7 @@ async def test_of_told_moves_only_those_of_the_topic_are_made(
     ],
 )
 async def test_a_topic_that_no_move_is_about(wanted: WantedMoves) -> None:
-    with pytest.raises(ConfigError, match=r"No move is about topic Orders.*about: orders\."):
+    with pytest.raises(ConfigError, match=r"None of the assignments is for topic Orders.*topics: orders\."):
         await partition_changing.reassign(
             ConnectionConfig(), wanted, throttle=None, is_real=True, waits=False
         )
@@ -122,12 +122,12 @@ async def test_a_topic_that_no_move_is_about(wanted: WantedMoves) -> None:
 @pytest.mark.parametrize("word", ["", " ", ":0"])
 def test_an_empty_word_names_no_topic(word: str) -> None:
     """A variable of the shell that is not set."""
-    with pytest.raises(ConfigError, match="names no topic"):
+    with pytest.raises(ConfigError, match="has no topic name"):
         parse_partitions((word,))
 
 
 def test_a_partition_is_moved_once() -> None:
-    with pytest.raises(ConfigError, match="orders-0 is moved twice"):
+    with pytest.raises(ConfigError, match="orders-0 is assigned twice"):
         parse_moves(("orders:0=1", "orders:1=1", "orders:0=2"))
 
 

@@ -81,14 +81,14 @@ def test_options() -> None:
     ("given", "said"),
     [
         ({"key": "a", "key_regex": "b"}, "cannot be used together"),
-        ({"key": "x", "key_format": "int64"}, "64 bits"),
-        ({"key_regex": "("}, "cannot be used"),
+        ({"key": "x", "key_format": "int64"}, "64-bit integer"),
+        ({"key_regex": "("}, "nvalid regular expression"),
         ({"start": "soon"}, "not a valid start position"),
-        ({"partitions": ("x",)}, "list of partitions"),
-        ({"where": ("time>=never",)}, "not a moment"),
+        ({"partitions": ("x",)}, "nvalid partition list"),
+        ({"where": ("time>=never",)}, "not a valid time"),
         ({"where": (".a >",)}, "expected"),
-        ({"key": "a", "where": ("key=b",)}, "A record has one key"),
-        ({"partitions": ("1",), "where": ("partition=2",)}, "A record is in one partition"),
+        ({"key": "a", "where": ("key=b",)}, "A record has only one key"),
+        ({"partitions": ("1",), "where": ("partition=2",)}, "A record is in only one partition"),
     ],
 )
 def test_refused(given: dict[str, Any], said: str) -> None:
@@ -149,7 +149,7 @@ def view(**given: Any) -> TailSnapshot:
         "evidence": Evidence("murmur2", 600, 550, 4),
         "places": places,
         "stopped": StopReason.END,
-        "sentence": "Everything up to the end was read.",
+        "sentence": "All records were read.",
         **given,
     }
     return TailSnapshot(**whole)
@@ -172,8 +172,8 @@ def test_the_summary_as_json() -> None:
 
 def test_the_summary_for_people() -> None:
     assert tail_text.summary(view(), StopReason.END) == (
-        "scanned 1,000, matched 3, 1 of 6 partitions: 4 (murmur2 inferred from 600 samples;"
-        " use --all-partitions to be certain), 5,000 bytes. Everything up to the end was read."
+        "scanned 1,000, matched 3, 1 of 6 partitions: 4 (murmur2 inferred from 600 samples; use "
+        "--all-partitions to be certain), 5,000 bytes. All records were read."
     )
     other = view(counts=Counts(lost=7), evidence=Evidence(why_all="few keys"), stopped=None, sentence=None)
     assert tail_text.summary(other, StopReason.INTERRUPT) == (

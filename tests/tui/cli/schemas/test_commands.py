@@ -150,7 +150,7 @@ def test_one_that_may_not_be_seen_does_not_hide_the_others(stub: StubRegistry) -
     ]
     assert (done.returncode, done.stderr) == (
         2,
-        "ktui: could not read shop.Item: the registry says HTTP 403\n",
+        "ktui: could not read shop.Item: the registry returned HTTP 403\n",
     )
 
 
@@ -165,7 +165,7 @@ def test_one_whose_name_gets_lost_on_the_way_does_not_either(stub: StubRegistry)
         "shop/item.proto",
     ]
     assert (
-        "could not read shop/item.proto: a name with a slash does not reach the registry (HTTP 404)"
+        "could not read shop/item.proto: the registry returned HTTP 404 for a name that contains a slash"
         in done.stderr
     )
 
@@ -222,13 +222,13 @@ def test_a_file_is_checked(stub: StubRegistry, tmp_path: Path) -> None:
 def test_a_registry_that_hangs_or_is_none(stub: StubRegistry) -> None:
     stub.pause.clear()
     done = run(stub, "list", "--timeout", "0.2")
-    assert (done.returncode, done.stderr) == (2, "ktui: no answer from the registry: timed out\n")
+    assert (done.returncode, done.stderr) == (2, "ktui: no response from the registry: timed out\n")
     stub.pause.set()
     stub.answers["/subjects"] = {"not": "a list"}
     assert run(stub, "list").stderr == "ktui: the registry's response is not a list\n"
     stub.answers["/subjects"] = 401
     done = run(stub, "list")
-    assert (done.returncode, done.stderr) == (2, "ktui: the registry says HTTP 401\n")
+    assert (done.returncode, done.stderr) == (2, "ktui: the registry returned HTTP 401\n")
 
 
 def test_no_registry_is_named() -> None:

@@ -263,7 +263,7 @@ async def test_create_with_leaders_missing_is_not_done(
 async def test_bad_options_are_one_sentence(stage: Stage) -> None:
     with pytest.raises(ConfigError, match="NAME=VALUE"):
         await create(stage, "new --config a")
-    with pytest.raises(ConfigError, match="no numbers besides"):
+    with pytest.raises(ConfigError, match="cannot be combined with a partition count"):
         await create(stage, "new --partitions 1 --replica-assignment 1:2")
     with pytest.raises(click.UsageError, match="--partitions: must be at least 1"):
         await create(stage, "new --partitions 0")
@@ -337,7 +337,7 @@ async def test_one_protected_topic_refuses_all(two: Stage) -> None:
 
 
 async def test_one_topic_that_is_not_there_refuses_all(two: Stage) -> None:
-    with pytest.raises(RequestError, match="no topic c"):
+    with pytest.raises(RequestError, match="Topic c does not exist"):
         await delete_topics(two.target, ["a", "c"], ["a", "c"])
     assert two.admin.sent == []
 
@@ -365,7 +365,7 @@ def test_details_of_a_topic_seen_hold_its_leaders() -> None:
         (["topic", "delete", "orders", "--confirm", "order", "-b", "127.0.0.1:1"], 3, "does not match any"),
         (["topic", "create", "a b", "-b", "127.0.0.1:1"], 2, "Found: space"),
         (["topic", "create", "a", "--config", "x", "-b", "127.0.0.1:1"], 2, "NAME=VALUE"),
-        (["topic", "create", "a", "--replica-assignment", "1;2", "-b", "127.0.0.1:1"], 2, "by colon"),
+        (["topic", "create", "a", "--replica-assignment", "1;2", "-b", "127.0.0.1:1"], 2, "with colons"),
         (["topic", "create", "a", "--partitions", "many", "-b", "127.0.0.1:1"], 2, "must be a whole number"),
         (
             ["topic", "create", "a", "--partitions", "0", "-b", "127.0.0.1:1"],

@@ -18,7 +18,7 @@ def test_a_file_with_the_schema_of_the_topic_writes_it(tmp_path: Path) -> None:
     encoders = file_encoders([SchemaFile("orders", str(tmp_path / "a.avsc"))], "orders")
     values = {"key": "k", "kind": VALUE_KINDS[0], "value": '{"id": 7}', "headers": "", "partition": ""}
     assert record_of(values, encoders) == NewRecord(b"\x0e", b"k", number=0)
-    with pytest.raises(ValueError, match="id: expected int, not true"):
+    with pytest.raises(ValueError, match="id: expected int, got true"):
         record_of({**values, "value": '{"id": true}'}, encoders)
 
 

@@ -96,7 +96,9 @@ async def test_a_search_that_finds_nothing_says_what_may_have_been_meant(tails: 
     async with tail_of(tails, "tail orders c42") as ui:
         screen_of(ui).set_filter("status:failed")
         await give(ui, tails.last, counts=Counts(seen=12))
-        assert "status:failed was looked for as a text; a condition is written status=failed" in ui.text
+        assert (
+            "status:failed was treated as search text; to filter on a field, write status=failed" in ui.text
+        )
 
 
 @pytest.mark.thorough_except("*key^=c4", "*two?words")
@@ -137,7 +139,7 @@ async def test_a_filter_is_tried_while_typed_and_used_when_kept(tails: Tails) ->
         await ui.press("slash")
         assert "key=K exact key" in ui.keys
         await ui.type("partition=x")
-        assert "not a list of partitions" in ui.lines[2]
+        assert "invalid partition list" in ui.lines[2]
         assert tails.last.asked == []
         await ui.press("enter")
         assert tails.last.asked == []

@@ -51,9 +51,9 @@ def test_what_differs_from_the_defaults_is_sent() -> None:
         ({"replication_factor": "4", "min_isr": "1"}, "replication_factor", "only 3 brokers are up"),
         ({"retention": "soon"}, "retention", "write 7d"),
         ({"configs": "nonsense"}, "configs", "NAME=VALUE"),
-        ({"configs": "a=1\na=2"}, "configs", "given twice"),
-        ({"configs": "min.insync.replicas=1"}, "configs", "a field of its own"),
-        ({"configs": "cleanup.policy=compact", "cleanup": "delete"}, "configs", "a field of its own"),
+        ({"configs": "a=1\na=2"}, "configs", "specified twice"),
+        ({"configs": "min.insync.replicas=1"}, "configs", "in its own field"),
+        ({"configs": "cleanup.policy=compact", "cleanup": "delete"}, "configs", "in its own field"),
     ],
 )
 def test_each_mistake_is_told_at_its_field(values: dict[str, str], field: str, part: str) -> None:
@@ -69,7 +69,7 @@ def test_more_replicas_in_sync_than_there_are_is_a_mistake_before_kafka_3_7(
     snapshot = small()
     brokers = tuple(replace(broker, version=release) for broker in snapshot.brokers)
     found = check({**GOOD, "replication_factor": "1"}, replace(snapshot, brokers=brokers))
-    expected = {"min_isr": "above the replication factor 1: acks=all could never write"}
+    expected = {"min_isr": "exceeds the replication factor (1): acks=all writes would always fail"}
     assert found == (expected if is_refused else {})
 
 
@@ -122,9 +122,9 @@ def test_replicas_by_hand_take_the_place_of_both_numbers() -> None:
     spec = spec_of({**GOOD, "assignment": "1:2, 2:3"})
     assert (spec.assignment, spec.partitions, spec.replication_factor) == (((1, 2), (2, 3)), None, None)
     assert errors(assignment="1:2") == {}
-    assert "is not a broker id" in errors(assignment="1:x")["assignment"]
+    assert "is not a broker ID" in errors(assignment="1:x")["assignment"]
     assert "twice" in errors(assignment="1:1")["assignment"]
-    assert errors(assignment="1:77") == {"assignment": "there is no broker 77"}
+    assert errors(assignment="1:77") == {"assignment": "broker 77 does not exist"}
 
 
 def test_two_copies_need_no_other_minimum_than_the_brokers_have() -> None:
