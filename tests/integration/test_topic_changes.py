@@ -115,7 +115,7 @@ def test_the_definition_of_a_deleted_topic_makes_the_same_topic(real: Real) -> N
         (["create", "big", "--replication-factor", "5"], 1, "replication factor 5 is invalid"),
         (["create", "taken"], 1, "Topic taken already exists"),
         (["create", "taken.too"], 1, "collides with existing topic taken_too"),
-        (["create", "bad name"], 2, "has space"),
+        (["create", "bad name"], 2, "Found: space"),
         (["create", "odd", "--config", "retention.ms=soon"], 1, "configuration is invalid"),
         (["create", "odd", "--config", "no.such.thing=1"], 1, "configuration is invalid"),
         (["create", "odd", "--replica-assignment", "1:77"], 1, "was not created"),

@@ -19,7 +19,7 @@ def test_a_spec_may_leave_everything_to_the_cluster() -> None:
 @pytest.mark.parametrize(
     ("spec", "part"),
     [
-        (CreateTopic("a b"), "has space"),
+        (CreateTopic("a b"), "Found: space"),
         (CreateTopic("a", 0), "not 0"),
         (CreateTopic("a", -3), "not -3"),
         (CreateTopic("a", 2**31), "2,147,483,648"),

@@ -216,7 +216,8 @@ async def test_refused_while_members_are_there(stage: Stage, change: Change) -> 
         f"stop {'them' if isinstance(change, DeleteGroupOffsets) else 'the consumer'} first" in told.lower()
     )
     stage.groups.members["billing"] = [MEMBER, MEMBER]
-    assert "stop them first" in (await stage.refused(change)).lower()
+    who = "them" if isinstance(change, DeleteGroupOffsets) else "the consumers"
+    assert f"stop {who} first" in (await stage.refused(change)).lower()
     assert stage.admin.link.changes == []
 
 
