@@ -23,7 +23,7 @@ from tests.support.patience import SERVER_PATIENCE_S
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
 
-LOOP: Final = re.compile(r"^    (for b in 1 2 3; do ktui broker may-stop .*done)$", re.MULTILINE)
+LOOP: Final = re.compile(r"^    (for b in 1 2 3; do ktui broker safe-to-stop .*done)$", re.MULTILINE)
 NAIVE: Final = "for b in 1 2 3; do restart $b; done"
 PARTITIONS: Final = 10
 RECORD_BYTES: Final = 2_000
