@@ -247,7 +247,7 @@ async def test_the_quorum_by_a_broker_and_by_the_controllers(cluster: Sandbox, p
 
 @pytest.mark.zookeeper
 async def test_what_zookeeper_brokers_do_not_know(pool: BrokerPool, topic: str) -> None:
-    with pytest.raises(NotSupported, match="does not know DescribeQuorum"):
+    with pytest.raises(NotSupported, match="does not support DescribeQuorum"):
         await describe_quorum(any_broker(pool))
     with pytest.raises(NotSupported):
         await describe_topic_partitions(any_broker(pool), topic)

@@ -120,7 +120,9 @@ def test_by_keyboard_the_dialog_says_which_right_is_missing(guarded: Sandbox) ->
     ) as terminal:
         terminal.wait_for(" OK", 60)
         terminal.press("ctrl+d")
-        terminal.wait_for(lambda lines: any("needs" in line and "Delete" in line for line in lines), 20)
+        terminal.wait_for(
+            lambda lines: "Requires Delete" in " ".join(" ".join(lines).replace("│", " ").split()), 20
+        )
         terminal.wait_for("Delete (refused)", 20)
         assert not terminal.shows("Type the name")
     assert Librdkafka(guarded.bootstrap_servers).topic(GUARDED)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
 from typing import Final
@@ -35,6 +36,7 @@ TOPIC: Final = "orders"
 GROUP: Final = "billing"
 RULE: Final = ("--allow-principal", "User:ann", "--operation", "Read", "--topic", TOPIC)
 NEVER: Final = "only with KRaft"
+MISSING_PERMISSION: Final = re.compile("needs|requires|not authorized|denied", re.IGNORECASE)
 
 
 class Guest:
@@ -238,7 +240,7 @@ def test_a_change_needs_the_right_of_its_row(guest: Guest, name: str, use: Docum
     guest.rights.set({*ENOUGH_TO_SEE, *needs})
     code, out, said = guest.run(*words, typed=typed)
     # Nothing to move, where all is as it should be, is not a missing right.
-    assert code == 0 or "needs" not in said, out + said
+    assert code == 0 or not MISSING_PERMISSION.search(said), out + said
 
 
 def name_of(grant: NeededRight) -> str:
@@ -309,8 +311,7 @@ def test_with_all_of_it_nothing_is_missing(guest: Guest) -> None:
             go(terminal, where)
             if where != "2":
                 terminal.wait_for(what, 30)
-            assert "needs " not in terminal.screen(), where
-            assert "denied" not in terminal.screen(), where
+            assert not MISSING_PERMISSION.search(terminal.screen()), where
 
 
 def test_rights_that_come_are_used_at_once(guest: Guest) -> None:

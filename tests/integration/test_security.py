@@ -227,7 +227,8 @@ async def test_no_client_certificate(node: Node) -> None:
 
 async def test_an_unknown_authority(node: Node) -> None:
     error = await refusal(node.pool("SSL", "security.protocol=SSL"))
-    assert (error.step, error.reason[:35]) == (ConnectStep.TLS, "the server's certificate was rejected")
+    assert error.step is ConnectStep.TLS
+    assert error.reason.startswith("the server's certificate was rejected")
 
 
 async def test_tls_spoken_to_a_plaintext_listener(node: Node) -> None:
@@ -249,6 +250,6 @@ async def test_login_at_a_listener_without(node: Node) -> None:
 
 async def test_no_login_at_a_listener_that_wants_one(node: Node) -> None:
     pool = node.pool("SASL_PLAINTEXT", "")
-    with pytest.raises(ConnectionBroke, match="perhaps may require authentication"):
+    with pytest.raises(ConnectionBroke, match="the listener may require authentication"):
         await ask(pool)
     await pool.close()

@@ -149,7 +149,10 @@ def failures() -> dict[str, Failure]:
         ),
         "no-client-certificate": Failure("MTLS", "tls", ("TLS", "client certificate", "set a client certificate")),
         "client-expired": Failure(
-            "MTLS", "mtls", ("TLS", "which expired on 20", "renew the"), (("client.pem", "client-expired.pem"),)
+            "MTLS",
+            "mtls",
+            ("TLS", "client certificate expired on 20", "renew the"),
+            (("client.pem", "client-expired.pem"),),
         ),
         "plain-password": Failure("SASL", "plain", ("SASL", "Authentication failed", "the password"), wrong),
         "scram-256-password": Failure(
@@ -198,13 +201,13 @@ def test_the_doctor_and_the_console_say_the_same(secured: Secured, which: str) -
     ran = secured.ktui(failure.listener, config, "doctor")
     assert ran.returncode == 2
     assert f"{failure.says[0]} failed: " in ran.stdout
-    assert "             try: " in ran.stdout
+    assert [line for line in ran.stdout.splitlines() if " hint: " in line and failure.says[2] in line]
     with Terminal(
         ktui(*secured.words(failure.listener, config)), columns=100, rows=30, env=secured.env
     ) as terminal:
         terminal.wait_for("NOT CONNECTED", 60)
-        terminal.wait_for(lambda lines: failure.says[1] in " ".join(lines), 30)
-        terminal.wait_for(lambda lines: "try: " in " ".join(lines), 10)
+        terminal.wait_for(lambda lines: failure.says[1] in " ".join(" ".join(lines).split()), 30)
+        terminal.wait_for(lambda lines: failure.says[2] in " ".join(" ".join(lines).split()), 10)
         shown = terminal.screen()
     assert not [secret for secret in secured.secrets if secret in ran.stdout + ran.stderr + shown]
 

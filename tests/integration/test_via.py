@@ -63,11 +63,15 @@ ARGUMENTS: Final = {
 }  # fmt: skip
 TROUBLE: Final = (
     "cannot reach",
+    "cannot connect",
     "no answer",
+    "no response",
+    "not respond",
     "does not resolve",
     "refused",
     "was closed",
     "ssh",
+    "SSH",
     "connect:",
 )
 MUTUAL_TLS: Final = """
