@@ -124,7 +124,7 @@ def test_by_keyboard_the_dialog_says_which_right_is_missing(guarded: Sandbox) ->
             lambda lines: "Requires Delete" in " ".join(" ".join(lines).replace("│", " ").split()), 20
         )
         terminal.wait_for("Delete (refused)", 20)
-        assert not terminal.shows("Type the name")
+        assert not terminal.shows("Type the topic name")
     assert Librdkafka(guarded.bootstrap_servers).topic(GUARDED)
 
 
