@@ -100,7 +100,9 @@ def test_wrong_servers_are_told_in_a_sentence_and_tried_again(
 
 @pytest.mark.thorough
 def test_an_address_where_nothing_listens_and_one_without_a_name() -> None:
-    for address, sentence in ((strangers.closed_port(), "refused"), ("no-such-host.invalid:9092", "name")):
+    # The empty label fails in the IDNA codec, so no DNS server is queried.
+    cases = ((strangers.closed_port(), "refused"), ("no..such.invalid:9092", "name: does not resolve"))
+    for address, sentence in cases:
         with Terminal(ktui("-b", address), columns=80, rows=24, keeps_bytes=True) as terminal:
             terminal.wait_for(sentence)
             leave(terminal)
@@ -160,7 +162,7 @@ def test_a_hung_broker_alone_is_told_and_left(healed: Sandbox) -> None:
     with Terminal(
         ktui("-b", only, "--timeout", str(TIMEOUT_S)), columns=80, rows=24, keeps_bytes=True
     ) as terminal:
-        terminal.wait_for("no answer")
+        terminal.wait_for("no response within")
         leave(terminal)
 
 
@@ -264,7 +266,7 @@ def test_a_terminal_of_sixteen_colours_gets_no_others(cluster: Sandbox) -> None:
 def test_80x24_holds_everything(cluster: Sandbox) -> None:
     with live(cluster, columns=80, rows=24) as terminal:
         visit_all(terminal)
-        for key, title in (("n", "Create a topic"), ("?", "Help  keys")):
+        for key, title in (("n", "Create a topic"), ("?", "Help  Topics")):
             terminal.press("3")
             terminal.wait_for("Topics", 5)
             terminal.press(key)

@@ -77,7 +77,7 @@ def test_every_fault_does_what_it_says(healed: Sandbox) -> None:
     wait_for(lambda: brokers_seen(healed) == {1, 2, 3})
     assert fault(Fault.KILL) is NodeState.KILLED
     wait_for(lambda: brokers_seen(healed) == {1, 2})
-    with pytest.raises(SandboxError, match="broker-3 does not run"):
+    with pytest.raises(SandboxError, match="broker-3 is not running"):
         healed.fault(Fault.RESUME, "broker-3")
     assert fault(Fault.RESTART) is NodeState.RUNNING
     wait_for(lambda: brokers_seen(healed) == {1, 2, 3})
@@ -111,7 +111,7 @@ def test_an_unknown_node_or_action_is_one_sentence(cluster: Sandbox) -> None:
 def test_a_folder_of_another_shape_is_refused(cluster: Sandbox) -> None:
     asked = ktui_sandbox("up", "--brokers", "5", "--data-dir", str(cluster.status().data_dir))
     assert asked.returncode == 2
-    assert "with 3 brokers" in asked.stderr
+    assert ", 3 brokers, " in asked.stderr
 
 
 def test_traffic_has_keys_headers_compression_transactions_and_readers(cluster: Sandbox) -> None:

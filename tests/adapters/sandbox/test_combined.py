@@ -72,4 +72,4 @@ def test_impossible_combinations_are_refused(
 def test_an_existing_sandbox_is_not_converted(tmp_path: Path) -> None:
     save_state(tmp_path, state_of(Mode.KRAFT))
     ran = CliRunner().invoke(sandbox, ["up", "--combined", "--data-dir", str(tmp_path)])
-    assert "with 3 brokers and 3 controllers" in str(ran.exception)
+    assert ", 3 brokers, 3 controllers, " in str(ran.exception)
