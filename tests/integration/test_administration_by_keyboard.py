@@ -92,7 +92,7 @@ def test_a_topic_is_administered_by_keyboard(real: Real) -> None:
         terminal.wait_for("definition will be saved", PATIENCE_S)
         terminal.type("keye")
         terminal.press("enter")
-        terminal.wait_for("that is not the full name", PATIENCE_S)
+        terminal.wait_for("Type the full name to confirm", PATIENCE_S)
         terminal.type("d")
         terminal.press("enter")
         terminal.wait_for("Deleted keyed", PATIENCE_S)

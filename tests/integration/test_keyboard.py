@@ -166,7 +166,7 @@ def test_a_topic_is_created_and_deleted_by_keys_only(watched: WatchedCluster, co
     console.wait_for(DIALOG, 15)
     console.wait_for("partitions   RF 2", 15)
     type_name(console, name[:-1])
-    console.wait_for("not the full name", 5)
+    console.wait_for("Type the full name to confirm", 5)
     assert len(watched.client.topic(name)) == 4
     type_name(console, name)
     wait_until(lambda: not watched.client.topic(name), 30, f"{name} is deleted")
@@ -242,7 +242,7 @@ def test_what_the_controller_refuses_is_told_in_its_words_and_the_form_kept(
     open_form(console)
     fill_all(console, name=name, more="compression.type=sideways")
     console.press("ctrl+s")
-    console.wait_for("refused", 15)
+    console.wait_for("its configuration is invalid", 15)
     assert console.shows(FORM)
     assert console.shows(name)
     assert watched.topics() == before
@@ -256,7 +256,7 @@ def test_a_wrong_name_deletes_nothing(watched: WatchedCluster, console: Terminal
     open_dialog(console, name)
     for typed in ("", name.upper(), f"{name}-other"):
         type_name(console, typed)
-        console.wait_for("not the full name", 5)
+        console.wait_for("Type the full name to confirm", 5)
     console.press("escape")
     console.wait_gone(DIALOG, 10)
     assert len(watched.client.topic(name)) == 1

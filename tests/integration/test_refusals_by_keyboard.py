@@ -102,7 +102,7 @@ def test_a_production_cluster_is_locked_until_its_name_is_typed(filled: FilledTo
         terminal.wait_for("Type the cluster name", PATIENCE_S)
         terminal.type(CLUSTER[:-1])
         terminal.press("enter")
-        terminal.wait_for("that is not the full name", PATIENCE_S)
+        terminal.wait_for("Type the full name to confirm", PATIENCE_S)
         terminal.type(CLUSTER[-1])
         terminal.press("enter")
         terminal.wait_for("UNLOCKED", PATIENCE_S)
