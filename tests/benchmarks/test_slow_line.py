@@ -7,10 +7,12 @@ import statistics
 import sys
 import threading
 import time
+from functools import partial
 from typing import Final
 
 import pytest
 
+from tests.integration.test_manners import SCREENS, is_titled
 from tests.support.figures import Report
 from tests.support.programs.slow_terminal import SlowTerminal
 from tests.support.programs.terminal import ROOT
@@ -19,13 +21,7 @@ pytestmark = pytest.mark.bench
 
 CONSOLE: Final = (sys.executable, "-m", "tests.tui.moving_console", "overview")
 ENV: Final = {"PYTHONPATH": f"{ROOT / 'src'}:{ROOT}", "SSH_CONNECTION": "1 2 3 4"}
-TITLES: Final = {
-    "2": "Brokers",
-    "3": "Topics",
-    "4": "Partitions",
-    "5": "Problems",
-    "1": "Messages per second",
-}
+TITLES: Final = {key: SCREENS[key] for key in "23451"}
 ROUNDS: Final = 4
 PAUSE_S: Final = 1.0
 """Between two keys of a person who looks at what came."""
@@ -39,7 +35,7 @@ def waits(terminal: SlowTerminal) -> list[float]:
         for key, title in TITLES.items():
             time.sleep(PAUSE_S)
             pressed_at = terminal.press(key)
-            shown = terminal.wait_for(lambda lines, t=title: lines[2].startswith(t), 20, since=pressed_at)  # type: ignore[misc]
+            shown = terminal.wait_for(partial(is_titled, title=title), 20, since=pressed_at)
             found.append(shown)
     return found
 

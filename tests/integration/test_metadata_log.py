@@ -176,7 +176,7 @@ def test_without_a_quorum_brokers_are_asked_and_the_log_goes_on_when_it_is_back(
                 healed.fault(Fault.HANG, node)
         live.wait(lambda s: bool(faults_of(s)), 60)
         assert live.feed.cluster.poll.state.log.state is LogState.STALE
-        assert "brokers are asked instead" in faults_of(live.snapshot)[0]
+        assert "polling the brokers instead" in faults_of(live.snapshot)[0]
         wait_until_equal(live, healed)
         for node in nodes:
             if not node.endswith(str(leader)):

@@ -47,7 +47,7 @@ GAP_S = 2.0
 DRAWN_S = 0.25
 LOG_DRAWN_S = 0.1
 LOG_FENCED_S = 0.2
-LOGGED = "the metadata log"
+LOGGED = "Source  metadata log"
 TOPICS = 15
 ROUNDS = 3
 
