@@ -14,6 +14,7 @@ from ktui.adapters.changes.topic_checks import topic_there
 from ktui.adapters.common.errors import AdapterError, NoResponseError
 from ktui.adapters.dead_letters.letter import Letter, letter_of
 from ktui.adapters.dead_letters.topic_log import TopicLog
+from ktui.adapters.records.reading.partition_cursor import named
 
 _POLL_S: Final = 0.25
 
@@ -25,6 +26,8 @@ class TrialWatch:
         self._context = context
         self._log = log
         self._positions = positions
+        self._unwatched = dict(log.faults)
+        """Why a partition's end was unknown at the start. Its new records cannot be told from its old ones."""
 
     @classmethod
     async def start(cls, context: ApplyContext, topic: str, topic_id: bytes | None) -> TrialWatch:
@@ -52,10 +55,22 @@ class TrialWatch:
             if due is None:
                 due = {partition: offsets.stop for partition, offsets in self._log.held_back.items()}
             if all(self._positions.get(partition, end) >= end for partition, end in due.items()):
+                self._check_nothing_was_missed()
                 return False
             if overdue_s >= min(WITHIN_S, self._context.timeout_s):  # A healthy transaction has ended by now.
                 raise _unknown(f"an open transaction holds back the newest records of {self._log.name}.")
         return False
+
+    def _check_nothing_was_missed(self) -> None:
+        """Raise NoResponseError if the record may have arrived where it could not be seen."""
+        if self._unwatched:
+            partitions = sorted(self._unwatched)
+            raise _unknown(
+                f"{named(partitions).lower()} of {self._log.name} could not be read when the trial started: "
+                f"{self._unwatched[partitions[0]]}"
+            )
+        if self._log.damage:
+            raise _unknown(" ".join(self._log.fault_sentences()))
 
     async def _poll(self, is_return: Callable[[Letter], bool]) -> bool:
         """Read the new records, and return whether the trial record is among them."""

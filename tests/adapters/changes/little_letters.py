@@ -51,6 +51,8 @@ class LittleLetters:
     """Returns the error code for a record that makes the leader reject its batch, or 0."""
     names_invalid_records: bool = True
     max_bytes: int = 1 << 24
+    unavailable: set[Place] = field(default_factory=set)
+    """Partitions whose offsets cannot be listed."""
 
     def __post_init__(self) -> None:
         self.admin.cluster_id = uuid4().hex  # What was sent back on another one does not count.
@@ -138,6 +140,8 @@ class LittleLetters:
 
     def list_offsets(self, request: Any) -> Mapping[str, Any]:
         def told(name: str, part: Any) -> Mapping[str, int]:
+            if (name, part.partition_index) in self.unavailable:
+                return {"partition_index": part.partition_index, "error_code": ErrorCode.KAFKA_STORAGE_ERROR}
             end = self._stable if request.isolation_level else self._end_of
             offset = 0 if part.timestamp == -2 else end((name, part.partition_index))
             return {"partition_index": part.partition_index, "offset": offset}

@@ -349,6 +349,40 @@ def test_a_trial_behind_an_open_transaction_does_not_pass(stage: Stage, lasts_s:
     assert reason in outcome.sentence
 
 
+@pytest.mark.parametrize(
+    ("returns_to", "reason"),
+    [(1, "is unknown: partition 1 of orders-dlq could not be read"), (0, "failed again, so")],
+)
+def test_a_trial_does_not_pass_if_a_partition_was_unreadable_at_its_start(
+    stage: Stage, returns_to: int, reason: str
+) -> None:
+    little = stage.little
+    little.make(DLQ, 2)
+    plan = stage.plan(wait_s=5)
+    little.unavailable.add((DLQ, 1))
+
+    def fail_again(progress: ChangeProgress) -> None:
+        if progress.sentence == "Sent back 1 of 6.":
+            little.unavailable.clear()
+            little.put((DLQ, returns_to), b"k0", b"v0", connect_headers("orders", 0, 0, "X", "no"))
+
+    outcome = stage.apply(plan, fail_again)
+    assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, [b"v0"])
+    assert reason in outcome.sentence
+
+
+def test_a_trial_does_not_pass_if_a_new_batch_is_corrupt(stage: Stage) -> None:
+    def fail_again(progress: ChangeProgress) -> None:
+        if progress.sentence == "Sent back 1 of 6.":
+            stage.little.fail(0)
+            stored = stage.little.logs[DLQ, 0][-1]
+            stored.data = stored.data[:-2] + b"??"
+
+    outcome = stage.apply(stage.plan(wait_s=5), fail_again)
+    assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, [b"v0"])
+    assert "is unknown: Some records in orders-dlq could not be read" in outcome.sentence
+
+
 def test_what_cannot_be_sent_stays_and_the_plan_says_why(stage: Stage) -> None:
     little = stage.little
     little.fail(6, besides=[("ktui-sent-back", b"1")])
