@@ -20,6 +20,7 @@ from ktui.adapters.client.requests.fetch_wire import (
     FetchResponse,
     PartitionFetch,
 )
+from ktui.adapters.client.requests.list_offsets import local_partitions
 from ktui.adapters.client.retries import RetryPolicy
 from ktui.adapters.client.types import OffsetRange, OffsetSpec, TopicDescription, TopicPartition
 from ktui.adapters.cluster.topics import Topic
@@ -61,10 +62,14 @@ class RecordSet(NamedTuple):
     header: FetchedPartition
     readable_end: int
     """The last stable offset when reading committed records, and otherwise the high watermark."""
+    is_gap: bool = False
+    """Whether compaction has removed every batch from `offset` to `readable_end`."""
 
     @property
     def next_offset(self) -> int:
         """The offset for the next fetch."""
+        if self.is_gap:
+            return self.readable_end
         return self.batches[-1].last_offset + 1 if self.batches else self.offset
 
     @property
@@ -156,13 +161,14 @@ class PartitionReader:
         ) -> dict[TopicPartition, RecordSet | AdapterError]:
             wanted = [PartitionFetch(one, offsets[one], partition_bytes) for one in led[self.topic.name]]
             response = await self._fetch_within_quota(link, wanted, options)
-            return {
-                (self.topic.name, part.partition): self._record_set(
-                    response.data, part, offsets[part.partition]
-                )
+            sets = {
+                part.partition: self._record_set(response.data, part, offsets[part.partition])
                 for part in response.parts
                 if part.partition in offsets
             }
+            if not any(part.end > part.start for part in response.parts):
+                sets.update(await self._gaps(link, sets))
+            return {(self.topic.name, partition): result for partition, result in sets.items()}
 
         results = await self._client.on_leaders(
             ApiKey.FETCH, self._keys(offsets), send, self._leaders, retry=self._retry
@@ -187,6 +193,23 @@ class PartitionReader:
             if loop.time() + throttle_s > deadline:
                 raise ThrottledError(throttle_s)
             await asyncio.sleep(throttle_s)
+
+    async def _gaps(self, link: Link, sets: Mapping[int, RecordSet | AdapterError]) -> dict[int, RecordSet]:
+        """Return the partitions of a response without any records that have none left to read, marked as gaps.
+
+        A leader returns the next batch from its disk whatever its size, so there is none. It also returns no
+        records when tiered storage is slow or when it redirects to a follower, and that proves nothing.
+        """
+        empty = {
+            partition: one
+            for partition, one in sets.items()
+            if isinstance(one, RecordSet) and one.offset < one.readable_end and one.header.preferred < 0
+        }
+        if not empty:
+            return {}
+        offsets = {partition: one.offset for partition, one in empty.items()}
+        local = await local_partitions(link, self.topic.name, offsets)
+        return {partition: empty[partition]._replace(is_gap=True) for partition in local}
 
     def _record_set(self, data: bytes, part: FetchedPartition, offset: int) -> RecordSet | AdapterError:
         if part.error == ErrorCode.OFFSET_OUT_OF_RANGE:

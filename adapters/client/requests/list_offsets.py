@@ -19,7 +19,9 @@ _READ_UNCOMMITTED: Final = 0
 _READ_COMMITTED: Final = 1
 _REMOTE_TIMEOUT: Final = timedelta(seconds=10)
 """For offsets that have to be looked up in tiered storage (version 10)."""
-
+_EARLIEST_LOCAL: Final = -4
+_TIERED_STORAGE_VERSION: Final = 8
+"""The first version with `_EARLIEST_LOCAL` (KIP-405). Older brokers have no tiered storage."""
 
 _AT_ONCE: Final = 1_000
 """Partitions in one response, which is read in one go."""
@@ -56,6 +58,15 @@ async def list_offsets(
         }
         for topic in response.topics
     }
+
+
+async def local_partitions(link: Link, topic: str, offsets: Mapping[int, int]) -> set[int]:
+    """Return the partitions whose offset is known to be on the leader's disk, not only in tiered storage."""
+    supported = (await link.versions()).get(ApiKey.LIST_OFFSETS)
+    if supported is not None and supported.highest < _TIERED_STORAGE_VERSION:
+        return set(offsets)
+    starts = await known_offsets(link, {topic: list(offsets)}, _EARLIEST_LOCAL)
+    return {partition for (_, partition), start in starts.items() if 0 <= start <= offsets[partition]}
 
 
 async def known_offsets(

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import pytest
 
+from ktui.adapters.client.connections.codec import ApiKey
+from ktui.adapters.client.connections.link import VersionRange
 from ktui.adapters.client.reader import OffsetOutOfRangeError, PartitionReader, RecordSet
 from ktui.adapters.common.errors import AuthorizationError, NoResponseError, ProtocolError, RequestError
 from ktui.adapters.records.reading.record_stream import END_OF_LOG, RecordStream
@@ -84,11 +86,43 @@ async def test_the_record_after_a_corrupt_batch_is_not_taken_for_the_next_one(cl
         await RecordStream(reader_of(cluster), 0, range(2), fetch_bytes=1 << 16).first(1, max_reads=5)
 
 
-async def test_an_empty_response_before_the_end_is_an_error(cluster: LogCluster) -> None:
+@pytest.mark.parametrize("cause", ["tiered storage", "partial batch"])
+async def test_an_empty_response_before_the_end_is_an_error(cluster: LogCluster, cause: str) -> None:
     """Callers read until the stream is done, so they would otherwise repeat this fetch forever."""
     log = cluster.topics["t"][0]
     log.append([(None, b"v")])
-    log.batches[0] = log.batches[0]._replace(data=b"")
+    if cause == "tiered storage":
+        log.local_start = 1
+    else:
+        log.batches[0] = log.batches[0]._replace(data=log.batches[0].data[:-1])
     stream = RecordStream(reader_of(cluster), 0, range(1), fetch_bytes=100)
     with pytest.raises(NoResponseError, match="returned no records for offset 0 of t-0"):
         await stream.read()
+
+
+@pytest.mark.parametrize("list_offsets_version", [7, 8])
+@pytest.mark.parametrize("is_held_back", [False, True])
+async def test_a_compacted_tail_without_records_is_the_end(
+    cluster: LogCluster, list_offsets_version: int, is_held_back: bool
+) -> None:
+    cluster.versions[ApiKey.LIST_OFFSETS] = VersionRange(list_offsets_version, list_offsets_version)
+    log = cluster.topics["t"][0]
+    log.append([(b"k", b"v")])
+    log.append_gap(4)
+    if is_held_back:
+        log.begin_transaction()
+    stream = RecordStream(reader_of(cluster), 0, range(END_OF_LOG), fetch_bytes=100)
+    assert await reads(stream) == [[0], []]
+    assert (stream.position, stream.is_held_back) == (5, is_held_back)
+
+
+async def test_an_empty_partition_proves_nothing_if_another_one_filled_the_response(
+    cluster: LogCluster,
+) -> None:
+    full, empty = cluster.topics["t"]
+    full.append([(None, b"v")])
+    empty.leader = full.leader
+    empty.append_gap(4)
+    result = (await reader_of(cluster).fetch_many({0: 0, 1: 0}, 1, 1))[1]
+    assert isinstance(result, RecordSet)
+    assert result.next_offset == 0

@@ -29,10 +29,11 @@ BROKERS: Final = (1, 2)
 ZSTD: Final = 4
 _TRANSACTIONAL: Final = 0x10
 _CONTROL: Final = 0x20
+_EARLIEST_LOCAL: Final = -4
 PRODUCER_ID: Final = 7
 _VERSIONS: Final[Mapping[int, VersionRange]] = {
     ApiKey.METADATA: VersionRange(12, 12),
-    ApiKey.LIST_OFFSETS: VersionRange(7, 7),
+    ApiKey.LIST_OFFSETS: VersionRange(8, 8),
     ApiKey.FETCH: VersionRange(16, 16),
 }
 
@@ -52,6 +53,8 @@ class FakePartition:
     batches: list[StoredBatch] = field(default_factory=list)
     open_from: int | None = None
     aborted: list[range] = field(default_factory=list)
+    local_start: int = 0
+    """Earlier offsets are in tiered storage, which is too slow: a fetch of them returns no records."""
 
     @property
     def high_watermark(self) -> int:
@@ -79,6 +82,10 @@ class FakePartition:
             made, codec=codec, attributes=attributes, producer_id=PRODUCER_ID if attributes else producer_id
         )
         self.batches.append(StoredBatch(range(made[0].offset, made[-1].offset + 1), data))
+
+    def append_gap(self, count: int) -> None:
+        """Append offsets whose batches compaction has removed."""
+        self.batches.append(StoredBatch(range(self.high_watermark, self.high_watermark + count), b""))
 
     def begin_transaction(self, key: bytes | None = None, value: bytes | None = b"uncommitted") -> None:
         """Append one record in a transaction that stays open."""
@@ -113,6 +120,7 @@ class LogCluster:
         self.denied: set[str] = set()
         """Topics without the Read permission."""
         self.fetches: list[Any] = []
+        self.versions = dict(_VERSIONS)
 
     def create(self, name: str, partitions: int = 1) -> list[FakePartition]:
         self.topics[name] = [FakePartition() for _ in range(partitions)]
@@ -178,6 +186,9 @@ class LogCluster:
                 return {"error_code": ErrorCode.NOT_LEADER_OR_FOLLOWER}
             if wanted.timestamp == OffsetSpec.LATEST:
                 return {"offset": log.last_stable if request.isolation_level else log.high_watermark}
+            if wanted.timestamp == _EARLIEST_LOCAL:
+                assert self.versions[ApiKey.LIST_OFFSETS].highest >= 8
+                return {"offset": max(log.log_start, log.local_start)}
             found = max(log.log_start, wanted.timestamp - NOW_MS)
             return {"offset": found if wanted.timestamp < 0 or found < log.high_watermark else -1}
 
@@ -209,7 +220,7 @@ class LogCluster:
         if not log.log_start <= offset <= log.high_watermark:
             return {"error_code": ErrorCode.OFFSET_OUT_OF_RANGE}
         end = log.last_stable if is_committed else log.high_watermark
-        batches = [one.data for one in log.batches if offset < one.offsets.stop <= end]
+        batches = [one.data for one in log.batches if one.data and offset < one.offsets.stop <= end]
         aborted = [one for one in log.aborted if is_committed and offset < one.stop]
         return {
             "high_watermark": log.high_watermark,
@@ -218,7 +229,7 @@ class LogCluster:
             "aborted_transactions": [
                 {"producer_id": PRODUCER_ID, "first_offset": one.start} for one in aborted
             ],
-            "records": _limit(batches, wanted.partition_max_bytes),
+            "records": b"" if offset < log.local_start else _limit(batches, wanted.partition_max_bytes),
         }
 
 
@@ -237,7 +248,7 @@ class _FakeLink:
         self._cluster, self._broker, self._timeout_s = cluster, broker, timeout_s
 
     async def versions(self) -> Mapping[int, VersionRange]:
-        return _VERSIONS
+        return self._cluster.versions
 
     async def request(self, api_key: int, version: int, body: bytes, *, is_flexible: bool) -> bytes:
         request = Sent(api_key, version, body, is_flexible).read()
