@@ -39,9 +39,15 @@ async def unread_record(
     admin: AdminClient, topic: TopicDescription, index: int, offset: int, end: int
 ) -> Record | None:
     """None: nothing is there to read now. AdapterError."""
-    reader = PartitionReader(admin.client, topic, read_committed=True)
-    stream = RecordStream(reader, index, range(offset, end), fetch_bytes=_FETCH_BYTES)
+    stream = _committed_records(admin, topic, index, range(offset, end))
     return next(iter(await stream.first(1, max_reads=_MAX_READS)), None)
+
+
+def _committed_records(
+    admin: AdminClient, topic: TopicDescription, index: int, offsets: range
+) -> RecordStream:
+    reader = PartitionReader(admin.client, topic, read_committed=True)
+    return RecordStream(reader, index, offsets, fetch_bytes=_FETCH_BYTES)
 
 
 async def unread_words(
@@ -106,20 +112,34 @@ async def record_to_skip(
     admin: AdminClient, group: str, topic: TopicDescription, index: int, offset: int | None, end: int
 ) -> Record:
     """The record that the group would read next; Raises RequestError if there is none."""
-    record = None if offset is None else await unread_record(admin, topic, index, offset, end)
-    if record is not None:
-        return record
     undone, where = f"{group} was not changed", part_text((topic.name, index))
     if offset is None:
         text = f"{undone}: it has no committed offset for {where}."
     elif offset >= end:
         text = f"{undone}: it is already at the end of {where}."
     else:
-        text = (
-            f"{undone}: cannot read a record at offset {offset:,} of {where}. An open transaction may be blocking "
-            "it."
-        )
+        stream = _committed_records(admin, topic, index, range(offset, end))
+        if records := await stream.first(1, max_reads=_MAX_READS):
+            return records[0]
+        text = f"{undone}: {_why_no_record(stream, where, offset)}"
     raise RequestError(ErrorCode.INVALID_REQUEST, name_of(ErrorCode.INVALID_REQUEST), text)
+
+
+def _why_no_record(stream: RecordStream, where: str, offset: int) -> str:
+    """Explain why a stream that started at `offset` returned no record, and what to do."""
+    reached = stream.position
+    if stream.is_held_back:
+        return f"an open transaction blocks {where} at offset {reached:,}. Try again after it has ended."
+    advice = f"To move past them, use --to-offset {reached}."
+    if not stream.is_done:
+        return (
+            f"the search for the next record in {where} stopped at offset {reached:,} after many aborted records. "
+            f"{advice}"
+        )
+    return (
+        f"{where} has no committed record at or after offset {offset:,}. The remaining offsets are aborted records, "
+        f"transaction markers or compacted records. {advice}"
+    )
 
 
 __getattr__ = old_names_of(__name__)

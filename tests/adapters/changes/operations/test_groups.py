@@ -11,7 +11,6 @@ from typing import Any
 import pytest
 
 from ktui.adapters.changes.change import Change
-from ktui.adapters.changes.groups import partition_reads
 from ktui.adapters.changes.groups.readers import ReadingGroup, readers_of
 from ktui.adapters.changes.groups.reset_change import (
     Move,
@@ -38,6 +37,7 @@ from ktui.adapters.common.errors import (
     UnknownOutcome,
 )
 from ktui.adapters.common.masking import MaskRule
+from ktui.adapters.records.reading.record_stream import RecordStream
 from ktui.adapters.records.record import Record, TimestampType
 from tests.adapters.changes.fake_admin import FakeAdmin
 from tests.adapters.changes.little_cluster import LittleCluster
@@ -142,11 +142,11 @@ async def test_only_some_partitions_and_topics_without_offsets(stage: Stage) -> 
 async def test_the_records_that_would_be_read_next_are_told(
     stage: Stage, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    async def unread_record(admin: Any, topic: Any, partition: int, offset: int, end: int) -> Record | None:
-        at = 1_000 * (offset + 1)
-        return Record(topic.name, partition, offset + 1, at, TimestampType.CREATE, b"c42", None)
+    async def first(stream: RecordStream, count: int, *, max_reads: int) -> list[Record]:
+        offset = stream.position + 1
+        return [Record("orders", 0, offset, 1_000 * offset, TimestampType.CREATE, b"c42", None)]
 
-    monkeypatch.setattr(partition_reads, "unread_record", unread_record)
+    monkeypatch.setattr(RecordStream, "first", first)
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.OFFSET, 5, only=(("orders", (0,)),)))
     assert plan.facts == ("orders 0   3 → 5   new lag 5   next: 1970-01-01 00:00:06 UTC, key c42",)
     stage.operator = Operator(stage.admin, ConnectionConfig(mask_rules=(MaskRule("*", part=RecordPart.KEY),)))

@@ -1,0 +1,53 @@
+"""The reason that `group reset --skip-record` gives when it finds no record to skip."""
+
+from __future__ import annotations
+
+import pytest
+
+from ktui.adapters.changes.groups import partition_reads
+from ktui.adapters.changes.kafka_admin import BrokerAdmin
+from ktui.adapters.common.errors import RequestError
+from tests.support.clusters.log_cluster import FakePartition, LogCluster
+
+
+@pytest.fixture
+def cluster() -> LogCluster:
+    return LogCluster()
+
+
+@pytest.fixture
+def log(cluster: LogCluster) -> FakePartition:
+    """Return a partition that holds one large aborted record and its transaction marker."""
+    (log,) = cluster.create("orders")
+    log.begin_transaction(value=bytes(1 << 17))
+    log.end_transaction(commit=False)
+    return log
+
+
+async def refusal(cluster: LogCluster, log: FakePartition) -> str:
+    admin = BrokerAdmin(cluster.pool, timeout_s=5)
+    topic = await admin.topic("orders")
+    assert topic is not None
+    with pytest.raises(RequestError) as raised:
+        await partition_reads.record_to_skip(admin, "billing", topic, 0, 0, log.high_watermark)
+    return str(raised.value)
+
+
+async def test_only_aborted_records_follow(cluster: LogCluster, log: FakePartition) -> None:
+    assert await refusal(cluster, log) == (
+        "billing was not changed: orders 0 has no committed record at or after offset 0. The remaining offsets are "
+        "aborted records, transaction markers or compacted records. To move past them, use --to-offset 2."
+    )
+
+
+async def test_an_open_transaction_follows(cluster: LogCluster, log: FakePartition) -> None:
+    log.begin_transaction()
+    assert "an open transaction blocks orders 0 at offset 2." in await refusal(cluster, log)
+
+
+async def test_the_search_ends_before_the_next_record(
+    cluster: LogCluster, log: FakePartition, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    log.append([(None, b"committed")])
+    monkeypatch.setattr(partition_reads, "_MAX_READS", 1)
+    assert "the search for the next record in orders 0 stopped at offset 1" in await refusal(cluster, log)
