@@ -127,7 +127,7 @@ def test_refused_in_words_while_a_member_reads(group: Group) -> None:
             ("delete", group.name, "--confirm", group.name),
             ("delete-offsets", group.name, "--topic", group.topic, "--confirm", group.name),
         ):
-            assert re.search("[Ss]top (it|them) first", group.real.refused(1, "group", *words))
+            assert re.search("Stop (the consumer|them) first", group.real.refused(1, "group", *words))
         assert group.offsets() == {0: 3, 1: 2}
     finally:
         consumer.close()

@@ -260,7 +260,7 @@ def test_every_record_that_kafka_wrote_for_itself_is_read(real: Real, mode: Mode
         for kind in ("share", "app"):
             counts = [len(one.members or ()) for one in past_of(real, f"{topic}-{kind}").generations]
             assert (max(counts), counts[-1]) == (1, 0)
-        assert "share groups" in (past_of(real, f"{topic}-share").reason or "")
+        assert "share group offsets are not stored" in (past_of(real, f"{topic}-share").reason or "")
     kinds: set[str] = set()
     for name in ("__consumer_offsets", "__transaction_state"):
         for line in real.done("tail", name, "--json").splitlines():

@@ -114,7 +114,7 @@ def test_by_keyboard(cluster: Sandbox, topic: str) -> None:
         terminal.wait_for("3/3 brokers", 60)
         terminal.press("6")
         # Its reader commits nothing: it is late, and stuck in the end.
-        states = re.compile(f"{group}.*(Stable|late|STUCK)")
+        states = re.compile(f"{group}.*(Stable|lagging|STUCK)")
         terminal.wait_for(lambda lines: any(map(states.search, lines)), 30)
         terminal.press("/")
         terminal.type(group)

@@ -82,7 +82,7 @@ async def test_the_record_after_a_corrupt_batch_is_not_taken_for_the_next_one(cl
     log.append([(None, b"a")])
     log.append([(None, b"b")])
     log.batches[0] = log.batches[0]._replace(data=log.batches[0].data[:-2] + b"??")
-    with pytest.raises(ProtocolError, match="offset 0 is damaged"):
+    with pytest.raises(ProtocolError, match="offset 0 is corrupt"):
         await RecordStream(reader_of(cluster), 0, range(2), fetch_bytes=1 << 16).first(1, max_reads=5)
 
 

@@ -112,10 +112,7 @@ async def test_where_offsets_are_set_to(
 
 async def test_a_time_is_named_with_its_zone(stage: Stage) -> None:
     plan = await stage.plan(ResetOffsets("billing", ResetTarget.TIME, 6_000, zone=AN_HOUR_AHEAD))
-    assert (
-        plan.warnings[0]
-        == "Offsets will be reset to the first record at or after 1970-01-01 01:00:06 UTC+01:00."
-    )
+    assert plan.warnings[0] == "Target: first record at or after 1970-01-01 01:00:06 UTC+01:00."
     assert plan.command.startswith("ktui group reset billing --to-time 1970-01-01T00:00:06.000Z")
     outcome = await stage.operator.apply(plan, typed="yes")
     assert outcome.sentence.endswith("in 2 partitions to 1970-01-01 01:00:06 UTC+01:00.")
