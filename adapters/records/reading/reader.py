@@ -20,6 +20,7 @@ from ktui.adapters.client.requests.fetch_wire import (
     FetchResponse,
     PartitionFetch,
 )
+from ktui.adapters.client.requests.list_offsets import local_partitions
 from ktui.adapters.common.errors import AdapterError, NotSupported, WrongCluster
 from ktui.adapters.common.steps import StepPace
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
@@ -90,6 +91,8 @@ class BrokerReader:
                     digest = asyncio.create_task(self._work_through(jobs, generation))
                 if answer.throttle_ms > 0:
                     await self._rest(answer.throttle_ms / 1000)
+                elif not any(part.end > part.start for part in answer.parts):
+                    await self._skip_gaps(answer, cursors, generation)
         finally:
             if digest is not None:
                 digest.cancel()
@@ -261,6 +264,36 @@ class BrokerReader:
         cursor.position, cursor.last_epoch = batches[-1].last_offset + 1, batches[-1].epoch
         aborted = Aborted(part.aborted) if committed else None
         return [ScanJob(run.spec.topic, cursor.partition, answer.data, batches, first, cursor.stop, aborted)]
+
+    async def _skip_gaps(
+        self, response: FetchResponse, cursors: Sequence[PartitionCursor], generation: int
+    ) -> None:
+        """After a response without any records, move past the offsets that compaction has emptied.
+
+        A leader returns the next batch from its disk whatever its size, so there is none. Slow tiered storage and
+        followers prove nothing.
+        """
+        run = self._run
+        served = {part.partition for part in response.parts if not part.error and part.diverged_at < 0}
+        offsets = {
+            cursor.partition: cursor.position
+            for cursor in cursors
+            if cursor.partition in served and cursor.holder is self and cursor.preferred is None
+            if cursor.position is not None and cursor.position < (cursor.end or 0)
+        }
+        if not offsets:
+            return
+        ends = {cursor.partition: cursor.end for cursor in cursors}
+        try:
+            local = await local_partitions(self._link, run.spec.topic, offsets)
+        except AdapterError:
+            return  # The next fetch reports the error, or leads here again.
+        for cursor in cursors:
+            if cursor.partition in local and cursor.holder is self and run.generation == generation:
+                # The gap may span leader epochs, so the last one would make the log look truncated.
+                cursor.position, cursor.last_epoch = ends[cursor.partition], NOTHING
+                run.is_dirty = True
+                run.wake.set()
 
     def _refused(self, cursor: PartitionCursor, code: int) -> None:
         now = asyncio.get_running_loop().time()

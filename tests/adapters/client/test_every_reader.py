@@ -5,10 +5,12 @@ A new reader needs a function in `READERS`. The tests run on virtual time, so th
 
 from __future__ import annotations
 
+import asyncio
 import json
 import struct
 import tracemalloc
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final, NamedTuple
 
@@ -330,3 +332,20 @@ def test_compressed_batches_are_not_all_decoded_at_once(name: str, monkeypatch: 
     # The status log is read backwards, and that gives up after 8 MiB.
     assert result == (None if name == "connector_status_log" else FOUND)
     assert peak < 24 << 20
+
+
+@pytest.mark.parametrize("name", sorted(STREAMING))
+@pytest.mark.parametrize(("local_start", "ends"), [(0, True), (10, False)])
+def test_a_stream_ends_at_a_compacted_tail_but_waits_for_tiered_storage(
+    name: str, local_start: int, ends: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    wanted = cluster_with_record()
+    wanted.log.append_gap(8)
+    wanted.log.local_start = local_start
+
+    async def run() -> str | None:
+        with suppress(TimeoutError):
+            return await asyncio.wait_for(READERS[name](wanted), 20)
+        return None
+
+    assert run_virtual(run(), monkeypatch) == (FOUND if ends else None)
