@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from types import SimpleNamespace
 from typing import Any, Final
 
 import pytest
 
+from ktui.adapters.client.reader import PartitionReader
 from ktui.adapters.client.types import TopicDescription
 from ktui.adapters.cluster.partitions import Partition
+from ktui.adapters.records.reading import around
 from ktui.adapters.records.reading import engine as engine_module
-from ktui.adapters.records.reading.around import Around
 from ktui.adapters.records.reading.engine import Engine
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.record_buffer import Keeper
@@ -18,6 +18,7 @@ from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.record import Record, TimestampType
 from ktui.adapters.records.tail_spec import TailSpec
 from ktui.adapters.records.tail_view import StopReason
+from tests.support.clusters.log_cluster import LogCluster
 
 UNASKED: Final[Any] = None
 """Pool and lookup."""
@@ -76,21 +77,20 @@ def test_a_tail_with_an_end_ends_where_the_log_was_cut_before_it(monkeypatch: py
     ]
 
 
-@pytest.mark.parametrize(("records_an_answer", "count"), [(1_000, 300), (10, 150)])
-async def test_the_last_records_are_those_next_to_the_end(records_an_answer: int, count: int) -> None:
+@pytest.mark.parametrize(("records_per_response", "count"), [(500, 300), (5, 150)])
+async def test_the_last_records_are_those_next_to_the_end(
+    records_per_response: int, count: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
     """Every other offset is a gap; where records are large fewer than were asked for are found."""
-
-    class Look(Around):
-        def __init__(self) -> None:
-            self._left = 50
-
-        async def _fetch(self, leader: int, first: int, end: int) -> tuple[Any, int]:
-            self._left -= 1
-            last = min(end, first + records_an_answer)
-            return [SimpleNamespace(offset=at) for at in range(first, last) if at % 2 == 0], last
-
-    found = await Look().before(1, 0, 10_000, 300)
-    assert [record.offset for record in found] == list(range(10_000 - 2 * count, 10_000, 2))
+    cluster = LogCluster()
+    (log,) = cluster.create("t")
+    for _ in range(1_000):
+        log.append([(None, b"v")])
+        log.append_gap(1)
+    monkeypatch.setattr(around, "_BYTES", records_per_response * len(log.batches[0].data))
+    reader = PartitionReader(cluster.client, cluster.topic("t"), read_committed=True)
+    found = await around.NearbyRecords(reader, 0).last(range(2_000), 300)
+    assert [record.offset for record in found] == list(range(2_000 - 2 * count, 2_000, 2))
 
 
 @pytest.mark.parametrize(
