@@ -83,10 +83,14 @@ class Console:
 
     async def until(self, condition: Callable[[], bool]) -> None:
         """Wait for a fact."""
-        async with asyncio.timeout(patient()):
-            while not condition():
-                await asyncio.sleep(0.005)
-                await self.settle()
+        try:
+            async with asyncio.timeout(patient()):
+                while not condition():
+                    await asyncio.sleep(0.005)
+                    await self.settle()
+        except TimeoutError as error:
+            error.add_note(self.text)
+            raise
 
 
 @asynccontextmanager

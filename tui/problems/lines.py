@@ -8,12 +8,12 @@ from typing import Final
 from ktui.adapters.cluster.model import ClusterSnapshot
 from ktui.adapters.problems.model import Act, Effect, Kind, Problem, Severity
 from ktui.tui.problems.standstill import standstill
-from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, effect_words, next_step, what_within
+from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, effect_words, next_step, what, what_within
 from ktui.tui.text.formats import counted, number
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import Times
 from ktui.widgets.text.cells import Line, Run, Tone
-from ktui.widgets.text.fitting import cell_width, fit
+from ktui.widgets.text.fitting import cell_width, fit, text_width
 
 KeyOf = Callable[[str], str]
 """From the name of a command to the key that the user has for it."""
@@ -120,7 +120,10 @@ def short_lines(problems: Sequence[Problem], width: int, key: HintOf) -> Sequenc
     """A line each: `✕ group reports is stuck    2,593 records wait    W why`."""
     steps = [next_runs(problem, key) for problem in problems]
     last = max(map(cell_width, steps), default=0)
-    name = max(_LEAST_WHAT, width // 3)
+    effects = [short_effect(problem.effect) for problem in problems]
+    wanted = max((text_width(what(problem)) + 2 for problem in problems), default=0)
+    spare = width - last - 4 - max(map(text_width, effects), default=0)
+    name = max(_LEAST_WHAT, width // 3, min(wanted, spare))
     does = max(0, width - name - last - 4)
     return [
         (
@@ -128,8 +131,8 @@ def short_lines(problems: Sequence[Problem], width: int, key: HintOf) -> Sequenc
                 fit(f"{SEVERITY_SIGN[problem.severity]} {what_within(problem, name - 2)}", name),
                 SEVERITY_TONE[problem.severity],
             ),
-            Run(f"  {fit(short_effect(problem.effect), does)}  "),
+            Run(f"  {fit(effect, does)}  "),
             *step,
         )
-        for problem, step in zip(problems, steps, strict=True)
+        for problem, effect, step in zip(problems, effects, steps, strict=True)
     ]

@@ -236,8 +236,9 @@ def _places(table: Table) -> Mapping[str, tuple[str, int | None]]:
     places: dict[str, tuple[str, int | None]] = {}
     for name in given.values if given is not None else ():
         assert given is not None
+        value = str(given.text_of(name))
         try:
-            called, where = (parse_place(text, name) for text in (name, str(given.text_of(name))))
+            called, where = (parse_place(text, name) for text in (name, value))
         except ConfigError as error:
             raise given.bad(name, str(error).removeprefix(f"{name}: ")) from None
         host, port = called

@@ -41,7 +41,7 @@ CREATE_FIELDS: Final = (
     Field("min_isr", "Min ISR", read=positive_number, is_for_form=True),
     Field("cleanup", "Cleanup policy", choices=POLICIES, is_for_form=True),
     Field("retention", "Retention", read=lambda text, _: parse_duration(text), is_for_form=True,
-          hint="7d, 36h, 90m, forever; empty: the brokers' default"),
+          hint="e.g. 7d, 36h, forever; empty: broker default"),
     Field("configs", "Other configs", "Set a topic config (repeatable).", option="--config", metavar="KEY=VALUE",
           is_many=True, split=each_line, hint="NAME=VALUE, one per line; ctrl+n completes"),
     Field("assignment", "Replica assignment",

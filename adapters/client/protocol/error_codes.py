@@ -106,5 +106,5 @@ def check(
     if not code:
         return
     if asked is not None and code in _NOT_TAKEN:
-        raise NotSupported(f"the server does not support {asked} ({sentence_of(code)})")
+        raise NotSupported(f"the server does not support {asked} ({name_of(code)})")
     raise refusal(code, message, needs=needs)

@@ -122,7 +122,7 @@ def test_the_help_says_what_counts_and_what_it_costs() -> None:
     ):
         assert part in words
     assert "Less than a day is kept." in words
-    assert "room for" not in words
+    assert "No history for" not in words
     crowded = " ".join(plain(line).strip() for line in rates_lines(busy(pins_left_out=1_200)))
     assert "No history for 1,200 partitions: at most 5,000 can be charted or marked." in crowded
     assert "ktui itself" not in " ".join(plain(line) for line in rates_lines(EMPTY_VIEW))

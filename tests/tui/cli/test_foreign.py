@@ -51,7 +51,7 @@ def says(how: int | None, request: str, right: str = "Describe on Cluster") -> s
     """How a reason begins."""
     if how == CLUSTER_AUTHORIZATION_FAILED:
         return f"needs {right}"
-    return f"the server does not {'know' if how is MISSING else 'take'} {request}"
+    return f"the server does not support {request}"
 
 
 async def picture(server: Foreign) -> ClusterSnapshot:
@@ -106,7 +106,7 @@ async def test_eligible_leaders_are_refused_by_name() -> None:
     with refusing(UNSUPPORTED_VERSION) as server:
         async with open_cluster(target(server)) as cluster:
             link = cluster.pool.bootstrap_link(Lane.READ, timeout_s=10)
-            with pytest.raises(NotSupported, match="does not take DescribeTopicPartitions"):
+            with pytest.raises(NotSupported, match="does not support DescribeTopicPartitions"):
                 await describe_topic_partitions(link, TOPIC)
 
 
@@ -174,7 +174,7 @@ def test_commands_say_it_in_one_line_and_exit_1() -> None:
         told = shell(server.address, "acl", "list")
         status = shell(server.address, "status", "--json")
     assert (told.returncode, told.stdout) == (1, "")
-    assert told.stderr.startswith("ktui: the server does not take DescribeAcls")
+    assert told.stderr.startswith("ktui: the server does not support DescribeAcls (INVALID_REQUEST)")
     assert len(told.stderr.splitlines()) == 1
     document: dict[str, Any] = json.loads(status.stdout)
     assert (status.returncode, status.stderr, document["counts"]["partitions"]) == (0, "", 2)
@@ -183,11 +183,11 @@ def test_commands_say_it_in_one_line_and_exit_1() -> None:
 @pytest.mark.thorough
 def test_the_console_says_it_in_its_place() -> None:
     sentences = {
-        "9": "The quorum state is unknown: the server does not take DescribeQuorum",
-        ":acls": "ACLs could not be read: the server does not take DescribeAcls",
-        ":users": "SCRAM users could not be read: the server does not take DescribeUserScramCredentials",
-        ":quotas": "Quotas could not be read: the server does not take DescribeClientQuotas",
-        ":moves": "Cannot list reassignments: the server does not take ListPartitionReassignments",
+        "9": "The quorum state is unknown: the server does not support DescribeQuorum",
+        ":acls": "ACLs could not be read: the server does not support DescribeAcls",
+        ":users": "SCRAM users could not be read: the server does not support DescribeUserScramCredentials",
+        ":quotas": "Quotas could not be read: the server does not support DescribeClientQuotas",
+        ":moves": "Cannot list reassignments: the server does not support ListPartitionReassignments",
     }
     with (
         refusing(UNSUPPORTED_VERSION) as server,

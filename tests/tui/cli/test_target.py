@@ -132,9 +132,9 @@ def test_what_leads_to_a_cluster_that_is_not_reached_directly() -> None:
 @pytest.mark.parametrize(
     ("setting", "reason"),
     [
-        ('via = "ftp://h"', "profiles.x.via: ftp:// is not known"),
+        ('via = "ftp://h"', "profiles.x.via: ftp:// is not supported"),
         ('addresses = { b1 = "a:b" }', "profiles.x.addresses.b1: 'a:b': the port must be a number"),
-        ("addresses = { b1 = 3 }", "profiles.x.addresses.b1: must be a text"),
+        ("addresses = { b1 = 3 }", "profiles.x.addresses.b1: must be a non-empty string"),
     ],
 )
 def test_ways_of_a_profile_that_cannot_be_used(config: Path, setting: str, reason: str) -> None:
@@ -143,6 +143,7 @@ def test_ways_of_a_profile_that_cannot_be_used(config: Path, setting: str, reaso
     error = CliRunner().invoke(command, ["-p", "x"]).exception
     assert isinstance(error, ConfigError)
     assert reason in str(error)
+    assert str(error).count(str(config)) == 1
 
 
 def test_a_copied_command_names_the_address_that_was_typed_beside_a_profile() -> None:

@@ -85,7 +85,7 @@ def test_doctor_names_the_hop_that_failed() -> None:
                 f"socks5://{socks.address}",
                 f"the proxy {socks.address} cannot reach {broker}: connection refused",
             ),
-            (RELAY, "ended with 1: relay: b1.invalid: Connection refused"),
+            (RELAY, "exited with status 1: relay: b1.invalid: Connection refused"),
         ):
             done = ktui("doctor", "-b", str(broker), "--via", via)
             assert done.returncode == 2

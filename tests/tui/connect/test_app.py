@@ -155,7 +155,7 @@ async def test_a_pasted_file_fills_the_whole_form(tmp_path: Path) -> None:
     ("text", "told"),
     [
         ("kcat -b 127.0.0.1:1 -X sasl.password=hunter2", "> 127.0.0.1:1 "),
-        ("sasl.password=hunter2", "sasl.username is missing"),
+        ("sasl.password=hunter2", "sasl.username must also be set"),
         ("password: hunter2", "pasted text has no broker"),
         ("ops:hunter2@127.0.0.1:1", "> 127.0.0.1:1 "),
         ('sasl.jaas.config=x.PlainLoginModule required username="ops" password="hunter2";', "Password"),

@@ -129,7 +129,7 @@ def test_settings_never_stand_in_the_field_of_the_address(text: str) -> None:
 
 
 def test_a_complaint_counts_no_lines_that_nobody_pasted() -> None:
-    with pytest.raises(ConfigError, match=r"^pasted text: sasl\.password: sasl\.username is missing"):
+    with pytest.raises(ConfigError, match=r"^pasted text: sasl\.password: sasl\.username must also be set"):
         understood("# ours\n\n\nsasl.password=x")
 
 

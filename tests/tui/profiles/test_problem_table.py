@@ -29,7 +29,7 @@ def test_times_of_groups_and_keys_to_ignore(tmp_path: Path) -> None:
     [
         (
             'groups = { a = "soon" }',
-            "line 4: profiles.a.problems.groups.a: 'soon' is not a valid duration: write 7d",
+            "line 4: profiles.a.problems.groups.a: 'soon' is not a valid duration: expected a duration such as 7d",
         ),
         ('groups = { a = "1m" }', "must be at least 5m, the default threshold for time lag"),
         (

@@ -56,7 +56,7 @@ async def open_causes(ui: Console) -> None:
 async def test_a_stuck_record_and_the_way_there(told: list[GroupFacts | AdapterError]) -> None:
     async with console(small(), cluster=CLUSTER) as ui:
         await open_causes(ui)
-        await ui.until(lambda: "43 records are waiting" in ui.text)
+        await ui.until(lambda: "43 records are waiting" in " ".join(ui.text.split()))
         assert "orders-1 @ 7" in ui.line_with("stuck on one record")
         assert "enter open" in ui.keys
         await ui.press("enter")

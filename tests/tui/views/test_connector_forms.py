@@ -12,7 +12,7 @@ def test_settings_as_manuals_give_them() -> None:
     pasted = '{"name": "a", "config": {\n"name": "a", "es.version": 7.10,\n"topics": "orders"}}'
     values = {name: value.reveal() for name, value in values_of({MORE: pasted}).items()}
     assert values == {"es.version": "7.10", "topics": "orders"}
-    with pytest.raises(ConfigError, match="The input is not JSON: line 1, column 9"):
+    with pytest.raises(ConfigError, match="The input is not valid JSON: line 1, column 9"):
         values_of({MORE: '{"a": 1,}'})
 
 

@@ -180,7 +180,8 @@ async def test_one_is_found_understood_and_restarted_by_two_keys(stub: StubWorke
 async def test_the_key_beside_it_restarts_it_below_something_worse(stub: StubWorker, ui: Console) -> None:
     await ui.until(lambda: "connector bad" in ui.text)
     await ui.give(without_broker_2(small()))
-    await ui.until(lambda: "refuse" in ui.text and "press A to restart" in ui.line_with("connector bad"))
+    await ui.until(lambda: "are rejected" in ui.text)
+    await ui.until(lambda: "press A to restart" in ui.line_with("connector bad"))
     await ui.press("A")
     await ui.until(lambda: "bad was restarted and is running." in ui.text)
     assert stub.changes == ["POST /connectors/bad/restart?includeTasks=true&onlyFailed=true"]

@@ -49,7 +49,7 @@ def on(little: LittleLetters, folder: Path, **settings: Any) -> AbstractAsyncCon
 async def test_from_the_topics_to_one_letter_sent_back(little: LittleLetters, tmp_path: Path) -> None:
     async with on(little, tmp_path) as ui:
         await ui.press("3", "down")
-        await ui.until(lambda: f"{DLQ}  dead letters" in ui.text)
+        await ui.until(lambda: f"{DLQ}  dead-letter topic" in ui.text)
         await ui.press("Q")
         await ui.until(lambda: "Original  orders-1 at 1" in ui.text)
         assert "2 dead letters, 1 cause" in ui.text

@@ -38,7 +38,7 @@ async def test_nothing_has_happened_yet() -> None:
         await show(running, cluster_at_noon())
         assert "No events since the console started." in running.text
         assert "ktui replay --metadata-log DIR" in running.text
-        assert running.line_with("Events").startswith("Events  0 changes since 13:55:00")
+        assert running.lines[2].startswith("Events  0 changes since 13:55:00")
 
 
 async def test_a_story_opens_and_closes_and_an_entry_leads_to_its_topic() -> None:

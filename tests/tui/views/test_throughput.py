@@ -86,14 +86,7 @@ async def test_what_stopped_and_what_began() -> None:
     )
     async with console(small()) as ui:
         await ui.move(view)
-        assert ui.line_with("stopped").split() == [
-            "13:59:55",
-            "invoices",
-            "stopped",
-            "402",
-            "msg/s",
-            "before",
-        ]
+        assert ui.line_with("went idle").strip() == "13:59:55  invoices went idle  was 402 msg/s"
         await ui.press("colon")
         await ui.type("stopped")
         await ui.press("enter")

@@ -44,7 +44,7 @@ def columns(spark_width: int) -> tuple[ColumnSpec, ...]:
         ColumnSpec("written", "PRODUCED", 8, Align.RIGHT, rank=3),
         ColumnSpec("left", "CATCH-UP", 8, Align.RIGHT, rank=2),
         ColumnSpec("members", "MEMBERS", 7, Align.RIGHT, rank=1),
-        ColumnSpec("type", "TYPE", 9, rank=4),
+        ColumnSpec("type", "TYPE", 9, rank=4, leaves=12),
         ColumnSpec("coordinator", "COORD", 5, Align.RIGHT, rank=5),
     )
 

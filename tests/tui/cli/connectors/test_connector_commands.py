@@ -40,7 +40,7 @@ def test_the_list_for_people_and_for_scripts(stub: StubWorker) -> None:
     done = ktui("connector", "list", "--kafka-connect", stub.url)
     assert done.returncode == 0, done.stderr
     _, first, second = done.stdout.splitlines()
-    assert first.split()[:6] == ["bad", "sink", "1", "of", "2", "run"]
+    assert first.split()[:6] == ["bad", "sink", "1", "of", "2", "running"]
     assert first.endswith("1 task failed")
     assert second.endswith("running")
     document = json.loads(ktui("--kafka-connect", stub.url, "connector", "list", "--json").stdout)

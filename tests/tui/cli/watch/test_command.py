@@ -88,9 +88,9 @@ def test_the_environment_does_not_count_for_profiles_that_are_named(
         (["-p", "c"], "profile not found"),
         (["-p", ""], "profile not found"),
         (["--listen", "9308"], "has no port"),
-        (["--alert", "alertmanager:9093"], "give an address such as"),
+        (["--alert", "alertmanager:9093"], "expected a URL such as"),
         (["--alert-command", "no-such-program x"], "program no-such-program was not found"),
-        (["--alert-command", "'open"], "a quote in the command is not closed"),
+        (["--alert-command", "'open"], "the command has an unclosed quote"),
     ],
 )
 def test_what_cannot_be_used_is_refused_at_once(chosen: Choose, words: list[str], complaint: str) -> None:
@@ -123,7 +123,7 @@ def test_an_alert_says_what_it_is_what_it_does_and_what_helps() -> None:
     )
     assert annotate("prod eu", stuck) == {
         "summary": "group a b is stuck",
-        "description": "7 records wait",
+        "description": "lag 7",
         "next": "ktui -p 'prod eu' group why 'a b'",
     }
 

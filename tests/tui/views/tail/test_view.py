@@ -126,7 +126,7 @@ async def test_a_reader_stands_still_while_records_come(tails: Tails) -> None:
         await give(ui, tails.last, numbered(40_000, 40_100), first=40_000)
         assert ui.lines[3:-2] == before
         assert ui.lines[2].endswith("Paused, 40,000 new (f to follow)")
-        assert ui.lines[-2].startswith("40.1k records: last 20 per partition, then live")
+        assert ui.lines[-2].startswith("40,100 records: last 20 per partition, then live")
         await ui.press("f")
         assert "no 40099;" in ui.text
         assert ui.lines[2].endswith("following")

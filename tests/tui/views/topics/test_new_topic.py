@@ -49,7 +49,7 @@ def test_what_differs_from_the_defaults_is_sent() -> None:
         ({"partitions": "0"}, "partitions", "at least 1"),
         ({"replication_factor": "-1"}, "replication_factor", "at least 1"),
         ({"replication_factor": "4", "min_isr": "1"}, "replication_factor", "only 3 brokers are up"),
-        ({"retention": "soon"}, "retention", "write 7d"),
+        ({"retention": "soon"}, "retention", "expected a duration such as 7d"),
         ({"configs": "nonsense"}, "configs", "NAME=VALUE"),
         ({"configs": "a=1\na=2"}, "configs", "specified twice"),
         ({"configs": "min.insync.replicas=1"}, "configs", "in its own field"),
@@ -99,7 +99,7 @@ def test_durations(text: str, milliseconds: str) -> None:
 
 @pytest.mark.parametrize("text", ["", "7", "d", "7x", "-7d", "\u0667d"])
 def test_durations_that_are_none(text: str) -> None:
-    with pytest.raises(ValueError, match="write 7d"):
+    with pytest.raises(ValueError, match="expected a duration such as 7d"):
         parse_duration(text)
 
 
