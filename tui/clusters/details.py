@@ -8,7 +8,7 @@ from ktui.adapters.problems.model import Act, Problem
 from ktui.tui.clusters.glance import Glance, Health
 from ktui.tui.clusters.rows import figures
 from ktui.tui.clusters.words import LOGS_IN, last_seen
-from ktui.tui.problems.lines import KeyOf, next_runs, short_effect
+from ktui.tui.problems.lines import KeyOf, next_phrase, short_effect
 from ktui.tui.problems.verdict import gaps
 from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, next_step, what
 from ktui.tui.text.event_words import consequences, outcome, story_tone, title
@@ -78,9 +78,9 @@ def _step(glance: Glance, key: KeyOf) -> Line:
         return ()
     if worst is not None:
         if worst.next is Act.WAIT or next_step(worst).command is None:
-            return next_runs(worst, key)
+            return next_phrase(worst, key)
         first = (Run("enter", Tone.KEY), Run(", then "), Run(key("problems"), Tone.KEY))
-        return first if worst.next is Act.LOOK else (*first, Run(" and "), *next_runs(worst, key))
+        return first if worst.next is Act.LOOK else (*first, Run(", then "), *next_phrase(worst, key))
     if glance.health in (Health.SILENT, Health.BAD_PROFILE):
         return (
             Run("r", Tone.KEY), Run(" to retry, "), Run("e", Tone.KEY), Run(" to edit the profile, "),

@@ -37,7 +37,9 @@ def calm_sentence(
         return f"No active problems. Snoozed: {what(left[0])}{more}.{missing}"
     if problems.not_known:
         missing = gaps(problems)
-        return f"No problems found so far. Unknown: {missing}. {known[0].upper()}{known[1:]}"
+        # The topic count is omitted so that the sentence fits in 80 columns.
+        rest = f"{partitions}, {replication}." if snapshot.topics else "The cluster has no topics yet."
+        return f"No problems found so far. Unknown: {missing}. {rest}"
     if (strayed := health.not_preferred_leader) and not health.without_replicas:
         which = counted(
             strayed, "partition has a non-preferred leader", "partitions have non-preferred leaders"

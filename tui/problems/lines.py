@@ -23,8 +23,8 @@ _LEAST_WHAT: Final = 32
 _STOPS_ALL: Final = (Kind.CLUSTER_UNREACHABLE, Kind.NO_CONTROLLER, Kind.ZOOKEEPER_UNREACHABLE)
 
 
-def short_effect(effect: Effect) -> str:
-    """For one cell: `audit down, 26 at risk`; all else as `effect_words` has it."""
+def short_effect(effect: Effect, width: int | None = None) -> str:
+    """Summarize an effect for one cell, omitting the least severe partition counts that do not fit in `width`."""
     if not effect.partitions:
         return effect_words(effect)
     topic = None if effect.topic is None else safe(effect.topic)
@@ -41,7 +41,11 @@ def short_effect(effect: Effect) -> str:
             who = counted(count, "partition") if state == "offline" else number(count)
             by_name = topic is not None and not parts
             parts.append(f"{topic if by_name else who} {state}")
-    return ", ".join(parts)
+    text = ", ".join(parts)
+    while width is not None and len(parts) > 1 and text_width(text) > width:
+        parts.pop()
+        text = f"{', '.join(parts)}, …"
+    return text
 
 
 def next_runs(problem: Problem, key: HintOf) -> Line:
@@ -60,9 +64,18 @@ def next_runs(problem: Problem, key: HintOf) -> Line:
     return (Run(before), Run(f":{command}{about}", Tone.KEY))
 
 
+def next_phrase(problem: Problem, key: HintOf) -> Line:
+    """Return the next step for use in a sentence: `press W to diagnose` where a table has `W diagnose`."""
+    runs = next_runs(problem, key)
+    if runs[0].tone is not Tone.KEY:
+        return runs
+    pressed, action = runs
+    return (Run("press "), pressed, Run(f" to{action.text}"))
+
+
 def next_line(problem: Problem, snapshot: ClusterSnapshot, key: HintOf, width: int) -> Line:
     """`Next: start broker 3. All of this then heals by itself; E gives back 12 leaders.`, as far as it fits."""
-    told = (Run("Next: ", Tone.TITLE), *next_runs(problem, key))
+    told = (Run("Next: ", Tone.TITLE), *next_phrase(problem, key))
     if problem.kind is Kind.UNCLEAN_ELECTION and not problem.is_put_off and (dismiss := key("put-off")):
         return (*told, Run(". To dismiss it, press "), Run(dismiss, Tone.KEY), Run(" on the Problems screen"))
     if (

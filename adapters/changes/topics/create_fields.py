@@ -13,7 +13,7 @@ from ktui.adapters.common.errors import ConfigError
 from ktui.adapters.typed.durations import duration_ms
 from ktui.adapters.typed.fields import Field, Values, each_line, positive_number
 
-BROKERS_DEFAULT: Final = "brokers' default"
+BROKERS_DEFAULT: Final = "broker default"
 POLICIES: Final = (BROKERS_DEFAULT, "delete", "compact", "compact,delete")
 MIN_ISR: Final = "min.insync.replicas"
 OWN_LINES: Final = {"min_isr": MIN_ISR, "retention": "retention.ms", "cleanup": "cleanup.policy"}

@@ -77,7 +77,7 @@ def test_the_worst_comes_first_and_green_last(size: tuple[int, int]) -> None:
     ]
     assert "2 need attention   1 unknown" in lines[0]
     assert lines[4].strip() == "lag 12; also broker 4 is missing"
-    assert any("Next: enter, then 5 and W diagnose" in line for line in lines)
+    assert any("Next: enter, then 5, then press W to diagnose" in line for line in lines)
 
 
 def test_of_a_silent_cluster_no_figure_is_told_but_the_last_that_was_known() -> None:

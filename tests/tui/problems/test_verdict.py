@@ -110,5 +110,5 @@ def test_calm_sentences() -> None:
 def test_what_is_not_known_is_named_where_nothing_is_listed() -> None:
     lost = Fault("zookeeper", "10.0.0.21:2181", "connection refused", NOW - 33, blocks=True)
     assert calm(replace(small(), faults=(lost,))) == (
-        "No problems found so far. Unknown: zookeeper. 5 topics, 30 partitions, all in sync."
+        "No problems found so far. Unknown: zookeeper. 30 partitions, all in sync."
     )

@@ -296,7 +296,8 @@ def test_blanks_and_commas_do_not_switch_a_mask_off(file: Path, written: str) ->
     ("setting", "sentence"),
     [
         ("sasl.username = 'ann'", "line 5: profiles.p.client.sasl.username: sasl.password must also be set"),
-        ("sasl.password = { command = 'echo x' }", "line 5: profiles.p.client.sasl.password: sasl.username must also be set"),
+        ("sasl.password = { command = 'echo x' }",
+         "line 5: profiles.p.client.sasl.password: sasl.username must also be set"),
         (f"{'a.' * 2000}b = 1", "unknown setting"),
         ("ssl.crl.location = 'revoked.pem'",
          "line 5: profiles.p.client.ssl.crl.location: ktui does not check certificate revocation"),

@@ -76,7 +76,7 @@ async def test_the_form_names_the_brokers_defaults(cluster: Any, admin: FakeAdmi
     async with topics(cluster) as ui:
         await opened(ui, "n")
         assert "Create a topic" in ui.text
-        assert ui.text.count("broker default") >= 4
+        assert ui.text.count("broker default") >= 5
         await ui.press("escape")
         assert "╭" not in ui.text
         assert admin.sent == []

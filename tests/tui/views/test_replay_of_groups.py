@@ -82,7 +82,7 @@ async def test_a_replay_advises_no_key_that_needs_a_cluster(tmp_path: Path) -> N
     async with replay(tmp_path / "r") as running:
         running.app.state.player.seek(BEGAN + 45)  # type: ignore[union-attr]
         await reach(running, "REPLAY 22:14:05Z")
-        for key, part in (("1", "enter inspect"), ("5", "enter inspect"), ("6", "not committing")):
+        for key, part in (("1", "press enter to inspect"), ("5", "enter inspect"), ("6", "not committing")):
             await running.press(key)
             await shows(running, "reports", part)
             assert not [

@@ -24,7 +24,7 @@ def names(ui: Console) -> list[str]:
 async def test_rows_of_all_topics() -> None:
     async with console(small()) as ui:
         await ui.press("3")
-        assert ui.lines[2] == "Topics  4   1 internal hidden   i shows it"
+        assert ui.lines[2] == "Topics  4   1 internal hidden (i to show)"
         assert ui.lines[3].split() == ["NAME", "PART", "RF", "HEALTH", "MSG/S↓", "SIZE", "GROUPS"]
         assert ui.line_with("payments").split() == ["payments", "12", "3", "ok", "?", "41G", "?"]
         assert names(ui) == ["audit.log", "invoices", "orders", "payments"]

@@ -162,7 +162,7 @@ def _leader(snapshot: ClusterSnapshot) -> Line:
     tone = Tone.MUTED if well == voters else Tone.WARN
     return (
         Run(f"  {CONTROLLER_SIGN} controller {quorum.leader_id}", Tone.ACCENT),
-        Run(f"  {well} of {voters} healthy", tone),
+        Run(f"  quorum {well}/{voters}", tone),
     )
 
 

@@ -14,7 +14,9 @@ from ktui.tui.problems.words import SEVERITY_SIGN, SEVERITY_TONE, what, what_wit
 from ktui.tui.text.formats import UNKNOWN, age
 from ktui.tui.text.sanitise import safe
 from ktui.tui.text.times import Times
+from ktui.widgets.tables.columns import lay_out
 from ktui.widgets.tables.rows import Row
+from ktui.widgets.tables.table_lines import GUTTER
 from ktui.widgets.text.cells import ColumnSpec, Line, Run, Tone
 from ktui.widgets.text.fitting import cell_width
 
@@ -24,6 +26,7 @@ BAR: Final = 36
 _DAY_S: Final = 86_400.0
 SPANS_S: Final = (300.0, 900.0, 3_600.0, 6 * 3_600.0, _DAY_S, 7 * _DAY_S)
 _WHAT: Final = 27
+_SCROLLBAR: Final = 1
 _SINCE: Final = ColumnSpec("since", "SINCE", 8)
 _DOES: Final = ColumnSpec("does", "IMPACT", 26, min_width=16, grow=True, max_width=70, rank=1)
 """Left out where there is no room: what helps stands nowhere else in the list, and this below it."""
@@ -72,6 +75,8 @@ class ListedRows:
     ) -> None:
         self.problems = problems
         self._room, self._columns = room, columns(room)
+        placed = lay_out(self._columns, room - GUTTER - _SCROLLBAR)
+        self._impact_width = next((each.width for each in placed if each.spec is _DOES), None)
         self._times, self._now, self._key, self._until = times, now, key, put_off_until
         self._span_s = span_of(problems, now)
         self._index = {problem.key: index for index, problem in enumerate(problems)}
@@ -90,7 +95,9 @@ class ListedRows:
         cells: dict[str, Run | Line] = {
             "since": Run(_since(problem, self._times, self._now), Tone.MUTED),
             "what": Run(what_within(problem, self._columns[1].width), tone),
-            "does": Run(short_effect(problem.effect) or safe(problem.reason or ""), _rest(problem)),
+            "does": Run(
+                short_effect(problem.effect, self._impact_width) or safe(problem.reason or ""), _rest(problem)
+            ),
             "bar": Run(bar(problem, self._now, self._span_s), tone),
             "next": self._put_off(problem) if problem.is_put_off else self._next(problem),
         }
@@ -110,6 +117,8 @@ class ListedRows:
             return told
         if problem.start_first:
             return (Run(f"start {','.join(map(str, problem.start_first))} first"),)
+        if problem.kind is Kind.NO_CONTROLLER:
+            return (Run("restore quorum"),)
         return (Run("start brokers" if problem.kind is Kind.CLUSTER_UNREACHABLE else "start it"),)
 
     def index_of(self, key: Hashable) -> int | None:

@@ -271,8 +271,8 @@ class TopicsView(DetailedTableView):
         if self._troubled_only:
             runs.append(Run("  problems only", Tone.ACCENT))
         elif self._hidden and shown != LIMIT:
-            words = f"{self.state.key('internal')} shows {'it' if self._hidden == 1 else 'them'}"
-            hidden = Run(f"   {number(self._hidden)} internal hidden   {words}", Tone.MUTED)
+            words = f"({self.state.key('internal')} to show)"
+            hidden = Run(f"   {number(self._hidden)} internal hidden {words}", Tone.MUTED)
             runs = [*rows.title(shown, None), hidden]
         return tuple(runs)
 

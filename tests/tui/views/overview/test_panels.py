@@ -167,7 +167,7 @@ def test_the_worst_says_what_it_does_and_the_others_have_a_line_each() -> None:
     assert lines(panel) == [
         "lag 2,593",
         "bad JSON",
-        "Next: W diagnose",
+        "Next: press W to diagnose",
         "▲ group g0 is falling behind lag 9 W diagnose",
         "▲ group g1 is falling behind lag 8 W diagnose",
         "▲ group g2 is falling behind lag 7 W diagnose",
