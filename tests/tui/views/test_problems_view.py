@@ -28,7 +28,7 @@ async def test_a_dead_broker_is_one_row_and_its_partitions_stand_behind_tab() ->
         await ui.give(without_broker_2(small()))
         assert ui.lines[2].startswith("1 problem")
         assert ui.line_with("broker 2 is missing").split()[:2] == ["✕", "13:59:19"]
-        assert "start broker 2" in ui.line_with("orders under min ISR, 2… ")
+        assert "start broker 2" in ui.line_with("orders under min ISR, … ")
         assert "─ broker 2 is missing  for 41s   10.0.0.12:9092, rack b ─" in ui.text
         assert ui.line_with("acks=all writes are rejected").split()[:6] == [
             "under",
