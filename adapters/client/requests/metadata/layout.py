@@ -190,6 +190,8 @@ class PartitionsShape:
         By induction: the first has this length, so the second starts where its counts are looked for, and so on.
         """
         stride = self.stride
+        if len(block) != partitions * stride:  # The response ends earlier, so some partitions are shorter.
+            return False
         expected = self._expected.get(partitions)
         if expected is None:
             expected = b"".join([bytes([byte]) * partitions for _, byte in self._fixed])

@@ -297,3 +297,13 @@ def test_topics_are_heard_of_while_the_rest_is_read() -> None:
     told = at_once(steps)
     assert len(parts) > 2
     assert [state for part in parts for state in part] == told.changed
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize("follows_offline_replica", [False, True])
+def test_a_last_topic_with_a_shrunken_isr_is_decoded(version: int, follows_offline_replica: bool) -> None:
+    """Partitions as long as the first one would extend past the end of the response."""
+    before = [T("a", (P(0), P(1, isr=(1, 2), offline=(3,))))] if follows_offline_replica else []
+    data = answer(version, [*before, T("last", (P(0), P(1, isr=(1,))))])
+    last = next(state for state in whole(MetadataDecoder(), data, version).changed if state.name == "last")
+    assert [row.isr for row in rows(last)] == [(1, 2, 3), (1,)]
