@@ -28,6 +28,8 @@ from ktui.tui.actions.permissions import (
 from ktui.tui.text.verdict import NO_TOPIC_SEEN
 from tests.integration.rights import PRINCIPAL, Rights
 from tests.integration.secured import PLAINTEXT, Secured
+from tests.support.clients.independent import wait_until
+from tests.support.patience import SERVER_PATIENCE_S
 from tests.support.programs.terminal import Terminal, ktui
 
 pytestmark = [pytest.mark.integration, pytest.mark.matrix]
@@ -239,6 +241,11 @@ def test_a_change_needs_the_right_of_its_row(guest: Guest, name: str, use: Docum
     assert any(name_of(grant) in said for grant in needs), said
     guest.rights.set({*ENOUGH_TO_SEE, *needs})
     code, out, said = guest.run(*words, typed=typed)
+    if name == "delete-topic" and secured.mode is Mode.ZOOKEEPER:
+        # Delete is enough for the deletion, but not for verifying that the replicas are gone.
+        assert (code, f"The deletion of {spare} is queued" in said) == (4, True), out + said
+        wait_until(lambda: not secured.client.topic(spare), SERVER_PATIENCE_S, f"{spare} is deleted")
+        return
     # Nothing to move, where all is as it should be, is not a missing right.
     assert code == 0 or not MISSING_PERMISSION.search(said), out + said
 

@@ -11,6 +11,7 @@ from dataclasses import dataclass
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Final
+from uuid import uuid4
 
 import pytest
 from confluent_kafka import Producer
@@ -151,7 +152,7 @@ def failures() -> dict[str, Failure]:
         "client-expired": Failure(
             "MTLS",
             "mtls",
-            ("TLS", "client certificate expired on 20", "renew the"),
+            ("TLS", "which expired on 20", "renew the"),
             (("client.pem", "client-expired.pem"),),
         ),
         "plain-password": Failure("SASL", "plain", ("SASL", "Authentication failed", "the password"), wrong),
@@ -266,7 +267,7 @@ def test_everything_goes_on_across_the_end_of_a_login(
 ) -> None:
     """KIP-368: sessions of 3 seconds, or tokens of 4. The feed, a tail and the console's tail miss nothing."""
     listener, config = ("SASL", tokens("secret-of-me")) if way == "tokens" else ("SHORT", secured.way(way))
-    topic = f"across-{way}"
+    topic = f"across-{way}-{uuid4().hex[:8]}"  # a rerun uses the same cluster
     secured.client.create(topic, 1, 1)
     at = secured.words(listener, config)
     tail = subprocess.Popen(
