@@ -90,11 +90,11 @@ def test_who_decides_and_how_far_the_copy_is(migrating: Sandbox) -> None:
 
     name = f"during-{uuid4().hex[:8]}"
     with Terminal(ktui(*addresses, "--screen", "topics")) as terminal:
-        terminal.wait_for("migrating to KRaft", 30)
         terminal.wait_for("before", 30)
         Librdkafka(servers).create(name, 2, 2)
         terminal.wait_for(name, 30)
         terminal.press("9")
+        terminal.wait_for("Quorum  migrating to KRaft", 30)
         terminal.wait_for("Dual write  ZooKeeper is at offset", 30)
         terminal.wait_for("1, 2 in ZooKeeper mode", 30)
         terminal.wait_for("101 voter", 30)
