@@ -251,7 +251,8 @@ class Engine:
                 and node not in self._readers
                 and _is_due(cursor, now, is_full=run.order.is_full(cursor.partition))
             ):
-                reader = BrokerReader(run, node, self._pool.link(node, Lane.TAIL, timeout_s=ANSWER_S))
+                link = self._pool.link(node, Lane.TAIL, timeout_s=ANSWER_S)
+                reader = BrokerReader(run, node, link, self._lookup)
                 task = asyncio.create_task(reader.read(), name=f"tail of broker {node}")
                 self._readers[node] = reader, task
                 task.add_done_callback(lambda _: run.wake.set())

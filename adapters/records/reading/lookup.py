@@ -11,7 +11,7 @@ from ktui.adapters.client.client import NO_SUCH_TOPIC
 from ktui.adapters.client.connections.lane import Lane
 from ktui.adapters.client.connections.pool import BrokerPool
 from ktui.adapters.client.protocol import error_codes
-from ktui.adapters.client.requests.list_offsets import list_offsets
+from ktui.adapters.client.requests.list_offsets import list_offsets, local_partitions
 from ktui.adapters.client.requests.metadata.decoder import MetadataDecoder
 from ktui.adapters.client.requests.metadata.request import fetch_metadata
 from ktui.adapters.client.types import OffsetSpec, TopicDescription
@@ -68,6 +68,14 @@ class Lookup:
             *(self._offsets_at(leader, of, at, reads_committed, lane) for leader, of in by_leader.items())
         )
         return {partition: offset for answer in answers for partition, offset in answer.items()}
+
+    async def local_partitions(self, leader: int, offsets: Mapping[int, int]) -> set[int]:
+        """Return the partitions whose offset is known to be on this leader's disk. After an error, none is."""
+        link = self._pool.link(leader, Lane.READ, timeout_s=self._timeout_s)
+        try:
+            return await local_partitions(link, self._topic, offsets)
+        except AdapterError:
+            return set()
 
     async def _offsets_at(
         self, leader: int, wanted: Iterable[int], at: OffsetSpec | int, reads_committed: bool, lane: Lane

@@ -20,9 +20,9 @@ from ktui.adapters.client.requests.fetch_wire import (
     FetchResponse,
     PartitionFetch,
 )
-from ktui.adapters.client.requests.list_offsets import local_partitions
 from ktui.adapters.common.errors import AdapterError, NotSupported, WrongCluster
 from ktui.adapters.common.steps import StepPace
+from ktui.adapters.records.reading.lookup import Lookup
 from ktui.adapters.records.reading.partition_cursor import PartitionCursor
 from ktui.adapters.records.reading.run import TailContext
 from ktui.adapters.records.reading.scan import ScanJob, scan
@@ -56,12 +56,14 @@ _QUICK_S, _SLOW_S = 0.25, 0.8
 class BrokerReader:
     """Of one broker; ends when it has nothing to read, and may be cancelled at any time."""
 
-    def __init__(self, run: TailContext, node: int, link: Link) -> None:
+    def __init__(self, run: TailContext, node: int, link: Link, lookup: Lookup | None = None) -> None:
+        """Without `lookup`, it cannot move past a compacted end of the log."""
         self.node = node
         self.asked: tuple[PartitionCursor, ...] = ()
         """Whose answers it is waiting for."""
         self._run = run
         self._link = link
+        self._lookup = lookup
         self._patience = asyncio.timeout(None)
         """Around a fetch: it ends when the answer is not wanted any more."""
         self._eased_until = 0.0
@@ -281,13 +283,10 @@ class BrokerReader:
             if cursor.partition in served and cursor.holder is self and cursor.preferred is None
             if cursor.position is not None and cursor.position < (cursor.end or 0)
         }
-        if not offsets:
+        if not offsets or self._lookup is None:
             return
         ends = {cursor.partition: cursor.end for cursor in cursors}
-        try:
-            local = await local_partitions(self._link, run.spec.topic, offsets)
-        except AdapterError:
-            return  # The next fetch reports the error, or leads here again.
+        local = await self._lookup.local_partitions(self.node, offsets)
         for cursor in cursors:
             if cursor.partition in local and cursor.holder is self and run.generation == generation:
                 # The gap may span leader epochs, so the last one would make the log look truncated.
