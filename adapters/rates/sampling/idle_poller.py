@@ -83,7 +83,7 @@ class IdleTopicsPoller(Poller):
 
     async def ask(self) -> None:
         snapshot = self._rates.snapshot()
-        if not snapshot.is_loaded or not self._rates.first_round.is_set():
+        if not (snapshot.is_loaded and snapshot.brokers_loaded and self._rates.first_round.is_set()):
             return
         if self._rates.names is not self._names:
             self._names = self._rates.names

@@ -93,7 +93,7 @@ class RatesPoller(Poller):
 
     async def ask(self) -> None:
         snapshot = self.snapshot()
-        if not snapshot.is_loaded:
+        if not (snapshot.is_loaded and snapshot.brokers_loaded):  # Leader addresses come with the brokers.
             return
         await self._plan(snapshot)
         self._number += 1

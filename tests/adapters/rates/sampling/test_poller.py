@@ -368,3 +368,12 @@ async def test_a_leader_of_idle_topics_that_answers_again_is_no_fault(
         assert cluster.leaders.told.reasons("throughput") == ["silent"]
         await cluster.quiet.ask()
         assert cluster.leaders.told.reasons("throughput") == ["silent", None]
+
+
+async def test_no_fault_is_reported_when_topics_load_before_brokers() -> None:
+    async with watched(topic("a", (1,)), topic("large", (1,) * MANY), brokers=()) as cluster:
+        early = replace(cluster.leaders.snapshot(), brokers_loaded=False)
+        cluster.rates.snapshot = lambda: early
+        await cluster.tick()
+        await cluster.quiet.ask()
+        assert cluster.leaders.told.reasons("throughput") == []
