@@ -53,11 +53,11 @@ def test_advice_to_turn_off_tls_says_what_that_costs() -> None:
 
 def test_a_sentence_ends_with_it() -> None:
     refused = ConnectFailed("b:9092", ConnectStep.CONNECT, "connection refused")
-    assert with_advice(refused).startswith("b:9092: connect: connection refused; try: check the port")
-    assert with_advice(NobodyReached([refused, refused])).count("; try: ") == 1
-    closed = ConnectionBroke("b:9092: SASL: closed; perhaps may require authentication")
-    assert "; try: SASL_SSL" in with_advice(closed)
-    assert "wanted; try: " in with_advice(ConnectionBroke(f"{closed}."))
+    assert with_advice(refused).startswith("b:9092: connect: connection refused; check the port")
+    assert with_advice(NobodyReached([refused, refused])).count("; check the port") == 1
+    closed = ConnectionBroke("b:9092: SASL: closed; the listener may require authentication")
+    assert "; set security.protocol to SASL_SSL" in with_advice(closed)
+    assert "authentication; set " in with_advice(ConnectionBroke(f"{closed}."))
     assert with_advice(ConnectionBroke("b:9092: no response within 5 s")) == "b:9092: no response within 5 s"
     assert with_advice(ProtocolError("does not use TLS")) == "does not use TLS"
     assert "use -b for a broker's address" in with_advice(refusal(ErrorCode.MISMATCHED_ENDPOINT_TYPE))
@@ -83,6 +83,6 @@ def test_a_sentence_ends_with_it() -> None:
 )
 def test_zookeeper_has_settings_of_its_own(step: ConnectStep, reason: str, words: str) -> None:
     sentence = with_advice(ZooKeeperFailed("zk:2181", step, reason))
-    assert sentence.startswith(f"ZooKeeper zk:2181: {step}: {reason}; try: ")
+    assert sentence.startswith(f"ZooKeeper zk:2181: {step}: {reason}; ")
     assert words in sentence
     assert "security.protocol" not in sentence

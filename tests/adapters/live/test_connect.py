@@ -2,6 +2,7 @@ from __future__ import annotations
 
 import asyncio
 import logging
+import re
 import socket
 from collections.abc import AsyncIterator, Sequence
 from pathlib import Path
@@ -29,7 +30,7 @@ async def told_of(zookeeper: str) -> str:
     """Why nothing is heard, as soon as there is something to try."""
     with Live(target(zookeeper=zookeeper)) as live:
         async with asyncio.timeout(30):
-            while "; try: " not in (told := live.feed.last_error() or ""):  # noqa: ASYNC110 - of another thread
+            while not re.search("; (check|set) ", told := live.feed.last_error() or ""):  # noqa: ASYNC110 - of another thread
                 await asyncio.sleep(0.05)
     return told
 
@@ -38,7 +39,7 @@ async def test_a_zookeeper_that_is_not_there_is_told_once_and_with_what_helps() 
     with socket.create_server(("127.0.0.1", 0)) as closed:
         port = closed.getsockname()[1]
     told = await told_of(f"127.0.0.1:{port}")
-    assert told.startswith(f"ZooKeeper 127.0.0.1:{port}: connect: connection refused; try: ")
+    assert told.startswith(f"ZooKeeper 127.0.0.1:{port}: connect: connection refused; check the port")
     assert told.count("refused") == 1
 
 
