@@ -48,7 +48,7 @@ HOLDS_S: Final[Mapping[Kind, float]] = {
 """How long each must last before anybody is told; the other kinds are notes, and never told."""
 BLIND_HOLD_S: Final = 30.0
 PARTLY_BLIND_HOLD_S: Final = 300.0
-NO_ANSWER_YET: Final = "no answer yet"
+NO_ANSWER_YET: Final = "no response yet"
 PARTS: Final[Mapping[str, tuple[str, ...]]] = {
     "topics": ("topics", "some topics", MIN_ISR),
     "groups": ("groups",),

@@ -209,7 +209,7 @@ class ModePoller(EachBrokerPoller):
     def _tell_late(self, broker: int) -> None:
         """Report a broker that never answered: it would count as well until its time-out."""
         if broker not in self._modes:
-            self.state.failed(self.what, f"broker {broker}", "no answer yet")
+            self.state.failed(self.what, f"broker {broker}", "no response yet")
 
     def _tell_mode(self, versions: ApiVersions, broker: int | None) -> None:
         mode = mode_of(versions)

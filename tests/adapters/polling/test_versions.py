@@ -78,4 +78,4 @@ async def test_a_broker_that_lets_us_wait_is_not_called_well_meanwhile(
     assert room.troubled("broker versions") == ["broker 2"]
     answers.set()
     await asking
-    assert events.reasons("broker versions") == ["no answer yet", None]
+    assert events.reasons("broker versions") == ["no response yet", None]
