@@ -35,7 +35,7 @@ PERIOD_S: Final = 1.0
 ANSWER_S: Final = 1.0
 """Time for a controller to answer from memory."""
 LOOK_UP_AGAIN_S: Final = 10.0
-SILENT: Final = "no answer"
+SILENT: Final = "no response"
 
 
 class EachControllerPoller(Poller):

@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 from types import MappingProxyType
 from typing import Final, TypeVar
+from weakref import WeakSet
 
 from ktui.adapters.authentication.certificate_times import Lifetime
 from ktui.adapters.authentication.security import PLAINTEXT, Security
@@ -65,6 +66,8 @@ class BrokerPool:
         self._endpoints: dict[Address, Endpoint] = {}
         self._traffic = {lane: LaneTraffic() for lane in Lane}
         self._dials: set[asyncio.Task[Connection]] = set()
+        self._opened: WeakSet[Connection] = WeakSet()
+        """Includes connections that no lane holds yet, because their callers have not resumed."""
         self._is_closed = False
         self.guard = BlockingGuard()
         self.choice = PreferredEndpoints(
@@ -223,6 +226,8 @@ class BrokerPool:
             dial.cancel()
         await self.guard.close()
         open_ = [connection for endpoint in self._endpoints.values() for connection in endpoint.close()]
+        for connection in list(self._opened):
+            connection.abort()
         waiting = [*self._dials, *(asyncio.ensure_future(connection.closed()) for connection in open_)]
         if waiting:
             _, late = await asyncio.wait(waiting, timeout=_CLOSING_S)
@@ -301,6 +306,7 @@ class BrokerPool:
                 self._tried.add(address)
             raise
         self._tried.add(address)
+        self._opened.add(connection)
         return connection
 
 

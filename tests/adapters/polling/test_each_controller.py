@@ -217,7 +217,7 @@ def test_who_refuses_us_is_there(error: AdapterError, answers: bool | None) -> N
 
 @pytest.mark.parametrize("seconds", ["1", "0.618"])
 def test_silence_is_told_alike_however_long_somebody_waited(seconds: str) -> None:
-    assert why(ConnectFailed("c:1", ConnectStep.PROTOCOL, f"no response within {seconds} s")) == "no answer"
+    assert why(ConnectFailed("c:1", ConnectStep.PROTOCOL, f"no response within {seconds} s")) == "no response"
 
 
 async def test_a_voter_that_the_leader_lost_is_asked_too(controllers: Controllers) -> None:

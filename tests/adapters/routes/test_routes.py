@@ -150,7 +150,7 @@ async def test_what_is_no_proxy(scheme: str) -> None:
         in (await refusal(f"{scheme}://{closed_port()}", broker)).reason
     )
     with black_hole() as silent:
-        assert "no answer" in (await refusal(f"{scheme}://{silent.address}", broker, 0.5)).reason
+        assert "no response" in (await refusal(f"{scheme}://{silent.address}", broker, 0.5)).reason
     with web_server() as web:
         reason = (await refusal(f"{scheme}://{web.address}", broker)).reason
         assert "is not a SOCKS5 proxy" in reason or "HTTP 400 Bad Request" in reason

@@ -242,6 +242,16 @@ async def test_a_broker_that_is_back_is_tried_without_waiting() -> None:
         assert await ask(pool.link(1, Lane.READ, timeout_s=5)) == b"yes"
 
 
+async def test_closing_the_pool_closes_a_connection_that_no_lane_holds_yet() -> None:
+    stub = answering()
+    async with pool_of(stub) as pool:
+        pool.learn({1: stub.address})
+        connection = await pool.open(1, timeout_s=5)
+        assert connection.is_open
+        await pool.close()
+        assert not connection.is_open
+
+
 async def test_a_broker_that_moved() -> None:
     old, new = answering(b"old"), answering(b"new")
     async with running(new), pool_of() as pool, running(old):
