@@ -141,7 +141,7 @@ def test_settings_take_durations_and_sizes(name: str, text: str, plain: str) -> 
     assert parse_configs([f"{name}={text}"]) == {name: plain}
 
 
-@pytest.mark.parametrize(("text", "advice"), [("6M", "30d for a month"), ("7,5d", "write 7d, 36h")])
+@pytest.mark.parametrize(("text", "advice"), [("6M", "30d for a month"), ("7,5d", "such as 7d, 36h")])
 def test_a_duration_that_no_broker_would_take(text: str, advice: str) -> None:
     assert plain_value("retention.ms", text) == text
     with pytest.raises(ConfigError, match=advice):

@@ -120,7 +120,7 @@ def test_nobody_listens(hook: Webhook) -> None:
     "url", ["", "s3cret", "ftp://h/s3cret", "http://h:x/s3cret", "http://h/s3cret\nb", "http://ü/"]
 )
 def test_an_address_that_is_none_is_refused_and_not_repeated(url: str) -> None:
-    with pytest.raises(ConfigError, match="--alert: give an address") as raised:
+    with pytest.raises(ConfigError, match="--alert: expected a URL") as raised:
         web(url)
     assert "s3cret" not in str(raised.value)
 
@@ -142,7 +142,7 @@ def test_a_command_that_fails_or_hangs_has_not_taken_it(monkeypatch: pytest.Monk
     with pytest.raises(AlertRefused, match="it exited with status 1"):
         CommandReceiver("false", "-").send([ALERT])
     monkeypatch.setattr(receivers, "COMMAND_S", 0.05)
-    with pytest.raises(NotDelivered, match="did not end within"):
+    with pytest.raises(NotDelivered, match="did not finish within"):
         CommandReceiver("sleep 1000", "-").send([ALERT])
 
 

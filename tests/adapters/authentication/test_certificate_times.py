@@ -105,7 +105,7 @@ def test_a_client_certificate_that_is_not_valid_yet_is_told_as_that(monkeypatch:
     refused.reason = "SSLV3_ALERT_CERTIFICATE_UNKNOWN"
     step, reason = reasons.reason_of(refused, ConnectStep.TLS, security)
     assert reason.startswith("the server rejected the client certificate, which is not valid before 20")
-    assert advice(step, reason).startswith("check this machine's clock, or ask for")
+    assert advice(step, reason).startswith("check this machine's clock, or use a certificate")
     life = lifetime_of_identity(security.tls)
     assert life is not None
     assert not OwnCertificate(life).is_well

@@ -97,7 +97,7 @@ def test_oauth() -> None:
         ([SASL_SSL], "sasl.mechanism: not set (Java clients default to GSSAPI"),
         ([SASL_SSL, "sasl.mechanism=GSSAPI"], "sasl.jaas.config: required for GSSAPI"),
         ([SASL_SSL, "sasl.mechanism=MAGIC"], "line 2: sasl.mechanism: 'MAGIC' is not one of PLAIN, "),
-        ([SASL_SSL, "sasl.mechanism=PLAIN"], "sasl.jaas.config: missing; PLAIN needs it"),
+        ([SASL_SSL, "sasl.mechanism=PLAIN"], "sasl.jaas.config: required for PLAIN"),
         (
             [SASL_SSL, "sasl.mechanism=PLAIN", f"sasl.jaas.config={SCRAM}"],
             "line 3: sasl.jaas.config: ScramLoginModule cannot be used with sasl.mechanism PLAIN",
@@ -120,7 +120,7 @@ def test_oauth() -> None:
         ),
         (
             [SASL_SSL, "sasl.mechanism=OAUTHBEARER", f"sasl.jaas.config={OAUTH}"],
-            "sasl.oauthbearer.token.endpoint.url: missing",
+            "sasl.oauthbearer.token.endpoint.url: required",
         ),
         (
             [
@@ -236,7 +236,7 @@ def test_a_login_by_kerberos(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(client_login, "find_spec", lambda _: True)
     login = read(*KERBEROS, "sasl.kerberos.service.name=kafka").login
     assert login == KerberosLogin("kafka", keytab="/k", principal="a@R")
-    assert "sasl.kerberos.service.name: missing" in complaint(*KERBEROS)
+    assert "sasl.kerberos.service.name: required" in complaint(*KERBEROS)
     monkeypatch.setattr(client_login, "find_spec", lambda _: None)
     assert "install 'kafka-ktui[kerberos]'" in complaint(*KERBEROS)
 

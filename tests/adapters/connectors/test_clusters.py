@@ -138,7 +138,7 @@ async def test_a_connector_is_found_where_it_is(two: tuple[StubWorker, StubWorke
     with pytest.raises(RequestError, match=r"There is no connector nope at .* or "):
         await worker_with(workers, "nope")
     two[0].refuses["GET"] = (500, {"message": "forward"})
-    with pytest.raises(NoResponseError, match="the worker that leads"):
+    with pytest.raises(NoResponseError, match="the leader worker"):
         await worker_with(workers, "nope")
 
 
@@ -153,7 +153,7 @@ async def test_on_the_screen_one_that_hangs_holds_up_no_other(two: tuple[StubWor
     watching.cancel()
     assert [each.name for each in seen[-2].connectors or ()] == ["b", "both"]
     assert seen[-1].connectors == seen[-2].connectors
-    assert str(seen[-1].reason).startswith(f"{two[0].url} did not answer")
+    assert str(seen[-1].reason).startswith(f"{two[0].url} did not respond")
 
 
 async def test_an_authority_is_trusted_as_for_brokers(tmp_path: Path) -> None:

@@ -45,7 +45,7 @@ def test_what_is_given_as_it_was_shown_stays_as_it_is() -> None:
     ],
 )
 def test_stars_that_stand_for_nothing_known_are_refused(name: str, text: str) -> None:
-    with pytest.raises(ConfigError, match=r"holds \*\*\*"):
+    with pytest.raises(ConfigError, match=r"contains \*\*\*"):
         NOW.meant(values(**{name: text}))
 
 
@@ -54,7 +54,7 @@ def test_a_secret_is_hidden_where_another_value_repeats_it() -> None:
     assert revealed(REPEATED.meant(values(command="load --as me/*** --all")))["command"].endswith(
         "hunter2 --all"
     )
-    with pytest.raises(ConfigError, match=r"command holds \*\*\*"):
+    with pytest.raises(ConfigError, match=r"command contains \*\*\*"):
         REPEATED.meant(values(command="load --as me/***"))
 
 

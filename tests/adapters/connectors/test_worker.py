@@ -121,7 +121,7 @@ async def test_everything_is_hidden_while_nobody_says_what_is_a_password(stub: S
         ((401, ""), AuthorizationError, "wants a login"),
         ((403, {"message": "not you"}), AuthorizationError, "denied the request: not you."),
         ((302, ""), ProtocolError, "redirects to another URL"),
-        ((503, "<html>"), RequestError, "says HTTP 503."),
+        ((503, "<html>"), RequestError, "returned HTTP 503."),
         ((200, "<html>"), ProtocolError, "does not look like a Connect worker"),
         ((200, {"a": {"status": {}, "info": {}}}), ProtocolError, "does not look like a Connect worker"),
         ((200, ["a"]), ProtocolError, "Kafka Connect 2.3"),
@@ -147,7 +147,7 @@ async def test_a_login_in_the_address_is_sent_and_never_told(stub: StubWorker) -
 async def test_a_worker_that_hangs_is_given_up(stub: StubWorker) -> None:
     stub.goes_on.clear()
     began = time.monotonic()
-    with pytest.raises(NoResponseError, match="did not answer"):
+    with pytest.raises(NoResponseError, match="did not respond"):
         await client(stub.url, 0.2).connectors()
     assert time.monotonic() - began < 2
 

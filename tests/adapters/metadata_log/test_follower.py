@@ -174,7 +174,7 @@ async def test_falling_behind_reads_the_snapshot_and_marks_a_gap() -> None:
     quorum.log, quorum.end, quorum.high_watermark = [], 900, 900
     events = await following.follow()
     (gap,) = of(events, Gap)
-    assert "from offset 3 to 900 is not known" in gap.reason
+    assert "from offset 3 to 900 are unknown" in gap.reason
     (event,) = of(events, TopicsReplaced)
     assert sorted(state.name for state in event.topics) == ["new", "orders"]
     assert events.index(gap) < events.index(event)

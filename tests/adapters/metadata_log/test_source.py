@@ -99,7 +99,7 @@ async def test_a_leader_that_is_missed_for_a_moment_is_no_fault(monkeypatch: Any
         await until(lambda: len(quorum.sent) > asked + 6)
         assert made.fault() is None
         monkeypatch.setattr(source_module, "PATIENCE_S", 0.0)
-        await until(lambda: "no leader now" in (made.fault() or ""))
+        await until(lambda: "has no leader" in (made.fault() or ""))
         seen = len(made.told)
         quorum.leader, quorum.epoch = 102, 2
         await until(lambda: made.fault() is None)
@@ -129,7 +129,7 @@ async def test_a_topic_deleted_while_the_log_was_given_up_is_told_to_be_gone() -
 
 async def test_a_cluster_on_zookeeper_has_no_such_log() -> None:
     async with running(a_log(), Mode.ZOOKEEPER) as made:
-        await until(lambda: "keeps its metadata in ZooKeeper" in (made.fault() or ""))
+        await until(lambda: "stores its metadata in ZooKeeper" in (made.fault() or ""))
 
 
 async def test_unknown_records_are_told_and_one_that_matters_ends_the_following() -> None:

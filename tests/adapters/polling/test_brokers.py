@@ -27,7 +27,7 @@ async def test_a_broker_that_is_only_starting_takes_no_broker_away(monkeypatch: 
     room, told = state(Mode.ZOOKEEPER)
     question = BrokersPoller(room, lambda were_known: None)
     await question.ask()
-    with pytest.raises(NoResponseError, match="only starting"):
+    with pytest.raises(NoResponseError, match="still starting"):
         await question.ask()
     assert sum(isinstance(event, BrokersChanged) for event in told) == 1
 

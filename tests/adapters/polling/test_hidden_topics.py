@@ -101,7 +101,7 @@ async def test_a_right_that_is_taken_away_deletes_no_topic(monkeypatch: pytest.M
     brokers.seen = {"payments"}
     assert await login.look() == ["payments"]
     assert login.told == []
-    assert login.faults == {HIDDEN: "needs Describe on Topic of 1 more topic"}
+    assert login.faults == {HIDDEN: "needs Describe on Topic for 1 more topic"}
     brokers.seen = {"orders", "payments"}
     assert await login.look() == ["orders", "payments"]
     assert (login.told, login.faults) == ([], {})
@@ -125,11 +125,11 @@ async def test_topics_that_only_disks_name_are_counted(monkeypatch: pytest.Monke
     brokers = Brokers({"a", "b", "c", "orders"}, {"orders"})
     login = Login(brokers, monkeypatch)
     assert await login.look() == ["orders"]
-    assert login.faults == {HIDDEN: "needs Describe on Topic of 3 more topics"}
+    assert login.faults == {HIDDEN: "needs Describe on Topic for 3 more topics"}
     assert login.reducer.snapshot.hides_topics
     brokers.there = {"a", "orders"}
     await login.look()
-    assert login.faults == {HIDDEN: "needs Describe on Topic of 1 more topic"}
+    assert login.faults == {HIDDEN: "needs Describe on Topic for 1 more topic"}
 
 
 async def test_topics_that_are_told_before_the_brokers_do_not_hide_the_others(
@@ -150,13 +150,13 @@ async def test_topics_that_are_told_before_the_brokers_do_not_hide_the_others(
     login.state.brokers = known
     login.state.orient()
     assert await asking == ["orders"]
-    assert login.faults == {HIDDEN: "needs Describe on Topic of 2 more topics"}
+    assert login.faults == {HIDDEN: "needs Describe on Topic for 2 more topics"}
 
 
 @pytest.mark.parametrize(
     ("there", "disks", "reason"),
     [
-        ({"a", "b"}, None, "needs Describe on Topic of 2 hidden topics"),
+        ({"a", "b"}, None, "needs Describe on Topic for 2 hidden topics"),
         (set[str](), None, None),
         (
             {"a"},
@@ -212,7 +212,7 @@ async def test_disks_that_somebody_else_asks_are_not_asked_again(monkeypatch: py
     login = Login(brokers, monkeypatch)
     login.state.on_disk.update({1: {"a", "orders"}, 2: {"orders"}, 3: set()})
     await login.look()
-    assert login.faults == {HIDDEN: "needs Describe on Topic of 1 more topic"}
+    assert login.faults == {HIDDEN: "needs Describe on Topic for 1 more topic"}
     assert brokers.asked_disks == []
 
 
@@ -226,5 +226,5 @@ async def test_a_large_cluster_is_asked_once_where_no_topic_may_be_missed(
     login.question.hidden.counts_at_any_size = True
     for _ in range(2):
         await login.look()
-        assert login.faults == {HIDDEN: "needs Describe on Topic of 1 more topic"}
+        assert login.faults == {HIDDEN: "needs Describe on Topic for 1 more topic"}
     assert login.brokers.asked_disks == [1, 2, 3]

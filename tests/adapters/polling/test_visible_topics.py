@@ -120,7 +120,7 @@ async def test_what_only_the_screen_was_told_ends_when_it_shows_something_else(
 async def test_a_broker_that_is_only_starting_deletes_no_topic(monkeypatch: pytest.MonkeyPatch) -> None:
     asked = Asked(monkeypatch)
     await asked.ask_whole(*ALL)
-    with pytest.raises(NoResponseError, match="only starting"):
+    with pytest.raises(NoResponseError, match="still starting"):
         await asked.ask_whole(brokers=())
     assert len(asked.topics) == 2
 

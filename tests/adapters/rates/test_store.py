@@ -211,7 +211,7 @@ def test_memory_is_kept_and_its_lack_is_said() -> None:
         view = cluster.tick({name: [n * 10] for name in names})
     assert cluster.store.topics.frames.bytes + cluster.store.totals.slots.frames.bytes <= room
     assert view.shortened is not None
-    assert "200 topics" in view.shortened
+    assert "200 active topics" in view.shortened
     assert view.per_s("t7") == 10
     assert Cluster(topic()).ticks("t", 0, 1).shortened is None
 

@@ -95,7 +95,7 @@ async def test_tls_checks_the_name_of_the_broker(via: str) -> None:
         connection = await connector.open(Address("localhost", stub.address.port), timeout_s=20)
         assert await connection.exchange(REQUEST) == b"answer"
         connection.abort()
-        with pytest.raises(ConnectFailed, match="certificate is refused: hostname mismatch") as caught:
+        with pytest.raises(ConnectFailed, match="certificate was rejected: hostname mismatch") as caught:
             await connector.open(Address("kafka-1.invalid", stub.address.port), timeout_s=20)
         assert caught.value.step is ConnectStep.TLS
 
@@ -105,7 +105,7 @@ async def test_who_cannot_reach_whom(via: str) -> None:
     failure = await refusal(via, Address("kafka-1.invalid", port))
     assert failure.step is ConnectStep.CONNECT
     if via == RELAY:
-        assert "ended with 1: relay: kafka-1.invalid: Connection refused" in failure.reason
+        assert "exited with status 1: relay: kafka-1.invalid: Connection refused" in failure.reason
     else:
         where = via.partition("://")[2]
         assert failure.reason.startswith(f"the proxy {where} cannot reach kafka-1.invalid:{port}: ")
@@ -146,7 +146,7 @@ async def test_a_proxy_that_wants_a_login(proxy: type[Socks | HttpConnect]) -> N
 async def test_what_is_no_proxy(scheme: str) -> None:
     broker = Address("b.invalid", 9092)
     assert (
-        "cannot be reached: connection refused"
+        ": connection refused"
         in (await refusal(f"{scheme}://{closed_port()}", broker)).reason
     )
     with black_hole() as silent:
@@ -160,12 +160,12 @@ async def test_what_is_no_proxy(scheme: str) -> None:
     ("text", "reason"),
     [
         ("ssh", "expected ssh:HOST, socks5"),
-        ("nc host port", "with {host} and {port}"),
-        ("{host} {port}", "with {host} and {port}"),
+        ("nc host port", "that contains {host} and {port}"),
+        ("{host} {port}", "that contains {host} and {port}"),
         ("nc '{host} {port}", "no closing quotation in the command"),
-        ("ftp://h:1", "ftp:// is not known"),
-        ("socks5://", "write socks5://HOST:PORT"),
-        ("socks5://ann:hunter2@h:99999", "write socks5://HOST:PORT"),
+        ("ftp://h:1", "ftp:// is not supported"),
+        ("socks5://", "expected socks5://HOST:PORT"),
+        ("socks5://ann:hunter2@h:99999", "expected socks5://HOST:PORT"),
         ("http://h:1/path", "expected http://HOST:PORT"),
     ],
 )

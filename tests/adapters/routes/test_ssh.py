@@ -99,7 +99,7 @@ async def test_a_broker_that_closes_is_noticed_at_once(server: Sshd) -> None:
         waiting = asyncio.create_task(connection.exchange(REQUEST))
         await is_asked.wait()
         stub.cut()
-        with pytest.raises(ConnectionBroke, match="closed before the answer"):
+        with pytest.raises(ConnectionBroke, match="closed before the response"):
             await waiting
 
 

@@ -101,13 +101,13 @@ def test_the_general_rule_counts_where_a_registry_tells_of_none() -> None:
         stub.answers["/config"] = {"compatibilityLevel": "FORWARD"}
         stub.answers["/compatibility/subjects/orders-value/versions/1"] = BARE
         found = asked(stub, {**record(), "fields": [{"name": "id", "type": "long"}]})
-        assert (found.rule, found.reason) == ("FORWARD", "id was int and is long")
+        assert (found.rule, found.reason) == ("FORWARD", "id changed from int to long")
 
 
 def test_a_new_subject_has_nothing_to_break() -> None:
     with StubRegistry() as stub:
         assert asked(stub, record()) == SchemaCheck(None)
-        with pytest.raises(ConfigError, match="is not valid Avro"):
+        with pytest.raises(ConfigError, match="is not valid AVRO"):
             asked(stub, "{")
         stub.answers["/compatibility/subjects/orders-value/versions/latest"] = 422
         with pytest.raises(Declined, match="HTTP 422"):
@@ -120,7 +120,7 @@ def test_a_registry_that_takes_anything_is_not_believed() -> None:
         registry = SubjectRegistry(server.url, 5)
         for subject in ("orders-value", "new-value"):
             assert check(registry, subject, Candidate(json.dumps(record()), "AVRO")).reason is None
-            with pytest.raises(ConfigError, match="is not valid Avro"):
+            with pytest.raises(ConfigError, match="is not valid AVRO"):
                 check(registry, subject, Candidate('{"type": "recrod", "name": "Order"}', "AVRO"))
 
 
@@ -163,7 +163,7 @@ def test_other_kinds_say_what_the_registry_says_or_what_differs() -> None:
         stub.add_subject("orders-value", old, kind="PROTOBUF", references=uses)
         path = "/compatibility/subjects/orders-value/versions/1"
         stub.answers[path] = BARE
-        assert asked(stub, new).reason == "Order.id was string = 1 and is int64 = 1"
+        assert asked(stub, new).reason == "Order.id changed from string = 1 to int64 = 1"
         assert stub.sent[:1] == [{"schema": new, "schemaType": "PROTOBUF", "references": uses}]
         said = (
             """{errorType:"FIELD_SCALAR_KIND_CHANGED", description:"The kind of a field at '#/1' differs."}"""

@@ -97,7 +97,7 @@ async def test_a_topic_that_only_a_log_directory_names_blocks_the_stop(
     monkeypatch.setattr("ktui.adapters.polling.hidden_topics.missing_names", all_hidden)
     brokers.bytes[2] = {"orders": {0: 1}, "payroll": {0: 1}}
     (block,) = (await verdict_of(check(brokers, 1))).blocks
-    assert block.detail == "needs Describe on Topic of 1 more topic"
+    assert block.detail == "needs Describe on Topic for 1 more topic"
 
 
 async def test_listings_are_reused_until_they_expire(

@@ -31,7 +31,7 @@ def test_a_month_is_not_a_minute(text: str) -> None:
 
 @pytest.mark.parametrize("text", ["", "7", "d", "7x", "7 d x", "-7d", "1d6", "\N{ARABIC-INDIC DIGIT SEVEN}d"])
 def test_no_durations(text: str) -> None:
-    with pytest.raises(ValueError, match="write 7d, 36h, 90m, 10s, 500ms"):
+    with pytest.raises(ValueError, match="such as 7d, 36h, 90m, 10s, 500ms"):
         duration_ms(text)
 
 

@@ -30,7 +30,7 @@ def fault(field: Field, typed: str) -> str:
 
 def test_a_number() -> None:
     assert value_of(COUNT, " 12 ", NOW) == 12
-    assert fault(COUNT, "") == "is needed"
+    assert fault(COUNT, "") == "is required"
     assert fault(COUNT, "-1") == fault(COUNT, "12.5") == fault(COUNT, "١٢") == "must be a whole number"
 
 

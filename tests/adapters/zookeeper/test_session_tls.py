@@ -86,7 +86,7 @@ async def test_another_name() -> None:
     async with serving("elsewhere.pem") as server:
         error = await failure(server, config())
     assert error.step is ConnectStep.TLS
-    assert "certificate is refused" in error.reason
+    assert "certificate was rejected" in error.reason
 
 
 async def test_a_port_that_does_not_speak_tls() -> None:

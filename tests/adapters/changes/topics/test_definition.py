@@ -39,6 +39,6 @@ def test_an_older_file_does_not_stand_in_for_one_that_was_edited_wrongly(tmp_pat
     older.write_text(SAVED)
     os.utime(older, (0, 0))
     (tmp_path / "orders-20260102T000000000000Z-no-id.json").write_text(SAVED[:-1] + ",}")
-    with pytest.raises(ConfigError, match=r"orders-20260102T\S+ is not JSON: line 1"):
+    with pytest.raises(ConfigError, match=r"orders-20260102T\S+ is not valid JSON: line 1"):
         newest_definition(tmp_path, "orders", "a")
     assert newest_definition(tmp_path, "order", "a") is None

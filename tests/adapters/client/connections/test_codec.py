@@ -42,7 +42,7 @@ async def test_no_common_version_is_said_in_numbers() -> None:
 
 
 async def test_an_unknown_request() -> None:
-    with pytest.raises(NotSupported, match="does not know DescribeQuorum"):
+    with pytest.raises(NotSupported, match="does not support DescribeQuorum"):
         await agreed_version(link(0, 1), ApiKey.DESCRIBE_QUORUM)
     assert not await supports(link(0, 1), ApiKey.DESCRIBE_QUORUM)
     assert await supports(link(0, 1), ApiKey.DESCRIBE_CLUSTER, 1)
@@ -115,7 +115,7 @@ def test_broken_answers_are_refused_or_read(api_key: int, version: int, values: 
 
 def test_a_count_that_cannot_be_does_not_end_the_process() -> None:
     codec = codec_of(ApiKey.DELETE_TOPICS, 1)
-    with pytest.raises(ProtocolError, match="cut off"):
+    with pytest.raises(ProtocolError, match="truncated"):
         codec.decode(bytes(4) + b"\x7f\xff\xff\xff")
 
 

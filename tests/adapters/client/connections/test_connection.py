@@ -227,7 +227,7 @@ async def test_an_http_server() -> None:
 async def test_a_port_that_closes_names_the_likely_causes() -> None:
     async with speaking(says(b"")) as address:
         error = await failure(address)
-    assert "not Kafka, or requires TLS (security.protocol is PLAINTEXT)" in error.reason
+    assert "not Kafka, or it requires TLS (security.protocol is PLAINTEXT)" in error.reason
 
 
 async def test_a_port_that_says_nothing() -> None:
@@ -272,7 +272,7 @@ async def test_closed_while_waiting() -> None:
     stub = Stub(closes_at=METADATA)
     async with running(stub):
         connection = await opened(stub)
-        with pytest.raises(ConnectionBroke, match="perhaps may require authentication") as caught:
+        with pytest.raises(ConnectionBroke, match="the listener may require authentication") as caught:
             await connection.exchange(REQUEST)
         assert str(stub.address) in str(caught.value)
         assert not connection.is_open

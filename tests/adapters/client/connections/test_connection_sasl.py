@@ -150,7 +150,7 @@ async def test_a_refusal_without_a_message() -> None:
 async def test_a_mechanism_that_is_not_offered() -> None:
     node = stub(verdict(), handshake=offers("SCRAM-SHA-256", "SCRAM-SHA-512", error=33))
     assert (
-        await refusal(node) == "PLAIN is not enabled on this listener; offered: SCRAM-SHA-256, SCRAM-SHA-512"
+        await refusal(node) == "PLAIN is not enabled on this listener (enabled: SCRAM-SHA-256, SCRAM-SHA-512)"
     )
 
 
@@ -304,8 +304,8 @@ async def test_a_refused_token_is_a_refusal(
     ("answer", "reason"),
     [
         ((401, b"{}"), "HTTP 401 Unauthorized"),
-        ((200, b"<html>"), "the answer is not JSON"),
-        ((200, b"[]"), "the answer is not a JSON object"),
+        ((200, b"<html>"), "the response is not JSON"),
+        ((200, b"[]"), "the response is not a JSON object"),
         ((200, b"{}"), "the response has no access_token"),
     ],
 )

@@ -134,7 +134,7 @@ async def test_tls_spoken_to_a_plaintext_port() -> None:
 async def test_tls_spoken_to_a_port_that_closes() -> None:
     async with speaking(lambda reader, writer: None) as address:
         error = await failure(address, TRUST)
-    assert error.reason == "closed during the handshake; perhaps the port does not use TLS"
+    assert error.reason == "the connection was closed during the handshake; perhaps the port does not use TLS"
 
 
 async def test_tls_spoken_to_a_port_that_is_silent() -> None:

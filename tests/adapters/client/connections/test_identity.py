@@ -146,7 +146,7 @@ async def test_a_listener_that_requires_authentication_fails_at_the_sasl_step() 
     closing.closes_at = METADATA
     async with pool_of(closing) as pool:
         with pytest.raises(
-            ConnectFailed, match=f"^{closing.address}: SASL: .*perhaps may require authentication"
+            ConnectFailed, match=f"^{closing.address}: SASL: .*the listener may require authentication"
         ):
             await send(pool.bootstrap_link(Lane.READ, timeout_s=PATIENCE_S))
 

@@ -293,7 +293,10 @@ async def test_an_advertised_name_that_cannot_be_reached() -> None:
     async with pool_of(bootstrap) as pool:
         await ask(pool.bootstrap_link(Lane.READ, timeout_s=5))
         pool.learn({1: gone.address})
-        with pytest.raises(AdvertisedNameFailed, match="of broker 1 cannot be reached: connection refused"):
+        with pytest.raises(
+            AdvertisedNameFailed,
+            match=r"broker 1's advertised address \S+ cannot be reached: connection refused",
+        ):
             await pool.link(1, Lane.READ, timeout_s=5).versions()
 
 

@@ -157,7 +157,7 @@ async def test_the_right_that_is_missing_is_named() -> None:
         await describe_quorum(
             scripted(55, 2, {"error_code": 31, "error_message": "Cluster authorization failed."})
         )
-    with pytest.raises(RequestError, match="time it was given"):
+    with pytest.raises(RequestError, match="timed out on the cluster"):
         await describe_quorum(scripted(55, 1, {"error_code": 7}))
     with pytest.raises(ProtocolError):
         await describe_quorum(scripted(55, 1, {}))

@@ -142,4 +142,7 @@ async def test_a_program_that_is_late_for_an_answer_asks_again(monkeypatch: pyte
 async def test_how_wrong_a_rate_can_be_is_said(monkeypatch: pytest.MonkeyPatch) -> None:
     found = await measured_late(LateProgram(monkeypatch, 0.8))
     (fault,) = found.faults
-    assert (fault.where, fault.reason.split(" because ")[0]) == ("broker 1", "accurate only to within 8 %")
+    assert (fault.where, fault.reason.split(" because ")[0]) == (
+        "broker 1",
+        "accurate only to within 8 % because the broker responds slowly; measure for longer",
+    )

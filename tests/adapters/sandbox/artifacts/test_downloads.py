@@ -97,7 +97,7 @@ def test_fetched_once_checked_and_found_without_the_network(repository: Reposito
     paths = jars.class_path("kafka", said.append)
     assert [path.read_bytes() for path in paths] == list(CONTENT.values())
     assert len(repository.asked_for_jars) == 3
-    assert said[0] == "fetching kafka: 3 jars"
+    assert said[0] == "downloading kafka: 3 jars"
     assert said[-1].startswith("kafka is downloaded and verified")
     assert not [path for path in jars.cache_folder().iterdir() if path.name.startswith(".incoming")]
     repository.content.clear()

@@ -51,7 +51,7 @@ def test_a_port_that_somebody_listens_on_is_left_out(tmp_path: Path, monkeypatch
         monkeypatch.setattr(ports, "FIRST", taken)
         monkeypatch.setattr(ports, "LAST", taken)
         monkeypatch.setattr(ports, "_OUTGOING_RANGE", tmp_path / "nothing")
-        with pytest.raises(SandboxError, match="no 1 free ports"):
+        with pytest.raises(SandboxError, match="cannot find 1 free ports"):
             ports.claim_ports(tmp_path, 1)
 
 

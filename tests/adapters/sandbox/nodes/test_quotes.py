@@ -23,7 +23,7 @@ def test_errors_are_quoted_without_their_stacks(tmp_path: Path) -> None:
     assert [line.strip() for line in lines if line] == [
         "ERROR Exiting Kafka due to fatal exception",
         "org.apache.kafka.common.config.ConfigException: Invalid value x",
-        f"(all of it: {log})",
+        f"(full log: {log})",
     ]
 
 

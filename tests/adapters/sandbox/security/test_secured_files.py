@@ -113,5 +113,5 @@ def test_brokers_listen_for_each_way(mode: Mode, tmp_path: Path) -> None:
 
 def test_without_openssl_it_says_so(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setattr(authority.shutil, "which", lambda name: None)
-    with pytest.raises(SandboxError, match="openssl, which is not installed"):
+    with pytest.raises(SandboxError, match="openssl is required to create certificates"):
         prepare(tmp_path, state_of(tmp_path))

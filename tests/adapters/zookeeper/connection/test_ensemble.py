@@ -31,8 +31,8 @@ def test_an_ensemble_as_zookeeper_connect_writes_it(text: str, expected: Ensembl
         ("zk1:0", "port"),
         ("zk1:x/kafka", "port"),
         ("zk1:1/kafka,zk2:1/kafka", "chroot must appear once"),
-        ("zk1:1/a//b", "not a path"),
-        ("zk1:1/../b", "not a path"),
+        ("zk1:1/a//b", "not a valid ZooKeeper path"),
+        ("zk1:1/../b", "not a valid ZooKeeper path"),
     ],
 )
 def test_what_is_wrong_is_said(text: str, says: str) -> None:

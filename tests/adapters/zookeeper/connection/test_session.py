@@ -216,7 +216,7 @@ async def test_a_chroot_that_does_not_exist_is_said_and_waited_for(
 ) -> None:
     session = opened(Ensemble(server.ensemble.addresses, "/kafka"))
     await until(lambda: session.failure)
-    assert "(chroot) /kafka does not exist" in str(session.failure)
+    assert "the chroot /kafka does not exist" in str(session.failure)
     assert session.state is SessionState.CONNECTING
     server.tree.put("/kafka")
     await connected(session)

@@ -37,7 +37,7 @@ def test_a_tree_watch_is_asked_for() -> None:
 def test_the_path_of_a_watch_event() -> None:
     event = b"header" + bytes.fromhex("00000003 00000003 00000004 2f61c3a9")
     assert changed_path(event, 6) == "/a\u00e9"
-    with pytest.raises(ProtocolError, match="protocol"):
+    with pytest.raises(ProtocolError, match="malformed"):
         changed_path(event[:12], 6)
 
 
@@ -60,7 +60,7 @@ TOO_LONG = b"\0\0\0\4\0\0\0\0\0\x7f\xff\xff\xff" + b"x" * 99
 
 @pytest.mark.parametrize("broken", [b"\0" * 40, got_many(NODES)[:60], TOO_LONG])
 def test_bytes_that_are_no_answer_are_a_bad_answer(broken: bytes) -> None:
-    with pytest.raises(ProtocolError, match="protocol"):
+    with pytest.raises(ProtocolError, match="malformed"):
         nodes_of(broken)
 
 
