@@ -1,4 +1,4 @@
-# Rules for Prometheus about ktui watch itself: a watcher that is dead cannot say so.
+# Prometheus alerting rules for ktui watch itself, which cannot report its own failure.
 groups:
   - name: ktui
     rules:
@@ -6,22 +6,22 @@ groups:
         expr: up{job="ktui"} == 0 or absent(up{job="ktui"})
         for: 2m
         labels: {severity: red}
-        annotations: {summary: "ktui watch does not answer: nobody watches Kafka"}
+        annotations: {summary: "ktui watch is down, so Kafka is not being monitored"}
       - alert: KtuiWatchStandsStill
         expr: time() - ktui_last_look_timestamp_seconds > 120 and ktui_up == 1
         for: 1m
         labels: {severity: red}
-        annotations: {summary: "ktui watch answers, but no longer looks at the cluster"}
+        annotations: {summary: "ktui watch is up, but has stopped polling the cluster"}
       - alert: KtuiAlertsWait
         expr: ktui_alerts_waiting > 0
         for: 5m
         labels: {severity: red}
-        annotations: {summary: "{{ $labels.receiver }} takes no alerts"}
+        annotations: {summary: "{{ $labels.receiver }} is not accepting alerts"}
       - alert: KtuiReceiverUnreadable
         expr: ktui_receivers_unreadable > 0
         for: 5m
         labels: {severity: red}
-        annotations: {summary: "ktui watch cannot read the address of an alert receiver; see its log"}
+        annotations: {summary: "ktui watch cannot read an alert receiver's URL; see its log"}
       - alert: KtuiWriteFails
         expr: ktui_write_fails == 1
         for: 5m

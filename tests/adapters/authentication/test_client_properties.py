@@ -153,7 +153,7 @@ def test_oauth() -> None:
         ),
         (
             [SASL_SSL, "sasl.mechanism=PLAIN", "sasl.jaas.config=" + PLAIN.replace('"', "”")],
-            "line 3: sasl.jaas.config: ” is a typographic quote; type",
+            "line 3: sasl.jaas.config: ” is a typographic quote; replace it with",
         ),
         (
             ["security.protocol=SSL", "ssl.key.password=“hunter2”"],

@@ -116,9 +116,9 @@ async def test_everything_is_hidden_while_nobody_says_what_is_a_password(stub: S
         (
             (500, {"message": "Error trying to forward REST request: refused"}),
             NoResponseError,
-            "the worker that leads",
+            "the leader worker",
         ),
-        ((401, ""), AuthorizationError, "wants a login"),
+        ((401, ""), AuthorizationError, "requires valid credentials"),
         ((403, {"message": "not you"}), AuthorizationError, "denied the request: not you."),
         ((302, ""), ProtocolError, "redirects to another URL"),
         ((503, "<html>"), RequestError, "returned HTTP 503."),
@@ -255,7 +255,7 @@ async def test_what_an_older_worker_does_not_know_names_the_release(
 
 @pytest.mark.parametrize(
     ("message", "said"),
-    [("It is not stopped", "It is not stopped"), ("Ambiguous URI path separator", "takes no /")],
+    [("It is not stopped", "It is not stopped"), ("Ambiguous URI path separator", "rejects /")],
 )
 async def test_a_refusal_about_a_name_with_a_slash_is_not_always_one_of_the_name(
     stub: StubWorker, message: str, said: str

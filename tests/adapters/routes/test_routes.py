@@ -145,12 +145,9 @@ async def test_a_proxy_that_wants_a_login(proxy: type[Socks | HttpConnect]) -> N
 @pytest.mark.parametrize("scheme", ["socks5", "http"])
 async def test_what_is_no_proxy(scheme: str) -> None:
     broker = Address("b.invalid", 9092)
-    assert (
-        ": connection refused"
-        in (await refusal(f"{scheme}://{closed_port()}", broker)).reason
-    )
+    assert ": connection refused" in (await refusal(f"{scheme}://{closed_port()}", broker)).reason
     with black_hole() as silent:
-        assert "no response" in (await refusal(f"{scheme}://{silent.address}", broker, 0.5)).reason
+        assert "did not respond" in (await refusal(f"{scheme}://{silent.address}", broker, 0.5)).reason
     with web_server() as web:
         reason = (await refusal(f"{scheme}://{web.address}", broker)).reason
         assert "is not a SOCKS5 proxy" in reason or "HTTP 400 Bad Request" in reason

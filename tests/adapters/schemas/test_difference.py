@@ -110,7 +110,7 @@ def test_what_it_refers_to_is_compared_too() -> None:
     ("kind", "text", "told"),
     [
         ("AVRO", "{", "is not valid AVRO: Expecting"),
-        ("AVRO", '{"type": "record", "name": "R", "fields": 3}', "not a schema of the type AVRO"),
+        ("AVRO", '{"type": "record", "name": "R", "fields": 3}', "not a valid AVRO schema"),
         ("AVRO", '{"type":"array","items":' * 100_000, "nested too deeply"),
         ("JSON", "7", "not a valid JSON schema"),
         ("PROTOBUF", "message {", "is not valid PROTOBUF: not a valid .proto file: line 1"),

@@ -141,7 +141,7 @@ async def test_a_new_connector_is_made_of_its_configuration(stub: StubWorker, ma
     del stub.connectors["to-s3"]
     with pytest.raises(ConfigError, match=r"pin contains \*\*\*"):
         await make(partial(CreateConnector, values={**NEW, "pin": Secret("***")}))
-    assert await make(partial(CreateConnector, values=NEW)) == "to-s3 is created and runs."
+    assert await make(partial(CreateConnector, values=NEW)) == "to-s3 was created and is running."
     assert stub.sent[-1] == {
         "name": "to-s3",
         "config": {"connector.class": KIND, "db.password": "hunter2", "pin": "hunter3"},

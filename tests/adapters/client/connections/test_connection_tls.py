@@ -164,7 +164,7 @@ async def test_cut_while_waiting() -> None:
 @pytest.mark.parametrize(
     ("properties", "reason"),
     [
-        (f"ssl.keystore.location={CERTIFICATES / 'client-encrypted.pem'}", "needs ssl.key.password"),
+        (f"ssl.keystore.location={CERTIFICATES / 'client-encrypted.pem'}", "requires ssl.key.password"),
         (
             f"ssl.keystore.location={CERTIFICATES / 'client-encrypted.pem'}\nssl.key.password=wrong",
             "ssl.key.password does not decrypt the private key",
