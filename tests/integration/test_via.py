@@ -64,7 +64,7 @@ ARGUMENTS: Final = {
 TROUBLE: Final = (
     "cannot reach",
     "cannot connect",
-    "no answer",
+    "no response",
     "no response",
     "not respond",
     "does not resolve",

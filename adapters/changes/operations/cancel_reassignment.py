@@ -41,6 +41,10 @@ from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
 from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen
 
+_UNKNOWN_END = (
+    "The reassignments are no longer running, but it is unknown whether they completed or were cancelled."
+)
+
 
 @frozen
 class CancelReassignment(Change):
@@ -156,11 +160,7 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             )
         arrived = over if lost is None else await _ended_by_themselves(context, change)
         if arrived is None:
-            unknown = (
-                "The reassignments are no longer running, but it is unknown whether they completed or were "
-                "cancelled."
-            )
-            return Evidence(lost, False, unknown=unknown)
+            return Evidence(lost, False, unknown=_UNKNOWN_END)
         if arrived:
             notes = (
                 f"The reassignment of {counted(len(arrived), 'partition')} had already completed or been "
