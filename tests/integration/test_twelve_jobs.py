@@ -199,7 +199,7 @@ def change_topics(hands: Hands, real: Real) -> None:
     hands.press("tab", until="Retention")
     hands.type("3d")
     hands.press("ctrl+s", until="12 partitions   RF 3")
-    settings = {"cleanup.policy": "compact", "retention.ms": "259200000"}
+    settings = {"cleanup.policy": "compact", "retention.ms": "259200000", "min.insync.replicas": "2"}
     real.client.wait_for_settings("fresh", settings)
 
     hands.begin("its retention")
