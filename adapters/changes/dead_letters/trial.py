@@ -91,4 +91,4 @@ class TrialWatch:
 
 
 def _unknown(reason: str) -> NoResponseError:
-    return NoResponseError(f"Whether the first record failed again is unknown: {reason}")
+    return NoResponseError(f"Cannot tell if the first record failed again: {reason}")

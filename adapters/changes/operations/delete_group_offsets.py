@@ -78,7 +78,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
             (*key, offset) for key, offset in sorted(there.offsets.items()) if key[0] in change.topics
         )
         if not chosen:
-            text = f"{undone}: it has no offsets on {', '.join(change.topics)}."
+            text = f"{undone}: it has no offsets for {', '.join(change.topics)}."
             raise RequestError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "NOT_FOUND", text)
         return Draft(
             replace(change, offsets=chosen),

@@ -46,7 +46,7 @@ HANGING = OpenTransaction(
         (LagCause.OPEN_TRANSACTION, HeldUp(LIVE._replace(timeout_s=2_147_483.647), 4), "It has no timeout"),
         (LagCause.OPEN_TRANSACTION, HeldUp(HANGING, 4), "--topic orders --partition 2 --start-offset 12"),
         (LagCause.OPEN_TRANSACTION, HeldUp(HANGING, 4), "permanently hides its records on this partition"),
-        (LagCause.OPEN_TRANSACTION, HeldUp(OpenTransaction(7, 12, None), 4), "live or hanging is unknown: the"),
+        (LagCause.OPEN_TRANSACTION, HeldUp(OpenTransaction(7, 12, None), 4), "if it is live or hanging: the"),
         (LagCause.MEMBERS_COME_AND_GO, Left("app-1 (10.0.0.1)", 5, 60.0), "left 5 times in 1m"),
         (LagCause.TOO_FEW_MEMBERS, FallsBehind(90, 30, 1, 6, 3),
          "with 1 member for 6 partitions. At this rate, it needs 3 members to keep up"),

@@ -175,7 +175,7 @@ def _transaction_advice(transaction: OpenTransaction, finding: Finding, now: flo
             )
         case TransactionStatus.UNKNOWN:
             return (
-                f"Whether it is live or hanging is unknown: {safe(transaction.verdict.reason or '')}."
+                f"Cannot tell if it is live or hanging: {safe(transaction.verdict.reason or '')}."
                 " Do not abort it manually: that would break the atomicity of a live transaction."
             )
         case TransactionStatus.HANGING:
@@ -266,7 +266,7 @@ def all_is_well(facts: GroupFacts) -> str:
             " records again. Commit the offset plus one."
         )
     if lag and facts.unknown:
-        return f"The cause is unknown, and {wait}."
+        return f"It is unknown why {wait}."
     if lag and is_unsettled(facts):
         return f"The group was not observed for long enough to tell why {wait}."
     if paused := next((part for part in facts.parts if has_paused(part, facts.now)), None):

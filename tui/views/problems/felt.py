@@ -136,7 +136,7 @@ def _without(problem: Problem, users: Users) -> Iterator[Line]:
     what = "only some records" if problem.effect.tasks_running else "no records"
     topics = _some(connector.topics)
     if connector.kind == SINK:
-        yield _felt(f"the destination of {safe(connector.class_name)}, which receives {what} from {topics}")
+        yield _felt(f"{safe(connector.class_name)} is delivering {what} from {topics}")
     else:
         yield _felt(
             f"{topics} ({_readers(connector.topics, users.readers)}): the connector is producing {what}"

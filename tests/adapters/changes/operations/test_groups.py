@@ -327,7 +327,7 @@ async def test_offsets_of_a_topic_that_no_member_reads(stage: Stage) -> None:
     stage.offsets["others", 0] = 1
     stage.groups.members["billing"] = [MEMBER]
     assert (await stage.do(DeleteGroupOffsets("billing", ("others",)))).is_done
-    assert "has no offsets on others" in await stage.refused(DeleteGroupOffsets("billing", ("others",)))
+    assert "has no offsets for others" in await stage.refused(DeleteGroupOffsets("billing", ("others",)))
 
 
 async def test_a_share_group_is_left_alone(stage: Stage) -> None:

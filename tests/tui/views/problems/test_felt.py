@@ -78,4 +78,4 @@ def test_where_a_group_does_not_get_on() -> None:
 
 def test_what_a_failed_connector_does_not_bring() -> None:
     (told,) = felt(About(connector="to-warehouse"), Kind.CONNECTOR_FAILED)
-    assert told == "Affects  the destination of JdbcSink, which receives no records from orders"
+    assert told == "Affects  JdbcSink is delivering no records from orders"
