@@ -237,7 +237,7 @@ class Sandbox:
             except NodeFailed as error:
                 if not (is_new and error.is_port_taken and choice + 1 < _PORT_CHOICES):
                     raise
-                self._progress(f"a port of {error.name} is already in use; trying other ports")
+                self._progress(f"{error.name} failed: port already in use; trying other ports")
                 state = None
         self._furnish(started)
         return self.status()

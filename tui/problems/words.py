@@ -130,7 +130,7 @@ _TITLES: Final[Mapping[Kind, Callable[[Problem], str]]] = {
 
 def _unclean_election(problem: Problem) -> str:
     topic = problem.about.topic
-    words = "unclean elections on more topics" if topic is None else f"unclean election on {safe(topic)}"
+    words = "other unclean elections" if topic is None else f"unclean election on {safe(topic)}"
     return words if problem.severity is Severity.RED else f"possibly {words}"
 
 
