@@ -21,7 +21,7 @@ from ktui.widgets.output.keys_in_order import AT_ONCE, KeysInOrder
 from ktui.widgets.text.cells import Line, Run, Tone, line
 
 MOST_STATUS_LINES = 6
-_READ_FIRST = "Nothing was changed yet. Review the plan, then press enter again."
+_READ_FIRST = "Nothing has changed yet. Review the plan, then press enter again."
 
 
 class ConfirmName(Dialog[bool]):

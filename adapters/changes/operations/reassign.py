@@ -95,7 +95,7 @@ class ReassignOperation(Operation[Reassign]):
     def asked(self, values: Values) -> Reassign:
         wanted = WantedMoves(values["topics"], **dict([values["how"]]))
         if wanted.factor is not None and not wanted.topics:
-            raise ConfigError("Specify at least one topic to change the replication factor.")
+            raise ConfigError("To change the replication factor, specify at least one topic.")
         return Reassign({}, values["throttle"], wanted=wanted)
 
     def check(self, change: Reassign) -> None:

@@ -37,7 +37,7 @@ def test_signs_alone_do_not_mean_all_topics(signs: str) -> None:
 
 
 def test_a_factor_needs_topics() -> None:
-    assert "Specify at least one topic" in move_faults("change replication factor", "2", "")[""]
+    assert "specify at least one topic" in move_faults("change replication factor", "2", "")[""]
 
 
 def test_the_shell_and_the_form_ask_for_the_same_moves() -> None:

@@ -323,7 +323,7 @@ async def test_a_name_that_was_typed_early_needs_another_enter_once_it_is_shown_
         await opened(ui, "G", "ctrl+d")
         await ui.type("payments")
         await ui.press("enter")
-        assert "Nothing was changed yet. Review the plan, then press enter again." in ui.text
+        assert "Nothing has changed yet. Review the plan, then press enter again." in ui.text
         may_answer.set()
         await ui.until(lambda: "definition will be saved" in ui.text)
         assert admin.sent == []
