@@ -43,7 +43,7 @@ IMAGES: Final = (60, 18, 9)
 FAILURES: Final = (
     (41, "java.sql.SQLTransientConnectionException", "No connection for order {} within 30000 ms"),
     (7, "java.lang.IllegalArgumentException", "Order {} has no currency"),
-    (2, "com.shop.UnknownCustomerException", "Order {} is of a customer who was deleted"),
+    (2, "com.shop.UnknownCustomerException", "Order {} belongs to a deleted customer"),
 )
 PROFILES: Final = """
 [profiles.sandbox]
@@ -118,6 +118,8 @@ def dead_letters() -> Iterator[Written]:
         order = 1_000 + offset
         value = b'{"order": %d, "amount": %d}' % (order, 100 + offset * 7)
         headers = spring_headers("invoices", 0, offset, exception, message.format(order))
+        # The sample trace ends in the same root cause for every exception.
+        headers = [(name, text.partition(b"Caused by")[0]) for name, text in headers]
         yield Written("invoices", 0, b"c40", value)
         yield Written("invoices-dlt", 0, b"c40", value, headers)
 

@@ -33,7 +33,7 @@ def test_read(text: str, name: str, options: dict[str, str]) -> None:
         ("Mod", "a login module"),
         ('Mod user="hunter2";', "a login module"),
         ('Mod required user="hunter2"', 'must end with ";"'),
-        ('Mod required user="hunter2;', "missing closing quote"),
+        ('Mod required user="hunter2;', "a closing quote is missing"),
         ('Mod required user="hunter2" password;', "option 2"),
         ('Mod required user "hunter2";', "option 1"),
         ('Mod required ="hunter2";', "option 1"),

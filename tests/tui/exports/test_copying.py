@@ -255,7 +255,7 @@ async def test_what_may_be_of_several_types_is_refused_where_it_is_written_anew(
 
     payment = avro(event("Payment", [CHARGE, REFUND]))
     assert await copied(stub, payment, payment, b"\x02\x0e") == b"\x02\x0e"
-    told = "line 2: the value: cents: it may be shop.* or shop.*: write "
+    told = "line 2: invalid value: cents: ambiguous union value, could be shop.* or shop.*; write "
     with pytest.raises(ConfigError, match=told):
         await copied(stub, payment, payment, b"\x02\x0e", doubled)
     with pytest.raises(ConfigError, match=told):

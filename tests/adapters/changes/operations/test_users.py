@@ -62,7 +62,7 @@ async def test_a_new_password_is_for_the_mechanisms_that_the_user_has(
     users: LittleUsers, operator: Operator
 ) -> None:
     plan = await operator.plan(ANN)
-    assert plan.facts == ("SCRAM-SHA-256   new password, 8,192 iterations (unchanged)",)
+    assert plan.facts == ("SCRAM-SHA-256   password replaced, 8,192 iterations (unchanged)",)
     assert plan.warnings == (
         "Clients will no longer be able to authenticate with the old password. Existing connections stay "
         "open.",
