@@ -94,8 +94,8 @@ class AccessVerdict:
                 )
             case AccessAnswer.UNKNOWN:
                 told = (
-                    f"Depends on: {by}. CIDR ranges apply to IP addresses on Kafka 4.4 or later, "
-                    "and ktui could not verify both for this client and every broker."
+                    f"Depends on: {by}. A CIDR range applies only if the client host is an IP address "
+                    "and all brokers run Kafka 4.4 or later. ktui could not confirm this."
                 )
         hosts = "; ".join(entry.text for entry in self.elsewhere)
         return f"{told} The result differs for some hosts: {hosts}." if hosts else told

@@ -19,7 +19,9 @@ class UnlockDialog(ConfirmName):
         kind = f" ({safe(environment)})" if environment else ""
         body = (
             line("Changes to  ", Run(f"{safe(cluster)}{kind}", Tone.BAD), "  are locked."),
-            line(f"Unlocking lasts {duration_ms(UNLOCKED_S * 1000)}. Press {key} to lock again sooner."),
+            line(
+                f"Changes stay unlocked for {duration_ms(UNLOCKED_S * 1000)}. Press {key} to lock them earlier."
+            ),
             line(Run("Each change still requires its own confirmation.", Tone.MUTED)),
         )
         super().__init__(

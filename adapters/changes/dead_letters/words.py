@@ -114,7 +114,7 @@ def _not_compared(comparison: Comparison) -> Iterator[str]:
         originals = "the original record, which is" if count == 1 else "the original records, which are"
         yield f"{letters(count)} could not be compared with {originals} deleted or unreadable."
     if count := comparison.skipped:
-        yield f"Comparing with the original records stopped after {BUDGET_S:g}s, leaving {letters(count)} unchecked."
+        yield f"The comparison with the originals timed out after {BUDGET_S:g}s, leaving {letters(count)} unchecked."
 
 
 def _of_content(choice: Choice) -> Iterator[str]:

@@ -46,7 +46,7 @@ def _of_text(text: str, following: c.Condition | None) -> Iterator[str]:
     found = _COLON.fullmatch(text)
     if found is not None:
         value = found[2] or (_text(following.part) if isinstance(following, c.AnyContains) else "VALUE")
-        yield f"{text} was treated as search text; to filter on a field, write {found[1]}={value}"
+        yield f"{text} is searched as text; for a field, write {found[1]}={value}"
     elif text.lower() in _VERBS:
         yield f"{text} was treated as search text; conditions use operators, as in status=failed"
 

@@ -99,7 +99,7 @@ async def test_a_damaged_batch_is_told_also_in_later_steps(little: LittleLetters
     for _ in range(2):
         found = await step(counter, little)
         assert (found.records, found.is_complete) == (4, False)
-        assert "offset 1 is damaged" in found.faults[0]
+        assert "offset 1 is corrupt" in found.faults[0]
 
 
 async def test_limits_are_told(little: LittleLetters, monkeypatch: pytest.MonkeyPatch) -> None:

@@ -187,7 +187,7 @@ def test_each_cluster_has_its_own_page_while_somebody_connects_and_says_nothing(
         assert gzip.decompress(get(port, "/metrics", Accept_Encoding="gzip")[1]) == get(port, "/metrics")[1]
         assert get(port, "/metrics/x") == (
             404,
-            b"ktui watch has:\n/metrics\n/metrics/prod%20eu\n/metrics/test\n",
+            b"ktui watch serves:\n/metrics\n/metrics/prod%20eu\n/metrics/test\n",
         )
 
 

@@ -107,7 +107,7 @@ def test_the_general_rule_counts_where_a_registry_tells_of_none() -> None:
 def test_a_new_subject_has_nothing_to_break() -> None:
     with StubRegistry() as stub:
         assert asked(stub, record()) == SchemaCheck(None)
-        with pytest.raises(ConfigError, match="is not valid AVRO"):
+        with pytest.raises(ConfigError, match=r"(?i)is not valid Avro"):
             asked(stub, "{")
         stub.answers["/compatibility/subjects/orders-value/versions/latest"] = 422
         with pytest.raises(Declined, match="HTTP 422"):
@@ -120,7 +120,7 @@ def test_a_registry_that_takes_anything_is_not_believed() -> None:
         registry = SubjectRegistry(server.url, 5)
         for subject in ("orders-value", "new-value"):
             assert check(registry, subject, Candidate(json.dumps(record()), "AVRO")).reason is None
-            with pytest.raises(ConfigError, match="is not valid AVRO"):
+            with pytest.raises(ConfigError, match=r"(?i)is not valid Avro"):
                 check(registry, subject, Candidate('{"type": "recrod", "name": "Order"}', "AVRO"))
 
 

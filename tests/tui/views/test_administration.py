@@ -210,7 +210,7 @@ async def test_a_typed_time_is_of_the_zone_that_is_shown_and_the_plan_names_it(s
         assert "(UTC-05:00)" in ui.text
         await ui.type("20261218000000")
         await ui.press("tab")
-        assert "write 2026-12-18T00:00:00" in ui.text
+        assert "use 2026-12-18T00:00:00" in ui.text
         await ui.press("shift+tab", *["backspace"] * 14)
         await ui.type("2025-01-31 09:00")
         await ui.press("ctrl+s")

@@ -220,7 +220,7 @@ async def test_a_text_pasted_as_a_name_leaves_room_for_the_fields(cluster: Any) 
     async with topics(cluster) as ui:
         await opened(ui, "n")
         await ui.type("x" * 5_000)
-        assert "has 5000 characters" in ui.text
+        assert "is 5000 characters long" in ui.text
         assert "Retention" in ui.text
 
 
@@ -280,7 +280,7 @@ async def test_leaving_a_topic_that_was_deleted_leads_back(cluster: Any, admin: 
 async def test_what_guards_refuse_is_said_and_not_sent(cluster: Any, admin: FakeAdmin) -> None:
     async with topics(cluster) as ui:
         await opened(ui, "i", "G", "ctrl+d")
-        await ui.until(lambda: "is not deleted" in ui.text and "Delete (refused)" in ui.text)
+        await ui.until(lambda: "cannot be deleted" in ui.text and "Delete (refused)" in ui.text)
         assert "Type the topic name" not in ui.text
         await ui.type("__consumer_offsets")
         await ui.press("enter")
@@ -310,7 +310,7 @@ async def test_a_name_that_was_typed_before_the_refusal_is_known_is_refused_too(
         await ui.type("__consumer_offsets")
         await ui.press("enter")
         may_answer.set()
-        await ui.until(lambda: "is not deleted" in ui.text and "Delete (refused)" in ui.text)
+        await ui.until(lambda: "cannot be deleted" in ui.text and "Delete (refused)" in ui.text)
         assert "press enter again" not in ui.text
         assert admin.sent == []
 

@@ -50,7 +50,7 @@ async def test_the_key_is_named_as_the_user_has_it() -> None:
         await ui.press("3", "n")
         await ui.until(lambda: "Changes are locked. Press K to unlock them." in ui.text)
         await ui.press("K")
-        await ui.until(lambda: "Press K to lock again sooner" in " ".join(ui.text.replace("│", "").split()))
+        await ui.until(lambda: "Press K to lock them earlier" in " ".join(ui.text.replace("│", "").split()))
 
 
 async def test_read_only_is_never_unlocked() -> None:

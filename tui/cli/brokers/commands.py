@@ -63,8 +63,8 @@ def may_stop(
     The given nodes are checked as if they stopped at the same time. Without an ID, each node is checked separately.
 
     Exits 0 for yes, 1 for no, and 2 if the answer is unknown. A yes requires evidence for every precondition, and
-    any that could not be verified are listed. A no explains what would break and what to wait for. Effects that
-    waiting cannot avoid are only warnings: for example, a topic with one replica goes offline during any restart.
+    any that could not be verified are listed. A no explains what would break and what to wait for. Unavoidable
+    effects are only warnings: for example, a topic with one replica goes offline during any restart.
 
     Alias: ktui broker may-stop
     """

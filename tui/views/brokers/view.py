@@ -38,7 +38,7 @@ class BrokersView(DetailedTableView):
             ("SIZE", "total size of its replicas"),
             ("DISK FREE", "disk usage and free space of its log directories"),
             ("missing", "has replicas or was seen earlier, but is not responding"),
-            ("fenced", "running, but barred by the controller from leading"),
+            ("fenced", "running, but not allowed to lead partitions"),
         ),
         (
             ("open", "show its partitions, largest first"),

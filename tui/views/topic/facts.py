@@ -93,7 +93,7 @@ def _all_in_sync(topic: Topic) -> str:
         return f"{counted(health.not_loaded, 'partition')} not loaded yet"
     if health.without_replicas:
         return f"the server lists no replicas for {counted(health.without_replicas, 'partition')}"
-    words = "every partition has a leader and all replicas in sync"
+    words = "all partitions have a leader and are fully replicated"
     if health.not_preferred_leader:
         words += f"; {health.not_preferred_leader:,} with a non-preferred leader"
     return words

@@ -373,7 +373,7 @@ def test_details_of_a_topic_seen_hold_its_leaders() -> None:
             "--partitions: must be at least 1",
         ),
         (["topic", "list"], 2, "no cluster specified"),
-        (["topic", "describe", "-b", "127.0.0.1:1"], 2, "T..."),
+        (["topic", "describe", "-b", "127.0.0.1:1"], 2, "TOPIC..."),
         (["topic", "list", "-b", "127.0.0.1:1", "--timeout", "3"], 2, "127.0.0.1:1"),
     ],
 )

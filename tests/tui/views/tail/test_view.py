@@ -96,9 +96,7 @@ async def test_a_search_that_finds_nothing_says_what_may_have_been_meant(tails: 
     async with tail_of(tails, "tail orders c42") as ui:
         screen_of(ui).set_filter("status:failed")
         await give(ui, tails.last, counts=Counts(seen=12))
-        assert (
-            "status:failed was treated as search text; to filter on a field, write status=failed" in ui.text
-        )
+        assert "status:failed is searched as text; for a field, write status=failed" in ui.text
 
 
 @pytest.mark.thorough_except("*key^=c4", "*two?words")

@@ -27,7 +27,7 @@ def test_title_and_facts_of_a_topic_that_is_well() -> None:
     assert plain(title(orders, snapshot)) == "orders  ID AAECAwQFBgcICQoLDA0ODw"
     assert texts(facts(snapshot, orders)) == [
         "6 partitions   RF 3   min ISR 2   size 12 GiB   retention 7d   cleanup delete",
-        "ok   every partition has a leader and all replicas in sync",
+        "ok   all partitions have a leader and are fully replicated",
     ]
 
 
