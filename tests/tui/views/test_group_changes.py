@@ -92,7 +92,7 @@ async def test_the_plan_waits_until_the_members_are_gone(
         await opened(ui, "R")
         await ui.press("left", "ctrl+s")
         await ui.until(lambda: "Keep this dialog open" in ui.text)
-        assert "▲ billing has 1 member now" in ui.text
+        assert "▲ billing was not changed: the group has 1 active member" in ui.text
         assert "Type yes" not in ui.text
         del stage.groups.members["billing"]
         await ui.until(lambda: "orders 0   3 → 0" in ui.text)
@@ -154,7 +154,7 @@ async def test_offsets_are_saved_and_set_again(
         await ui.press("left", "left", "tab")
         await ui.type(file.name)
         await ui.press("ctrl+s")
-        await ui.until(lambda: "line 2: 'x' is not an offset" in ui.text)
+        await ui.until(lambda: "line 2: invalid offset 'x'" in ui.text)
         file.write_text("orders;0;9\r\n")
         await ui.press("ctrl+s")
         await ui.until(lambda: "orders 0   3 → 9" in ui.text)
