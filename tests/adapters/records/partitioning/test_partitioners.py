@@ -79,12 +79,8 @@ def test_every_partitioner_is_learned(name: str, count: int) -> None:
     for key in keys(600):
         learner.hear(partition_of(name, key, count), key)
     found = learner.evidence(b"wanted")
-    if found.partition is None:
-        assert found.why_all is not None
-        assert "both match" in found.why_all
-    else:
-        assert found.partition == partition_of(name, b"wanted", count)
-        assert found.partitioner is not None
+    assert found.partition == partition_of(name, b"wanted", count)
+    assert found.partitioner is not None
     assert (found.samples, found.keys) == (600, 600)
 
 
