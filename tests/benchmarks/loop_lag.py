@@ -11,6 +11,7 @@ import json
 import signal
 import sys
 import time
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
 
@@ -28,9 +29,11 @@ class WatchedFeed(Feed):
 
     def start(self, *listeners: Any) -> None:
         self.notes = []
-        loop = asyncio.get_running_loop()
-        loop.add_signal_handler(signal.SIGUSR1, self.refresh)
-        self._watching = loop.create_task(_watch(self.notes))
+        # The console first starts the feed before its loop exists, and again once the loop runs.
+        with suppress(RuntimeError):
+            loop = asyncio.get_running_loop()
+            loop.add_signal_handler(signal.SIGUSR1, self.refresh)
+            self._watching = loop.create_task(_watch(self.notes))
         super().start(*listeners)
 
     def stop(self, limit_s: float = 1.0) -> None:
