@@ -335,7 +335,8 @@ def test_a_run_that_ends_at_an_open_transaction_is_incomplete(stage: Stage) -> N
 
 
 @pytest.mark.parametrize(
-    ("lasts_s", "reason"), [(600, "is unknown: an open transaction"), (6, "failed again, so")]
+    ("lasts_s", "reason"),
+    [(600, "Cannot tell if the first record failed again: an open transaction"), (6, "failed again, so")],
 )
 def test_a_trial_behind_an_open_transaction_does_not_pass(stage: Stage, lasts_s: int, reason: str) -> None:
     def fail_again(progress: ChangeProgress) -> None:
@@ -351,7 +352,10 @@ def test_a_trial_behind_an_open_transaction_does_not_pass(stage: Stage, lasts_s:
 
 @pytest.mark.parametrize(
     ("returns_to", "reason"),
-    [(1, "is unknown: partition 1 of orders-dlq could not be read"), (0, "failed again, so")],
+    [
+        (1, "Cannot tell if the first record failed again: partition 1 of orders-dlq could not be read"),
+        (0, "failed again, so"),
+    ],
 )
 def test_a_trial_does_not_pass_if_a_partition_was_unreadable_at_its_start(
     stage: Stage, returns_to: int, reason: str
@@ -380,7 +384,10 @@ def test_a_trial_does_not_pass_if_a_new_batch_is_corrupt(stage: Stage) -> None:
 
     outcome = stage.apply(stage.plan(wait_s=5), fail_again)
     assert (outcome.state, stage.seen) == (OutcomeState.INCOMPLETE, [b"v0"])
-    assert "is unknown: Some records in orders-dlq could not be read" in outcome.sentence
+    assert (
+        "Cannot tell if the first record failed again: Some records in orders-dlq could not be read"
+        in outcome.sentence
+    )
 
 
 def test_what_cannot_be_sent_stays_and_the_plan_says_why(stage: Stage) -> None:
