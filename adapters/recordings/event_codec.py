@@ -5,7 +5,7 @@ from __future__ import annotations
 from array import array
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import Any, Final, get_args
+from typing import Any, Final
 
 from ktui.adapters.cluster.events import (
     SENSITIVE,
@@ -21,9 +21,9 @@ from ktui.adapters.cluster.topics import TopicSettings
 from ktui.adapters.common.errors import ProtocolError
 from ktui.adapters.recordings.payload import Blobs
 from ktui.adapters.recordings.plain import from_plain, to_plain
+from ktui.adapters.recordings.stored_names import EVENT_CLASSES, STORED_NAMES
 from ktui.adapters.recordings.tables import Tables, from_little_endian, little_endian, native, portable
 
-KINDS: Final[Mapping[str, type[ClusterEvent]]] = {kind.__name__: kind for kind in get_args(ClusterEvent)}
 ID_BYTES: Final = 16
 _SECRET_WORDS: Final = ("password", "secret", "credential", "jaas", "token", "private.key", "ssl.key")
 """A setting with such a name is not recorded even if a source should tell its value."""
@@ -31,7 +31,7 @@ _SECRET_WORDS: Final = ("password", "secret", "credential", "jaas", "token", "pr
 
 def write_event(event: ClusterEvent, blobs: Blobs) -> list[Any]:
     """[kind, fields]; what is bulk goes to the blobs."""
-    name = type(event).__name__
+    name = STORED_NAMES[type(event)]
     if isinstance(event, TopicsReplaced):
         return [
             name,
@@ -51,7 +51,7 @@ def read_event(written: Any, blobs: Sequence[bytes]) -> ClusterEvent | None:
     """None for a kind of event that this program does not know; ProtocolError for one that is damaged."""
     try:
         name, fields = written
-        kind = KINDS.get(name)
+        kind = EVENT_CLASSES.get(name)
         if kind is None:
             return None
         if kind is TopicsReplaced:

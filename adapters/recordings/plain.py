@@ -17,14 +17,11 @@ from functools import cache
 from typing import Any, Final, NamedTuple, TypeVar, Union, get_args, get_origin, get_type_hints
 
 from ktui.adapters.common.errors import ProtocolError
+from ktui.adapters.recordings.stored_names import NEVER_WRITTEN, PORTABLE_BYTES, STORED_NAMES
 
 Plain = Any
 T = TypeVar("T")
 _SCALARS: Final = (str, int, float, bool)
-PORTABLE_BYTES: Final = frozenset({("TopicState", "id"), ("Topic", "id")})
-"""Fields of bytes that mean the same everywhere."""
-NEVER_WRITTEN: Final = frozenset({("Connector", "config")})
-"""A password may stand in any setting, under any name: a recording has none of them."""
 
 
 class Codec(NamedTuple):
@@ -69,7 +66,7 @@ def codec(hint: Any) -> Codec:
         return _dataclass(hint)
     if isinstance(hint, type) and issubclass(hint, tuple) and hasattr(hint, "_fields"):
         hints = get_type_hints(hint).items()
-        write, read = _parts([_field_codec(hint.__name__, name, each) for name, each in hints])
+        write, read = _parts([_field_codec(hint, name, each) for name, each in hints])
         return Codec(write, lambda plain: hint(*read(plain)))
     raise TypeError(f"values of {hint} cannot be recorded")
 
@@ -102,9 +99,10 @@ def _optional(members: tuple[Any, ...]) -> Codec:
         return Codec(_same, _same)
     if len(wanted) < len(members) or not all(map(dataclasses.is_dataclass, wanted)):
         raise TypeError(f"one of {members} cannot be recorded")
-    named = {member.__name__: codec(member) for member in wanted}
+    names = {member: STORED_NAMES.get(member, member.__name__) for member in wanted}
+    named = {name: codec(member) for member, name in names.items()}
     return Codec(
-        lambda value: [type(value).__name__, named[type(value).__name__].write(value)],
+        lambda value: [names[type(value)], named[names[type(value)]].write(value)],
         lambda plain: named[plain[0]].read(plain[1]),
     )
 
@@ -139,12 +137,13 @@ def _mapping(key: Codec, value: Codec) -> Codec:
 _BYTES: Final = Codec(lambda value: base64.b64encode(value).decode(), lambda plain: base64.b64decode(plain))
 
 
-def _field_codec(owner: str, name: str, hint: Any) -> Codec:
+def _field_codec(owner: type, name: str, hint: Any) -> Codec:
     if hint not in (bytes, bytes | None):
         return codec(hint)
     if (owner, name) not in PORTABLE_BYTES:
         return Codec(
-            _refusal(f"{owner}.{name} is bytes that may mean something else in another process"), _same
+            _refusal(f"{owner.__name__}.{name} is bytes that may mean something else in another process"),
+            _same,
         )
     return Codec(
         lambda value: None if value is None else _BYTES.write(value),
@@ -162,8 +161,8 @@ def _refusal(sentence: str) -> Callable[[Any], Plain]:
 def _dataclass(kind: Any) -> Codec:
     hints = get_type_hints(kind)
     fields = [field for field in dataclasses.fields(kind) if field.init]
-    fields = [field for field in fields if (kind.__name__, field.name) not in NEVER_WRITTEN]
-    codecs = {field.name: _field_codec(kind.__name__, field.name, hints[field.name]) for field in fields}
+    fields = [field for field in fields if (kind, field.name) not in NEVER_WRITTEN]
+    codecs = {field.name: _field_codec(kind, field.name, hints[field.name]) for field in fields}
     defaults = {field.name: field.default for field in fields}
 
     def write(value: Any) -> Plain:

@@ -21,12 +21,13 @@ from ktui.adapters.recordings.documents import Batch, ShownMoment, Step, read_ba
 from ktui.adapters.recordings.frames import FrameHeader
 from ktui.adapters.recordings.payload import split
 from ktui.adapters.recordings.shown.views import CONNECTORS
+from ktui.adapters.recordings.stored_names import STORED_NAMES
 
 SKIPPED: Final = (QuorumObserved, LogDirsObserved)
 """The timeline does not use these, and the newest one replaces all before it."""
-_SKIPPED: Final = frozenset(kind.__name__ for kind in SKIPPED)
+_SKIPPED: Final = frozenset(STORED_NAMES[kind] for kind in SKIPPED)
 _REPEATED: Final = frozenset(
-    kind.__name__
+    STORED_NAMES[kind]
     for kind in (ClusterIdentified, BrokersChanged, ControllerChanged, MovingChanged, VersionsInferred)
 )
 """An exact repeat of one of these tells the timeline nothing new."""
@@ -113,7 +114,7 @@ class Skimmer:
 def _statement(kind: str, fields: Any) -> tuple[_Subject | None, Any]:
     """What an event is about and what it says of it; None: it tells of a change."""
     source = fields["stamp"]["source"]
-    if kind == TopicsReplaced.__name__ and not (fields["topics"]["names"] or fields.get("removed")):
+    if kind == STORED_NAMES[TopicsReplaced] and not (fields["topics"]["names"] or fields.get("removed")):
         return (kind, source), {**fields, "stamp": None, "topics": None}
     if kind not in _REPEATED:
         return None, None

@@ -10,14 +10,15 @@ import pytest
 from ktui.adapters.cluster.events import SENSITIVE, ClusterEvent, ConfigsChanged, TopicsReplaced, TopicState
 from ktui.adapters.cluster.partitions import partitions
 from ktui.adapters.common.errors import ProtocolError
-from ktui.adapters.recordings.event_codec import KINDS, read_event, write_event
+from ktui.adapters.recordings.event_codec import read_event, write_event
 from ktui.adapters.recordings.payload import Blobs, join, split
 from ktui.adapters.recordings.plain import codec, to_plain
+from ktui.adapters.recordings.stored_names import EVENT_CLASSES
 from ktui.adapters.recordings.tables import native, portable
 from tests.adapters.cluster.clusters import partition, stamp, state, table
 from tests.adapters.recordings.samples import bare, filled
 
-KIND_OF_EVENT = sorted(KINDS.values(), key=lambda kind: kind.__name__)
+KIND_OF_EVENT = list(EVENT_CLASSES.values())
 
 
 def through_a_file(event: ClusterEvent) -> ClusterEvent | None:

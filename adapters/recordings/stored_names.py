@@ -1,0 +1,40 @@
+"""The names under which recordings store classes, and the fields that get special treatment.
+
+These names are part of the file format, so they stay as they are when a class is renamed. Field names and enum
+values are stored too; `tests/adapters/recordings/stored_schema.json` pins those.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Final
+
+from ktui.adapters.cluster import events
+from ktui.adapters.cluster.topics import Topic
+from ktui.adapters.connectors.model import Connector
+
+EVENT_CLASSES: Final[Mapping[str, type[events.ClusterEvent]]] = {
+    "AclsChanged": events.AclsChanged,
+    "BrokersChanged": events.BrokersChanged,
+    "ClusterIdentified": events.ClusterIdentified,
+    "ConfigsChanged": events.ConfigsChanged,
+    "ControllerChanged": events.ControllerChanged,
+    "ControllersAsked": events.ControllersAsked,
+    "EligibleLeadersObserved": events.EligibleLeadersObserved,
+    "FeaturesChanged": events.FeaturesChanged,
+    "Gap": events.Gap,
+    "LogDirsObserved": events.LogDirsObserved,
+    "MovingChanged": events.MovingChanged,
+    "PartitionsChanged": events.PartitionsChanged,
+    "QuorumObserved": events.QuorumObserved,
+    "SettingsChanged": events.SettingsChanged,
+    "SourceState": events.SourceState,
+    "TopicsReplaced": events.TopicsReplaced,
+    "VersionsInferred": events.VersionsInferred,
+}
+STORED_NAMES: Final[Mapping[type, str]] = {event_class: name for name, event_class in EVENT_CLASSES.items()}
+
+PORTABLE_BYTES: Final = frozenset({(events.TopicState, "id"), (Topic, "id")})
+"""The `bytes` fields that have the same meaning in every process. No other `bytes` field can be recorded."""
+NEVER_WRITTEN: Final = frozenset({(Connector, "config")})
+"""The fields that are left out of recordings. Any connector config can hold a password, whatever its name."""

@@ -1,0 +1,76 @@
+"""Renaming a class, a field or an enum value must not change what recordings store."""
+
+from __future__ import annotations
+
+import json
+from dataclasses import fields, is_dataclass
+from enum import Enum
+from pathlib import Path
+from typing import get_args, get_type_hints
+
+from ktui.adapters.cluster.events import ClusterEvent
+from ktui.adapters.cluster.reducer_memory import Memory
+from ktui.adapters.connectors.model import Connector
+from ktui.adapters.groups.model import GroupDetail, GroupListed
+from ktui.adapters.problems.model import Problem
+from ktui.adapters.rates.exact import BrokerRates
+from ktui.adapters.recordings.documents import SourceHealth
+from ktui.adapters.recordings.shown.views import _ConnectorsHead, _GroupsHead, _ProblemsHead
+from ktui.adapters.recordings.stored_names import EVENT_CLASSES, NEVER_WRITTEN, STORED_NAMES
+
+PINNED = Path(__file__).with_name("stored_schema.json")
+ROOTS = {
+    **EVENT_CLASSES,
+    "memory": Memory,
+    "pulse": SourceHealth,
+    "broker rates": BrokerRates,
+    "listed group": GroupListed,
+    "group": GroupDetail,
+    "connector": Connector,
+    "problem": Problem,
+    "groups head": _GroupsHead,
+    "connectors head": _ConnectorsHead,
+    "problems head": _ProblemsHead,
+}
+
+
+def stored_names(path, hint, parents=()):
+    """Yield the field names or enum values of each type below `hint`, by the path of fields that leads to it."""
+    if arguments := get_args(hint):
+        for argument in arguments:
+            if argument not in STORED_NAMES:
+                yield from stored_names(path, argument, parents)
+    elif isinstance(hint, type) and issubclass(hint, Enum):
+        yield path, [str(member.value) for member in hint]
+    elif (is_dataclass(hint) or hasattr(hint, "_fields")) and hint not in parents:
+        names = [field.name for field in fields(hint) if field.init] if is_dataclass(hint) else hint._fields
+        names = [name for name in names if (hint, name) not in NEVER_WRITTEN]
+        yield path, names
+        for name in names:
+            yield from stored_names(f"{path}.{name}", get_type_hints(hint)[name], (*parents, hint))
+
+
+def current_schema():
+    schema = {}
+    for root, hint in ROOTS.items():
+        for path, names in stored_names(root, hint):
+            schema.setdefault(path, []).extend(names)
+    return schema
+
+
+def test_every_event_has_a_stored_name():
+    assert set(STORED_NAMES) == set(get_args(ClusterEvent))
+
+
+def test_every_pinned_class_field_and_enum_value_still_exists():
+    current = current_schema()
+    pinned = json.loads(PINNED.read_text(encoding="utf-8"))
+
+    missing = {path: set(names.split(", ")) - set(current.get(path, ())) for path, names in pinned.items()}
+
+    assert {path: names for path, names in missing.items() if names} == {}
+
+
+def test_connector_configs_are_never_stored():
+    assert "config" in {field.name for field in fields(Connector)}
+    assert "config" not in current_schema()["connector"]
