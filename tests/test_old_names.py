@@ -7,6 +7,10 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
+from ktui.aliases import method_aliases
+
 RELEASED = Path(__file__).parent / "support" / "released_names.txt"
 
 LOOK_UP = """
@@ -50,7 +54,7 @@ with warnings.catch_warnings(record=True) as heard:
 print(troubled is classify, heard[0].category.__name__, heard[0].filename, heard[0].message)
 """
     assert run(program).startswith(
-        "True DeprecationWarning <string> ktui.adapters.health.troubled now stands for ktui.adapters.cluster.health."
+        "True DeprecationWarning <string> ktui.adapters.health.troubled was replaced by ktui.adapters.cluster.health."
     )
 
 
@@ -104,3 +108,27 @@ from ktui.adapters.kafka import *
 print(Lane.READ, At.LATEST.name, list_offsets.__name__, Refused is RequestError)
 """
     assert run(program) == "read LATEST list_offsets True\n"
+
+
+def test_a_method_alias_finds_the_override_of_a_subclass() -> None:
+    @method_aliases(wish="retry_now", shut_out="is_locked")
+    class Base:
+        is_locked = False
+
+        def retry_now(self):
+            return "base"
+
+    class Derived(Base):
+        def retry_now(self):
+            return "derived"
+
+    derived = Derived()
+    derived.shut_out = True
+
+    assert (Base().wish(), derived.wish(), derived.is_locked) == ("base", "derived", True)
+    assert Derived.wish is Derived.retry_now
+
+
+def test_an_unknown_name_in_a_current_module_is_an_import_error() -> None:
+    with pytest.raises(ImportError, match="cannot import name 'nonsense'"):
+        from ktui.adapters.common.errors import nonsense  # noqa: F401

@@ -1,4 +1,4 @@
-"""Modules, classes and functions by the names that released versions gave them; `old_names.toml` lists them."""
+"""Looks up the released names of modules, classes and functions in `old_names.toml`."""
 
 from __future__ import annotations
 
@@ -16,54 +16,68 @@ Names: TypeAlias = dict[str, str]
 
 @cache
 def tables() -> dict[str, Names]:
+    """Return the sections of `old_names.toml`, each of which maps old names to current ones."""
     return tomllib.loads(resources.files("ktui").joinpath("old_names.toml").read_text(encoding="utf-8"))
 
 
 def renamed(module: str, name: str) -> object:
-    """What a released version called by this name, also for a module that is still there without it."""
+    """Return the object that a released version had as `name` in `module`.
+
+    Warns if the object was replaced by one with another signature. Raises AttributeError if the name is unknown.
+    """
     if name == "__all__":
-        return exported(module)
-    old = f"{module.removeprefix('ktui.')}.{name}"
-    now = tables()["names"].get(old, name)
-    if successor := tables()["gone"].get(old):
-        now = successor
-        text = f"ktui.{old} now stands for ktui.{successor}, which does its work but is called in another way"
-        warnings.warn(text, DeprecationWarning, stacklevel=3)
-    place = now.rpartition(".")[0] or tables()["modules"].get(module.removeprefix("ktui."))
-    if place is None or name.startswith("__"):
+        return exported_names(module)
+    old_module_name = module.removeprefix("ktui.")
+    old_path = f"{old_module_name}.{name}"
+    path = tables()["names"].get(old_path, name)
+    if successor := tables()["gone"].get(old_path):
+        path = successor
+        message = f"ktui.{old_path} was replaced by ktui.{successor}, which has a different signature"
+        warnings.warn(message, DeprecationWarning, stacklevel=3)
+    new_module, _, new_name = path.rpartition(".")
+    if not new_module and (
+        name.startswith("__") or (path == name and old_module_name not in tables()["modules"])
+    ):
         raise AttributeError(f"module {module!r} has no attribute {name!r}")
-    return getattr(import_module(f"ktui.{place}"), now.rpartition(".")[2])
+    return getattr(import_module(f"ktui.{new_module or _current_module(old_module_name)}"), new_name)
 
 
-def exported(module: str) -> list[str]:
-    """Return the names for `from module import *`: the public ones of its current place, and its old ones."""
-    old = module.removeprefix("ktui.")
-    names = set(vars(import_module(f"ktui.{tables()['modules'].get(old, old)}")))
-    for key in (*tables()["names"], *tables()["gone"]):
-        place, _, name = key.rpartition(".")
-        if place == old:
+def exported_names(module: str) -> list[str]:
+    """Return the names for `from module import *`: its current public names and its old ones."""
+    old_module_name = module.removeprefix("ktui.")
+    names = set(vars(import_module(f"ktui.{_current_module(old_module_name)}")))
+    for old_path in (*tables()["names"], *tables()["gone"]):
+        owner, _, name = old_path.rpartition(".")
+        if owner == old_module_name:
             names.add(name)
     return sorted(name for name in names if not name.startswith("_"))
 
 
+def _current_module(name: str) -> str:
+    return tables()["modules"].get(name, name)
+
+
 class OldModule(ModuleType):
-    """Stands where a module was, and finds each of its names where it is now."""
+    """A stand-in for a module that was moved, which looks up each attribute at its current location."""
 
     def __getattr__(self, name: str) -> object:
         return renamed(self.__name__, name)
 
 
-class MakeOldModule(Loader):
+class OldModuleLoader(Loader):
+    """A loader that creates an `OldModule`."""
+
     def create_module(self, spec: ModuleSpec) -> ModuleType:
         return OldModule(spec.name)
 
     def exec_module(self, module: ModuleType) -> None:
-        """Nothing runs here: names are looked up when they are asked for."""
+        """Do nothing, because attributes are resolved on first use."""
 
 
 def old_module(name: str) -> ModuleSpec | None:
+    """Return the spec of a stand-in for a released module or package, or None if there was none of that name."""
     module = name.removeprefix("ktui.")
-    is_folder = any(old.startswith(f"{module}.") for old in tables()["modules"])
-    if not is_folder and module not in tables()["modules"]:
+    is_package = any(old.startswith(f"{module}.") for old in tables()["modules"])
+    if not is_package and module not in tables()["modules"]:
         return None
-    return ModuleSpec(name, MakeOldModule(), is_package=is_folder)
+    return ModuleSpec(name, OldModuleLoader(), is_package=is_package)

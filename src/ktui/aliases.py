@@ -1,0 +1,87 @@
+"""The hooks that keep released modules, classes, functions and methods working after a rename.
+
+This module loads with the package, so it imports almost nothing. The table of old names is read by `ktui.old_names`,
+and only when a program uses one of them.
+"""
+
+from __future__ import annotations
+
+from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
+from types import ModuleType
+
+# Importing `typing` would slow down `ktui --version`.
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from collections.abc import Callable, Sequence
+    from typing import TypeVar
+
+    _Class = TypeVar("_Class", bound=type)
+
+
+class OldNames:
+    """An import finder that resolves ktui's old module names, and the old names inside its current modules."""
+
+    @staticmethod
+    def find_spec(name: str, path: Sequence[str] | None = None, target: object = None) -> ModuleSpec | None:
+        if not name.startswith("ktui."):
+            return None
+        spec = PathFinder.find_spec(name, path)
+        # A directory that holds only `__pycache__` after a package was renamed has no origin.
+        if spec is None or spec.origin is None:
+            from ktui.old_names import old_module
+
+            return old_module(name)
+        # Packages are left out: `from package import module` would load the table before each module.
+        if isinstance(spec.loader, SourceFileLoader) and spec.submodule_search_locations is None:
+            spec.loader = _Loader(name, spec.origin)
+        return spec
+
+
+class _Loader(SourceFileLoader):
+    """The standard loader, except that each module looks up missing attributes in the table of old names."""
+
+    def create_module(self, spec: ModuleSpec) -> ModuleType:
+        module = ModuleType(spec.name)
+        vars(module)["__getattr__"] = old_names_of(spec.name)
+        return module
+
+
+def old_names_of(module: str) -> Callable[[str], object]:
+    """Return a module-level `__getattr__` that resolves the old names of `module`."""
+
+    def look_up(name: str) -> object:
+        # Every `from module import name` looks up `__path__`, which must not load the table.
+        if name.startswith("_") and name != "__all__":
+            raise AttributeError(f"module {module!r} has no attribute {name!r}")
+        from ktui.old_names import renamed
+
+        return renamed(module, name)
+
+    return look_up
+
+
+def method_aliases(**new_names: str) -> Callable[[_Class], _Class]:
+    """Return a class decorator that keeps renamed methods and properties available under their released names.
+
+    Each keyword is an old name. Type checkers do not see the aliases, so ktui's own code cannot use them.
+    """
+
+    def add_aliases(cls: _Class) -> _Class:
+        for old_name, new_name in new_names.items():
+            setattr(cls, old_name, _Alias(new_name))
+        return cls
+
+    return add_aliases
+
+
+class _Alias:
+    """A descriptor that forwards to another attribute by name, and therefore also finds overrides in subclasses."""
+
+    def __init__(self, name: str) -> None:
+        self._name = name
+
+    def __get__(self, instance: object, owner: type | None = None) -> object:
+        return getattr(owner if instance is None else instance, self._name)
+
+    def __set__(self, instance: object, value: object) -> None:
+        setattr(instance, self._name, value)
