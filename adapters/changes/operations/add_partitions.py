@@ -1,4 +1,7 @@
-"""More partitions for a topic. There is no way back, and keys go to other partitions from then on."""
+"""Adds partitions to a topic.
+
+This cannot be undone, and it changes which partition many keys map to.
+"""
 
 from __future__ import annotations
 
@@ -39,17 +42,19 @@ _KEYS_MOVE = (
 
 @frozen
 class AddPartitions(Change):
-    """`count`: of all partitions afterwards."""
+    """A request to increase a topic's partition count to a total of `count`."""
 
     topic: str
     count: int
     assignment: tuple[tuple[int, ...], ...] | None = None
-    """Brokers of each new partition, the preferred leader first; None: the cluster chooses."""
+    """The brokers of each new partition, preferred leader first, or None to let the cluster choose."""
     topic_id: bytes | None = None
-    """Of the topic that the plan was made for."""
+    """The ID of the topic that the plan was made for."""
 
 
 class AddPartitionsOperation(Operation[AddPartitions]):
+    """The operation that adds partitions to a topic and waits until each has a leader."""
+
     name = "add-partitions"
     change = AddPartitions
     uses = (DocumentedChange("add partitions", "topic alter", Grant(AclOperation.ALTER, SubjectKind.TOPIC)),)
@@ -66,10 +71,12 @@ class AddPartitionsOperation(Operation[AddPartitions]):
     done = "changed"
 
     def hints(self, snapshot: ClusterSnapshot, here: Values) -> Mapping[str, str]:
+        """Return a form hint that shows the topic's current partition count."""
         topic = snapshot.topics.get(here["topic"])
         return {} if topic is None else {"count": f"new total; currently {topic.partition_count}"}
 
     def faults(self, snapshot: ClusterSnapshot, change: AddPartitions) -> Mapping[str, str]:
+        """Return a form error if the requested count would not add any partitions."""
         topic = snapshot.topics.get(change.topic)
         if topic is None or change.count > topic.partition_count:
             return {}
@@ -159,6 +166,7 @@ class AddPartitionsOperation(Operation[AddPartitions]):
 
 
 def _shape_words(change: AddPartitions) -> tuple[str, ...]:
+    """Return the `--partitions` and `--replica-assignment` arguments for the change."""
     words = ("--partitions", str(change.count))
     if change.assignment is None:
         return words
@@ -168,6 +176,8 @@ def _shape_words(change: AddPartitions) -> tuple[str, ...]:
 async def _ask(
     admin: AdminClient, change: AddPartitions, timeout_s: float, *, validate_only: bool
 ) -> ChangeResult:
+    """Send CreatePartitions to the controller and return its result."""
+
     async def send(link: Link) -> ChangeResult:
         return await create_partitions(
             link,
@@ -182,5 +192,6 @@ async def _ask(
 
 
 def _refusal(change: AddPartitions, answer: ChangeResult) -> RequestError:
+    """Convert a failed CreatePartitions result into a RequestError."""
     needs = f"Alter on topic {change.topic}"
     return refusal_error(answer, f"{change.topic} was not changed", needs=needs)

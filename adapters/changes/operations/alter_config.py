@@ -1,4 +1,4 @@
-"""Settings of a topic, a broker or all brokers: set and taken away one by one, nothing else touched."""
+"""Sets and deletes individual configs of a topic, a broker or all brokers, leaving other configs untouched."""
 
 from __future__ import annotations
 
@@ -57,11 +57,11 @@ _RISKY = {
 _RETENTION = frozenset({"retention.ms", "retention.bytes"})
 _HARMLESS = {"retention.ms": "-1", "retention.bytes": "-1", "unclean.leader.election.enable": "false"}
 _Value = tuple[str | Decimal, ...] | None
-"""Of a setting, as `plain` tells it; None: it inherits one."""
+"""A config value as normalized by `plain`, or None if the value is inherited."""
 
 
 def _topics_name(key: str) -> str:
-    """What a topic calls the setting that a broker has for all topics without their own."""
+    """Return the topic-level name of a broker config that provides a default for topics."""
     if key == "message.max.bytes":
         return "max.message.bytes"
     return BROKER_NAMES[key][0] if key in BROKER_NAMES else key
@@ -69,19 +69,24 @@ def _topics_name(key: str) -> str:
 
 @frozen
 class AlterConfig(Change):
-    """`sets`: values by key. `deletes`: keys that go back to what they inherit."""
+    """A request to change the configs of one topic, one broker or all brokers.
+
+    `sets` maps keys to their new values. `deletes` lists the keys that revert to their inherited values.
+    """
 
     owner: ConfigOwner
     sets: Mapping[str, str] = field(default_factory=dict)
     deletes: tuple[str, ...] = ()
     topic_id: bytes | None = None
     secret_keys: frozenset[str] = frozenset()
-    """Keys whose values are never shown or written down; known once it is planned."""
+    """The keys whose values must never be shown or logged. Set during planning."""
     new_secrets: frozenset[str] = frozenset()
-    """Those of them that nothing was set for."""
+    """The secret keys that had no override before the change."""
 
 
 class AlterConfigOperation(Operation[AlterConfig]):
+    """The operation that changes configs with IncrementalAlterConfigs and reads them back to verify."""
+
     name = "alter-config"
     change = AlterConfig
     uses = (
@@ -112,6 +117,7 @@ class AlterConfigOperation(Operation[AlterConfig]):
         return change.owner.subject
 
     def needs(self, change: AlterConfig) -> tuple[Need, ...]:
+        """Return the AlterConfigs permission required on the topic, or on the cluster for broker configs."""
         of_topic, of_brokers = self.uses
         use = of_topic if change.owner.kind is ResourceType.TOPIC else of_brokers
         return use.rights[0].on((change.owner.name,))
@@ -168,7 +174,10 @@ class AlterConfigOperation(Operation[AlterConfig]):
 
 
 async def draft_and_way_back(context: PlanContext, change: AlterConfig) -> tuple[Draft, AlterConfig | None]:
-    """The plan of one, and the change that gives it back its settings of now; None where these are not all known."""
+    """Plan a config change, and return the draft and a change that restores the current values.
+
+    The second item is None if any of the current values is unknown.
+    """
     owner, impact = change.owner, None
     if owner.kind is ResourceType.TOPIC:
         topic = await topic_there(context.admin, owner.name, change.topic_id)
@@ -193,7 +202,10 @@ async def draft_and_way_back(context: PlanContext, change: AlterConfig) -> tuple
 
 
 def config_words(owners: Sequence[str], change: AlterConfig) -> tuple[str, ...]:
-    """`config set` or `config delete`; `owners`: the options that name whose settings."""
+    """Return the `config set` or `config delete` command line for a change.
+
+    `owners` holds the options that select the topics or brokers.
+    """
     if not change.sets:
         return ("config", "delete", *owners, *change.deletes)
     deletes = [word for key in change.deletes for word in ("--delete-config", key)]
@@ -201,11 +213,16 @@ def config_words(owners: Sequence[str], change: AlterConfig) -> tuple[str, ...]:
 
 
 def steps_of(change: AlterConfig) -> list[tuple[str, ConfigStep, str | None]]:
+    """Return the (key, operation, value) entries to send in IncrementalAlterConfigs."""
     sets = [(key, ConfigStep.SET, value) for key, value in change.sets.items()]
     return [*sets, *((key, ConfigStep.DELETE, None) for key in change.deletes)]
 
 
 def proof_of(admin: AdminClient, change: AlterConfig, *, is_taken: bool) -> Proof[dict[str, _Value]]:
+    """Return a `Proof` that reads the configs back and compares them with the requested values.
+
+    `is_taken` says whether the cluster acknowledged the change.
+    """
     asked = {**{key: plain(value) for key, value in change.sets.items()}, **dict.fromkeys(change.deletes)}
     return Proof(asked, partial(_values, admin, change, is_taken=is_taken))
 
@@ -213,6 +230,7 @@ def proof_of(admin: AdminClient, change: AlterConfig, *, is_taken: bool) -> Proo
 async def _ask(
     admin: AdminClient, change: AlterConfig, timeout_s: float, *, validate_only: bool
 ) -> ChangeResult:
+    """Send IncrementalAlterConfigs to the affected broker, or to the controller for topics and cluster-wide defaults."""
     owner = change.owner
 
     async def send(link: Link) -> ChangeResult:
@@ -226,9 +244,10 @@ async def _ask(
 
 
 async def _values(admin: AdminClient, change: AlterConfig, *, is_taken: bool) -> dict[str, _Value]:
-    """What is set on it now for the keys of the change.
+    """Return the current override for each key in the change, with None for inherited values.
 
-    Of a secret one brokers only tell that it is set: as it was asked for, if they took it or it was not set before.
+    Brokers only report that a secret is set. It is assumed to have the requested value if the change was
+    accepted or the key was not set before.
     """
     now, found = await read_configs(admin, change.owner), dict[str, _Value]()
     for key in (*change.sets, *change.deletes):
@@ -243,6 +262,7 @@ async def _values(admin: AdminClient, change: AlterConfig, *, is_taken: bool) ->
 
 
 def _refuse_what_cannot_be(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> None:
+    """Raise RequestError if a key is read-only or is not a valid topic config."""
     if not now:
         return
     for key in (*change.sets, *change.deletes):
@@ -256,17 +276,22 @@ def _refuse_what_cannot_be(change: AlterConfig, now: Mapping[str, ConfigValue] |
 
 
 def _is_set_while_running(value: ConfigValue) -> bool:
-    """Brokers before 4.4 call the rates of throttles read-only, though they take them at any time."""
+    """Return whether a broker config can be changed at runtime, even if it is reported as read-only.
+
+    Brokers before 4.4 report the throttle rates as read-only, although they accept changes at any time.
+    """
     return value.source in (ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT) or value.name in RATES
 
 
 def _refused(change: AlterConfig, why: str) -> RequestError:
+    """Return an INVALID_CONFIG error with the given reason."""
     return RequestError(
         ErrorCode.INVALID_CONFIG, "INVALID_CONFIG", f"{change.owner.subject_text} not changed: {why}."
     )
 
 
 def refusal_of(change: AlterConfig, answer: ChangeResult) -> RequestError:
+    """Convert a failed IncrementalAlterConfigs result into a RequestError."""
     undone = f"{change.owner.subject_text} not changed"
     own = (
         f"{undone}: the value is invalid{words_of(answer)}"
@@ -279,6 +304,7 @@ def refusal_of(change: AlterConfig, answer: ChangeResult) -> RequestError:
 
 
 def _differences(change: AlterConfig, now: Mapping[str, ConfigValue]) -> Iterator[str]:
+    """Yield an "old → new" plan line for each changed key."""
     for key, value in _shown(change).items():
         yield f"{key}   {_before(change, now.get(key))} → {for_people(key, value)}"
     for key in change.deletes:
@@ -287,12 +313,16 @@ def _differences(change: AlterConfig, now: Mapping[str, ConfigValue]) -> Iterato
 
 
 def _before(change: AlterConfig, value: ConfigValue | None) -> str:
-    """Where nothing is set for all brokers, each may have another value."""
+    """Format a config's current value for the plan.
+
+    Without a cluster-wide default, each broker may have a different value, so none is shown.
+    """
     is_set = value is not None and value.source is change.owner.own_source
     return "no cluster-wide default" if change.owner.name == ALL_BROKERS and not is_set else shown(value)
 
 
 def _warnings(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> Iterator[str]:
+    """Yield warnings about unreadable configs, risky new values and deletions that have no effect."""
     if now is None:
         yield "The current configs are unknown: DescribeConfigs was denied, returned no configs or got no response."
     for key in (*change.sets, *change.deletes):
@@ -309,7 +339,10 @@ def _warnings(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> Ite
 
 
 def _of_protected(change: AlterConfig, patterns: Sequence[str]) -> Iterator[str]:
-    """A guard of topics does not see what is set for all of them."""
+    """Warn if a broker's retention or cleanup config would also affect protected topics.
+
+    The protected-topic guard does not check broker-level defaults.
+    """
     names = {_topics_name(key) for key in (*change.sets, *change.deletes)}
     is_of_all = change.owner.kind is ResourceType.BROKER
     if patterns and is_of_all and names & {*_RETENTION, "cleanup.policy"}:
@@ -318,7 +351,10 @@ def _of_protected(change: AlterConfig, patterns: Sequence[str]) -> Iterator[str]
 
 
 def _limit_words(key: str, value: str | None) -> str | None:
-    """With the limit as it is understood: who types 7 for a week sees that it is 7 ms."""
+    """Return a warning that spells out a new retention limit, or None if the value is not one.
+
+    This shows a user who types 7 for a week that it means 7 ms.
+    """
     name, factor = BROKER_NAMES.get(key, (key, 1))
     if value is None or not (value.isascii() and value.isdigit()) or name not in _RETENTION:
         return None
@@ -328,7 +364,10 @@ def _limit_words(key: str, value: str | None) -> str | None:
 
 
 def _keeps_as_much(change: AlterConfig, key: str, now: Mapping[str, ConfigValue] | None) -> bool:
-    """Whether the new limit is known to be no lower. Where none is set for all brokers, each has its own."""
+    """Return whether the new retention limit is known to be no lower than the current one.
+
+    Without a cluster-wide default, each broker has its own limit, so the result is False.
+    """
     value = (now or {}).get(key)
     if value is None or (change.owner.name == ALL_BROKERS and value.source is not change.owner.own_source):
         return False
@@ -337,7 +376,7 @@ def _keeps_as_much(change: AlterConfig, key: str, now: Mapping[str, ConfigValue]
 
 
 def _only_compacts(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> bool:
-    """Whether it is a topic that deletes nothing for its age or size."""
+    """Return whether the change targets a topic that is compacted only, so that retention limits delete nothing."""
     policy = (now or {}).get("cleanup.policy")
     if change.owner.kind is not ResourceType.TOPIC or policy is None:
         return False
@@ -346,7 +385,7 @@ def _only_compacts(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -
 
 
 def _undo(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> str:
-    """As far as the values of now are known; a secret one is not."""
+    """Describe how to restore the current values, as far as they are known. Secret values never are."""
     if now is None:
         return "unknown, because the current configs cannot be read."
     own = change.owner.own_source
@@ -363,6 +402,7 @@ def _undo(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> str:
 
 
 def _way_back(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> AlterConfig | None:
+    """Return the change that restores the current values, or None if any of them is unknown."""
     if now is None:
         return None
     keys = (*change.sets, *change.deletes)
@@ -374,19 +414,22 @@ def _way_back(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> Alt
 
 
 def what_text(change: AlterConfig) -> str:
+    """Summarize a change as `key=value, other deleted`, with secrets hidden."""
     return ", ".join((*_pairs(change), *(f"{key} deleted" for key in change.deletes)))
 
 
 def done_text(change: AlterConfig) -> str:
-    """With times as people type them: `retention.ms=5d`."""
+    """Summarize a change with human-readable durations, such as `retention.ms=5d`."""
     return what_text(
         replace(change, sets={key: for_people(key, value) for key, value in change.sets.items()})
     )
 
 
 def _pairs(change: AlterConfig) -> list[str]:
+    """Return the new values as `key=value` strings, with secrets hidden."""
     return [f"{key}={value}" for key, value in _shown(change).items()]
 
 
 def _shown(change: AlterConfig) -> dict[str, str]:
+    """Return the new values by key, with secrets hidden."""
     return {key: hidden(key, value, change.secret_keys) for key, value in change.sets.items()}

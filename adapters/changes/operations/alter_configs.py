@@ -1,4 +1,4 @@
-"""The same settings of several topics changed with one request; what became of each is told."""
+"""Applies the same config change to several topics in one request, and reports the outcome for each."""
 
 from __future__ import annotations
 
@@ -48,7 +48,10 @@ _ONE = AlterConfigOperation()
 
 @frozen
 class AlterConfigs(Change):
-    """Of each topic, in the order in which they are told."""
+    """A request to apply the same config change to several topics.
+
+    `topics` holds one change per topic, in the order in which they are reported.
+    """
 
     topics: tuple[AlterConfig, ...]
 
@@ -56,12 +59,14 @@ class AlterConfigs(Change):
 def alter_configs_of(
     owners: Sequence[ConfigOwner], sets: Mapping[str, str], deletes: tuple[str, ...] = ()
 ) -> AlterConfig | AlterConfigs:
-    """The change of one owner, or of several topics."""
+    """Return an `AlterConfig` for a single topic or broker, or an `AlterConfigs` for several topics."""
     each = tuple(AlterConfig(owner, sets, deletes) for owner in owners)
     return each[0] if len(each) == 1 else AlterConfigs(each)
 
 
 class AlterConfigsOperation(Operation[AlterConfigs]):
+    """The operation that changes the configs of several topics in one request."""
+
     name = "alter-configs"
     change = AlterConfigs
     uses = (
@@ -77,7 +82,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
     can_be_tried = True
 
     def asked(self, values: Values) -> AlterConfig | AlterConfigs:  # type: ignore[override]
-        """These fields also ask for the change of a single topic or broker."""
+        """Build the change from field values. A single topic or broker gives an `AlterConfig`."""
         return alter_configs_of(owners_of(*values["whose"]), parse_configs(values["sets"]), values["deletes"])
 
     def check(self, change: AlterConfigs) -> None:
@@ -122,7 +127,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         return _ONE.parameters(plan, change.topics[0])
 
     async def recheck(self, admin: AdminClient, change: AlterConfigs) -> None:
-        """All or none: when one has gone or is another one by now, none is changed."""
+        """Raise RequestError if any topic has been deleted or recreated, so that none is changed."""
         await asyncio.gather(*(_ONE.recheck(admin, one) for one in change.topics))
 
     async def validate(self, admin: AdminClient, change: AlterConfigs, timeout_s: float) -> ChangeResult:
@@ -164,7 +169,7 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
 async def _ask(
     admin: AdminClient, change: AlterConfigs, timeout_s: float, *, validate_only: bool
 ) -> Sequence[ChangeResult]:
-    """In the order of the topics."""
+    """Send IncrementalAlterConfigs to the controller and return the results in topic order."""
     resources = {(one.owner.kind, one.owner.name): steps_of(one) for one in change.topics}
 
     async def send(link: Link) -> Sequence[ChangeResult]:
@@ -175,6 +180,7 @@ async def _ask(
 
 
 def _refused(change: AlterConfigs, answers: Sequence[ChangeResult]) -> dict[str, RequestError]:
+    """Return a RequestError for each topic whose change was rejected."""
     return {
         one.owner.name: refusal_of(one, answer)
         for one, answer in zip(change.topics, answers, strict=False)
@@ -185,7 +191,7 @@ def _refused(change: AlterConfigs, answers: Sequence[ChangeResult]) -> dict[str,
 def _undo(
     topics: Sequence[AlterConfig], ways_back: Sequence[AlterConfig | None], target: ConnectionConfig
 ) -> Iterator[str]:
-    """A command for all topics that had the same before."""
+    """Yield one undo command for each set of topics that had the same previous values."""
     alike: dict[str, list[AlterConfig]] = {}
     for topic, back in zip(topics, ways_back, strict=True):
         alike.setdefault("" if back is None else str(steps_of(back)), []).append(back or topic)
@@ -197,6 +203,7 @@ def _undo(
 
 
 def _words(topics: Sequence[AlterConfig], change: AlterConfig) -> tuple[str, ...]:
+    """Return the `config set` or `config delete` command line that applies `change` to all the topics."""
     return config_words([word for topic in topics for word in topic.owner.words], change)
 
 

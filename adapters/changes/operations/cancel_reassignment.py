@@ -1,4 +1,4 @@
-"""Running moves stopped: the partitions go back to the brokers that they had."""
+"""Cancels running reassignments, which returns the partitions to their original brokers."""
 
 from __future__ import annotations
 
@@ -48,12 +48,16 @@ _UNKNOWN_END = (
 
 @frozen
 class CancelReassignment(Change):
+    """A request to cancel the running reassignments of the given partitions."""
+
     partitions: PartitionsToElect
     moves: Mapping[TopicPartition, Reassignment] = field(default_factory=dict, hash=False)
-    """As they were when it was planned."""
+    """The reassignments that were running when the plan was made."""
 
 
 class CancelReassignmentOperation(Operation[CancelReassignment]):
+    """The operation that cancels reassignments and waits until they are no longer running."""
+
     name = "cancel-reassignment"
     change = CancelReassignment
     uses = (
@@ -177,13 +181,17 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
 
 
 def _why(key: TopicPartition, told: ChangeResult) -> str:
+    """Return a sentence that says why a partition's reassignment was not cancelled."""
     return f"The reassignment of {key[0]}-{key[1]} was not cancelled: {told.sentence}."
 
 
 async def _ended_by_themselves(
     context: ApplyContext, change: CancelReassignment
 ) -> set[TopicPartition] | None:
-    """After a lost answer: the partitions that arrived before the cancellation did. None: that cannot be seen."""
+    """Poll for the partitions whose reassignment completed before the cancellation arrived.
+
+    Used after a lost response. Returns None if this cannot be determined in time.
+    """
 
     async def look() -> set[TopicPartition] | None:
         return or_none(await best_effort(_arrived(context.admin, change)))
@@ -192,7 +200,10 @@ async def _ended_by_themselves(
 
 
 async def _arrived(admin: AdminClient, change: CancelReassignment) -> set[TopicPartition] | None:
-    """Those that are where they were moved to; None: not all are there, or back on the brokers that they had."""
+    """Return the partitions that are on their target brokers.
+
+    Returns None if any partition is on neither its target brokers nor its original ones.
+    """
     topics = await admin.topics_named(list(change.partitions))
     now = {(name, p.index): set(p.replicas) for name, topic in topics.items() for p in topic.partitions}
     arrived: set[TopicPartition] = set()
@@ -205,12 +216,13 @@ async def _arrived(admin: AdminClient, change: CancelReassignment) -> set[TopicP
 
 
 async def _moving(context: ApplyContext, asked: set[TopicPartition]) -> set[TopicPartition] | Unknown:
-    """Those that are still being moved."""
+    """Return the requested partitions that are still being reassigned, or UNKNOWN if they cannot be listed."""
     running = await best_effort(running_moves(context.admin, context.timeout_s))
     return UNKNOWN if running is UNKNOWN else asked & running.keys()
 
 
 def _warnings(involved: Collection[int], now: Throttled | Unknown) -> Iterator[str]:
+    """Warn that a throttle on the involved brokers stays in place after the cancellation."""
     if now is UNKNOWN:
         yield f"It is unknown whether the brokers are throttled. Any throttle stays in place until you run: {CLEAR}"
     elif throttled := sorted(now.brokers.keys() & involved):
@@ -222,6 +234,7 @@ def _warnings(involved: Collection[int], now: Throttled | Unknown) -> Iterator[s
 
 
 def _facts(moves: Mapping[TopicPartition, Reassignment]) -> Iterator[str]:
+    """Yield a line per partition with the brokers that it stops copying to and those that it stays on."""
     for (topic, index), move in moves.items():
         staying = tuple(broker for broker in move.replicas if broker not in move.adding)
         yield f"{topic}-{index}   stops copying to {_ids(move.adding)}   stays on {_ids(staying)}"

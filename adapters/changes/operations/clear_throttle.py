@@ -1,4 +1,4 @@
-"""A throttle taken off that a move has left behind."""
+"""Removes a replication throttle that a reassignment left behind."""
 
 from __future__ import annotations
 
@@ -36,15 +36,20 @@ from ktui.frozen import frozen
 
 @frozen
 class ClearThrottle(Change):
-    """It asks for nothing: the plan finds the brokers and, unless some are named, the topics."""
+    """A request to remove replication throttles.
+
+    It needs no input: planning finds the throttled brokers and, unless topics are given, the throttled topics.
+    """
 
     topics: tuple[str, ...] = ()
     brokers: tuple[int, ...] = ()
     unseen: tuple[str, ...] = ()
-    """Sentences about brokers that may be throttled as well; known once it is planned."""
+    """Messages about unreachable brokers that may also be throttled. Set during planning."""
 
 
 class ClearThrottleOperation(Operation[ClearThrottle]):
+    """The operation that deletes the replication throttle configs of brokers and topics."""
+
     name = "clear-throttle"
     change = ClearThrottle
     uses = (
@@ -125,13 +130,14 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
 
 
 async def _is_off(admin: AdminClient, change: ClearThrottle, owners: set[ConfigOwner]) -> bool:
-    """Whether all brokers answer, and none of these is throttled."""
+    """Return whether all brokers responded and none of the given brokers or topics is throttled."""
     now = await look_at(admin, change.topics)
     throttled = {*map(ConfigOwner.broker, now.brokers), *map(ConfigOwner.topic, now.topics)}
     return not now.unread and owners.isdisjoint(throttled)
 
 
 def _facts(seen: Throttled) -> Iterator[str]:
+    """Yield a line for each broker and topic whose throttle will be removed."""
     for broker, rate in sorted(seen.brokers.items()):
         now = "unknown rate" if rate is None else f"{rate:,} bytes per second"
         yield f"broker {broker}   {now} → none"
@@ -146,7 +152,7 @@ def _facts(seen: Throttled) -> Iterator[str]:
 
 
 def _unseen(seen: Throttled) -> Iterator[str]:
-    """Brokers whose throttle is not known."""
+    """Yield a message for each broker whose throttle could not be read."""
     for broker in seen.down:
         yield f"Broker {broker} is down and may still be throttled."
     for broker in seen.unread:

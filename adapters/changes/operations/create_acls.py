@@ -1,4 +1,4 @@
-"""New access rules, watched until brokers tell of them."""
+"""Creates ACLs and waits until a broker reports them."""
 
 from __future__ import annotations
 
@@ -36,10 +36,12 @@ from ktui.frozen import frozen
 
 @frozen
 class CreateAcls(RulesChange):
-    """Once it is planned, without those that are there already."""
+    """A request to create ACLs. Planning drops the entries that already exist."""
 
 
 class CreateAclsOperation(RulesOperation[CreateAcls]):
+    """The operation that creates the requested ACLs that do not exist yet."""
+
     name = "create-acls"
     change = CreateAcls
     uses = (DocumentedChange("create ACLs", "acl create", Grant(AclOperation.ALTER, SubjectKind.CLUSTER)),)
@@ -85,7 +87,7 @@ class CreateAclsOperation(RulesOperation[CreateAcls]):
 
 
 async def _supports_cidr(admin: AdminClient) -> bool | None:
-    """Ask one broker for its release. Returns None if it does not respond."""
+    """Return whether the cluster supports CIDR ranges as ACL hosts, or None if the queried broker does not respond."""
     versions = await best_effort(admin.client.on_any_broker(ApiKey.API_VERSIONS, api_versions))
     if versions is UNKNOWN:
         return None
@@ -94,6 +96,7 @@ async def _supports_cidr(admin: AdminClient) -> bool | None:
 
 
 def _warnings(new: Sequence[AclEntry], there: Sequence[AclEntry], has_cidr: bool | None) -> Iterator[str]:
+    """Yield warnings about ACLs that have no effect, are the first on their resource, or deny access."""
     yield from dict.fromkeys(warning for entry in new for warning in idle_warnings(entry, has_cidr=has_cidr))
     if resources := [*first_of_resource(new, there)]:
         first = "This is the first ACL" if len(resources) == 1 else "These are the first ACLs"

@@ -1,4 +1,4 @@
-"""A connector that is new, with its whole configuration."""
+"""Creates a connector from a complete configuration."""
 
 from __future__ import annotations
 
@@ -27,14 +27,18 @@ from ktui.frozen import frozen
 
 @frozen
 class CreateConnector(ConnectorChange):
+    """A request to create a connector with the configuration in `values`."""
+
     values: Values
     file: str = "FILE"
-    """Where the values came from, for the command."""
+    """The file that the configuration was read from, shown in the equivalent command."""
     initial_state: str | None = None
-    """RUNNING, PAUSED or STOPPED; None: what the worker takes for it."""
+    """RUNNING, PAUSED or STOPPED, or None for the worker's default."""
 
 
 class CreateConnectorOperation(RunningOperation[CreateConnector]):
+    """The operation that validates a configuration, creates the connector and waits for its state to settle."""
+
     name = "create-connector"
     change = CreateConnector
     uses = (DocumentedChange("create a connector", "connector create"),)
@@ -83,6 +87,7 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
 
 
 async def _refuse_twin(change: CreateConnector) -> None:
+    """Raise RequestError if a connector with this name already exists."""
     try:
         await change.worker.connector(change.connector)
     except RequestError as refused:

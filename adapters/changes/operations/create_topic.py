@@ -1,4 +1,4 @@
-"""A new topic: refused when its name is taken, watched until every partition has a leader."""
+"""Creates a topic, unless its name is taken, and waits until every partition has a leader."""
 
 from __future__ import annotations
 
@@ -40,6 +40,8 @@ from ktui.adapters.typed.fields import Values
 
 
 class CreateTopicOperation(Operation[CreateTopic]):
+    """The operation that creates a topic and waits until every partition has a leader."""
+
     name = "create-topic"
     change = CreateTopic
     uses = (
@@ -104,7 +106,10 @@ class CreateTopicOperation(Operation[CreateTopic]):
         }
 
     async def recheck(self, admin: AdminClient, change: CreateTopic) -> None:
-        """Raises RequestError if the topic is there; a principal that may not look is told by the controller."""
+        """Raise RequestError if the topic already exists.
+
+        If the principal cannot describe the topic, the check is left to the controller.
+        """
         try:
             if await admin.topic(change.name) is None:
                 return
@@ -113,13 +118,14 @@ class CreateTopicOperation(Operation[CreateTopic]):
         raise _refusal(change, ChangeResult(ErrorCode.TOPIC_ALREADY_EXISTS))
 
     async def validate(self, admin: AdminClient, change: CreateTopic, timeout_s: float) -> ChangeResult:
-        """The answer holds what the topic would have."""
+        """Run CreateTopics in validate-only mode. The result has the settings that the topic would get."""
         answer = await admin.create(change, validate_only=True, timeout_s=timeout_s)
         if answer.code:
             raise _refusal(change, answer)
         return answer
 
     def tried(self, change: CreateTopic, answer: ChangeResult) -> str:
+        """Return the message for a successful dry run, with the partition count and replication factor if known."""
         count, factor = answer.partitions, answer.replication_factor
         shape = (
             f" with {counted(count, 'partition')} and replication factor {factor}" if count and factor else ""
@@ -143,7 +149,10 @@ class CreateTopicOperation(Operation[CreateTopic]):
 
 
 def _refuse_unknown_brokers(change: CreateTopic, identity: Identity) -> None:
-    """In ZooKeeper mode the controller takes any number for a broker, and such a topic can never be deleted."""
+    """Raise RequestError if a manual assignment in ZooKeeper mode names a broker that is not up.
+
+    In that mode the controller accepts any broker ID, and the resulting topic can never be deleted.
+    """
     if identity.mode in (Mode.KRAFT, Mode.MIGRATING) or change.assignment is None:
         return
     unknown = missing_brokers(replica_brokers(change.assignment), identity)
@@ -156,6 +165,7 @@ def _refuse_unknown_brokers(change: CreateTopic, identity: Identity) -> None:
 
 
 def _shape(change: CreateTopic, defaults: Defaults) -> str:
+    """Summarize the requested name, partition count, replication factor and configs for the plan."""
     if change.assignment is not None:
         return f"{change.name}, {counted(len(change.assignment), 'partition')} with a manual assignment"
     numbers = (
@@ -171,6 +181,7 @@ def _shape(change: CreateTopic, defaults: Defaults) -> str:
 
 
 def _evidence(change: CreateTopic, seen: Created, lost: str | None, waited_s: float) -> Evidence:
+    """Return the evidence of whether the topic was created as requested."""
     topic, name = seen.topic, change.name
     why = seen.reason if seen.is_hidden else f"the topic did not appear within {waited_s:.0f}s"
     shape = ""
@@ -188,6 +199,7 @@ def _evidence(change: CreateTopic, seen: Created, lost: str | None, waited_s: fl
 
 
 def _is_as_asked(topic: TopicDescription, change: CreateTopic) -> bool:
+    """Return whether the topic has the requested partition count and replicas."""
     if change.assignment is not None:
         rows = sorted(topic.partitions, key=lambda partition: partition.index)
         return tuple(row.replicas for row in rows) == change.assignment
@@ -198,10 +210,12 @@ def _is_as_asked(topic: TopicDescription, change: CreateTopic) -> bool:
 
 
 def _refusal(change: CreateTopic, answer: ChangeResult) -> RequestError:
+    """Convert a failed CreateTopics result into a RequestError."""
     return refusal_error(answer, f"{change.name} was not created", _sentence(change, answer))
 
 
 def _sentence(change: CreateTopic, answer: ChangeResult) -> str | None:
+    """Return a specific message for a CreateTopics error code, or None if there is none."""
     name, words = change.name, words_of(answer)
     match answer.code:
         case c if c in LACKS_RIGHT:

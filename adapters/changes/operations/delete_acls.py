@@ -1,4 +1,4 @@
-"""Access rules taken away, exactly those that were named, watched until brokers tell of them no more."""
+"""Deletes exactly the named ACLs and waits until a broker no longer reports them."""
 
 from __future__ import annotations
 
@@ -29,10 +29,12 @@ from ktui.frozen import frozen
 
 @frozen
 class DeleteAcls(RulesChange):
-    """Exactly these; once it is planned, without those that are gone already."""
+    """A request to delete exactly these ACLs. Planning drops the entries that do not exist."""
 
 
 class DeleteAclsOperation(RulesOperation[DeleteAcls]):
+    """The operation that deletes ACLs by exact match."""
+
     name = "delete-acls"
     change = DeleteAcls
     uses = (DocumentedChange("delete ACLs", "acl delete", Grant(AclOperation.ALTER, SubjectKind.CLUSTER)),)
@@ -81,12 +83,14 @@ class DeleteAclsOperation(RulesOperation[DeleteAcls]):
 
 
 def _refuse_missing(change: DeleteAcls, there: Sequence[AclEntry]) -> None:
+    """Raise RequestError if any of the ACLs to delete does not exist."""
     missing = next((entry for entry in change.entries if entry not in there), None)
     if missing is not None:
         raise RequestError(0, "NOT_FOUND", f"Nothing was deleted. This ACL does not exist: {missing.text}.")
 
 
 def _warnings(entries: Sequence[AclEntry], there: Sequence[AclEntry]) -> Iterator[str]:
+    """Warn about resources that will be left without ACLs, and about deleting Deny ACLs."""
     rest = [entry for entry in there if entry not in entries]
     if resources := ", ".join(first_of_resource(entries, rest)):
         yield (
