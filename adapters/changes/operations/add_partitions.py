@@ -34,7 +34,7 @@ from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
 from ktui.adapters.typed.fields import Field, Values, whole_number
 from ktui.frozen import frozen
 
-_KEYS_MOVE = (
+_KEY_MAPPING_WARNING = (
     "Adding partitions changes which partition many keys map to. This breaks per-key ordering and any joins "
     "that rely on co-partitioned topics."
 )
@@ -95,23 +95,25 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         return YES
 
     def words(self, change: AddPartitions) -> tuple[str, ...]:
-        return ("topic", "alter", change.topic, *_shape_words(change))
+        return ("topic", "alter", change.topic, *_partition_args(change))
 
     def kafka_words(self, change: AddPartitions) -> tuple[str, ...]:
-        return ("kafka-topics.sh", "--alter", "--topic", change.topic, *_shape_words(change))
+        return ("kafka-topics.sh", "--alter", "--topic", change.topic, *_partition_args(change))
 
     async def plan(self, context: PlanContext, change: AddPartitions) -> Draft:
         topic = await topic_there(context.admin, change.topic, change.topic_id)
-        now = len(topic.partitions)
-        if change.count == now:
-            raise NothingToDo(f"{change.topic} was not changed: it already has {counted(now, 'partition')}.")
-        if change.count < now:
+        current_count = len(topic.partitions)
+        if change.count == current_count:
+            raise NothingToDo(
+                f"{change.topic} was not changed: it already has {counted(current_count, 'partition')}."
+            )
+        if change.count < current_count:
             text = (
-                f"{change.topic} was not changed: it has {counted(now, 'partition')}, and partitions cannot be "
+                f"{change.topic} was not changed: it has {counted(current_count, 'partition')}, and partitions cannot be "
                 "removed."
             )
             raise RequestError(ErrorCode.INVALID_PARTITIONS, "INVALID_PARTITIONS", text)
-        added = change.count - now
+        added = change.count - current_count
         if change.assignment is not None and len(change.assignment) != added:
             raise ConfigError(
                 f"The replica assignment covers {counted(len(change.assignment), 'partition')}, but "
@@ -121,11 +123,11 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         factor = factors.pop() if len(factors) == 1 else None
         return Draft(
             AddPartitions(change.topic, change.count, change.assignment, topic.id),
-            request=f"CreatePartitions: {change.topic}, from {now:,} to {counted(change.count, 'partition')}",
+            request=f"CreatePartitions: {change.topic}, from {current_count:,} to {counted(change.count, 'partition')}",
             undo="not possible. Partitions cannot be removed.",
-            facts=(f"partitions   {now:,} → {change.count:,}",),
-            warnings=(_KEYS_MOVE,),
-            impact=Impact(now, factor, topic_id=topic.id, is_internal=topic.is_internal),
+            facts=(f"partitions   {current_count:,} → {change.count:,}",),
+            warnings=(_KEY_MAPPING_WARNING,),
+            impact=Impact(current_count, factor, topic_id=topic.id, is_internal=topic.is_internal),
         )
 
     def parameters(self, plan: Plan, change: AddPartitions) -> Mapping[str, object]:
@@ -137,43 +139,43 @@ class AddPartitionsOperation(Operation[AddPartitions]):
         await still_the_same(admin, change.topic, change.topic_id)
 
     async def validate(self, admin: AdminClient, change: AddPartitions, timeout_s: float) -> ChangeResult:
-        answer = await _ask(admin, change, timeout_s, validate_only=True)
-        if answer.code:
-            raise _refusal(change, answer)
-        return answer
+        result = await _send_request(admin, change, timeout_s, validate_only=True)
+        if result.code:
+            raise _request_error(change, result)
+        return result
 
     async def apply(self, context: ApplyContext, plan: Plan, change: AddPartitions) -> Evidence:
         context.sent(plan)
-        answer, lost = await context.answer(
-            _ask(context.admin, change, context.timeout_s, validate_only=False)
+        result, lost = await context.answer(
+            _send_request(context.admin, change, context.timeout_s, validate_only=False)
         )
-        if answer is not None and answer.code:
-            raise _refusal(change, answer)
+        if result is not None and result.code:
+            raise _request_error(change, result)
         if lost is None:
             context.waiting("Partitions added. Waiting for every partition to have a leader.")
-        seen = await watch_created(
+        observed = await watch_created(
             context.admin, change.topic, change.topic_id, change.count, context.patience
         )
-        count = 0 if seen.topic is None else len(seen.topic.partitions)
-        there = f"it has {counted(count, 'partition')}" if count else "the topic is not visible"
-        return seen.evidence(
+        count = 0 if observed.topic is None else len(observed.topic.partitions)
+        state = f"it has {counted(count, 'partition')}" if count else "the topic is not visible"
+        return observed.evidence(
             lost,
             count >= change.count,
             made=f"Added partitions to {change.topic}",
             done=f"{change.topic} now has {counted(change.count, 'partition')}.",
-            unknown=f"It is unknown whether {change.topic} was changed: after {context.patience.wait_s:.0f}s, {there}.",
+            unknown=f"It is unknown whether {change.topic} was changed: after {context.patience.wait_s:.0f}s, {state}.",
         )
 
 
-def _shape_words(change: AddPartitions) -> tuple[str, ...]:
+def _partition_args(change: AddPartitions) -> tuple[str, ...]:
     """Return the `--partitions` and `--replica-assignment` arguments for the change."""
-    words = ("--partitions", str(change.count))
+    args = ("--partitions", str(change.count))
     if change.assignment is None:
-        return words
-    return (*words, "--replica-assignment", format_assignment(change.assignment))
+        return args
+    return (*args, "--replica-assignment", format_assignment(change.assignment))
 
 
-async def _ask(
+async def _send_request(
     admin: AdminClient, change: AddPartitions, timeout_s: float, *, validate_only: bool
 ) -> ChangeResult:
     """Send CreatePartitions to the controller and return its result."""
@@ -191,7 +193,7 @@ async def _ask(
     return await admin.client.on_controller(send, timeout_s)
 
 
-def _refusal(change: AddPartitions, answer: ChangeResult) -> RequestError:
+def _request_error(change: AddPartitions, result: ChangeResult) -> RequestError:
     """Convert a failed CreatePartitions result into a RequestError."""
     needs = f"Alter on topic {change.topic}"
-    return refusal_error(answer, f"{change.topic} was not changed", needs=needs)
+    return refusal_error(result, f"{change.topic} was not changed", needs=needs)

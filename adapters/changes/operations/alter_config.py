@@ -46,7 +46,7 @@ from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.typed.duration_text import duration_text
 from ktui.frozen import frozen
 
-_RISKY = {
+_RISK_WARNINGS = {
     "cleanup.policy": "Changing the cleanup policy may permanently delete or compact old records.",
     "retention.ms": "Records older than the new limit will be permanently deleted.",
     "retention.bytes": "The oldest records beyond the new size limit will be permanently deleted.",
@@ -54,13 +54,13 @@ _RISKY = {
     "unclean.leader.election.enable": "An unclean leader election can lose acknowledged records.",
     "max.message.bytes": "Larger records will be rejected. Consumers must be able to fetch records of this size.",
 }
-_RETENTION = frozenset({"retention.ms", "retention.bytes"})
-_HARMLESS = {"retention.ms": "-1", "retention.bytes": "-1", "unclean.leader.election.enable": "false"}
-_Value = tuple[str | Decimal, ...] | None
+_RETENTION_KEYS = frozenset({"retention.ms", "retention.bytes"})
+_HARMLESS_VALUES = {"retention.ms": "-1", "retention.bytes": "-1", "unclean.leader.election.enable": "false"}
+_NormalizedValue = tuple[str | Decimal, ...] | None
 """A config value as normalized by `plain`, or None if the value is inherited."""
 
 
-def _topics_name(key: str) -> str:
+def _topic_config_name(key: str) -> str:
     """Return the topic-level name of a broker config that provides a default for topics."""
     if key == "message.max.bytes":
         return "max.message.bytes"
@@ -118,8 +118,8 @@ class AlterConfigOperation(Operation[AlterConfig]):
 
     def needs(self, change: AlterConfig) -> tuple[Need, ...]:
         """Return the AlterConfigs permission required on the topic, or on the cluster for broker configs."""
-        of_topic, of_brokers = self.uses
-        use = of_topic if change.owner.kind is ResourceType.TOPIC else of_brokers
+        topic_use, broker_use = self.uses
+        use = topic_use if change.owner.kind is ResourceType.TOPIC else broker_use
         return use.rights[0].on((change.owner.name,))
 
     def confirmation(self, change: AlterConfig) -> Confirmation:
@@ -129,37 +129,37 @@ class AlterConfigOperation(Operation[AlterConfig]):
         return config_words(change.owner.words, change)
 
     def kafka_words(self, change: AlterConfig) -> tuple[str, ...]:
-        words = ["kafka-configs.sh", "--alter", *change.owner.words]
+        args = ["kafka-configs.sh", "--alter", *change.owner.words]
         if change.sets:
-            pairs = (f"{k}=[{v}]" if "," in v else f"{k}={v}" for k, v in _shown(change).items())
-            words += ["--add-config", ",".join(pairs)]
+            pairs = (f"{k}=[{v}]" if "," in v else f"{k}={v}" for k, v in _redacted_values(change).items())
+            args += ["--add-config", ",".join(pairs)]
         if change.deletes:
-            words += ["--delete-config", ",".join(change.deletes)]
-        return tuple(words)
+            args += ["--delete-config", ",".join(change.deletes)]
+        return tuple(args)
 
     async def plan(self, context: PlanContext, change: AlterConfig) -> Draft:
         return (await draft_and_way_back(context, change))[0]
 
     def parameters(self, plan: Plan, change: AlterConfig) -> Mapping[str, object]:
-        return {"set": _shown(change), "delete": list(change.deletes)}
+        return {"set": _redacted_values(change), "delete": list(change.deletes)}
 
     async def recheck(self, admin: AdminClient, change: AlterConfig) -> None:
         if change.owner.kind is ResourceType.TOPIC:
             await still_the_same(admin, change.owner.name, change.topic_id)
 
     async def validate(self, admin: AdminClient, change: AlterConfig, timeout_s: float) -> ChangeResult:
-        answer = await _ask(admin, change, timeout_s, validate_only=True)
-        if answer.code:
-            raise refusal_of(change, answer)
-        return answer
+        result = await _send_request(admin, change, timeout_s, validate_only=True)
+        if result.code:
+            raise refusal_of(change, result)
+        return result
 
     async def apply(self, context: ApplyContext, plan: Plan, change: AlterConfig) -> Evidence:
         context.sent(plan)
-        answer, lost = await context.answer(
-            _ask(context.admin, change, context.timeout_s, validate_only=False)
+        result, lost = await context.answer(
+            _send_request(context.admin, change, context.timeout_s, validate_only=False)
         )
-        if answer is not None and answer.code:
-            raise refusal_of(change, answer)
+        if result is not None and result.code:
+            raise refusal_of(change, result)
         if lost is None:
             context.waiting("Change accepted. Waiting for the brokers to report it.")
         owner = change.owner.text
@@ -183,22 +183,25 @@ async def draft_and_way_back(context: PlanContext, change: AlterConfig) -> tuple
         topic = await topic_there(context.admin, owner.name, change.topic_id)
         impact = Impact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal)
         change = replace(change, topic_id=topic.id)
-    now = or_none(await best_effort(read_configs(context.admin, owner)))
-    known = now or {}
+    current = or_none(await best_effort(read_configs(context.admin, owner)))
+    known = current or {}
     secret = frozenset(key for key, value in known.items() if value.is_sensitive)
     new = frozenset(key for key in secret if known[key].source is not owner.own_source)
     change = replace(change, secret_keys=secret, new_secrets=new)
-    _refuse_what_cannot_be(change, now)
+    _check_keys_are_writable(change, current)
     draft = Draft(
         change,
         request=f"IncrementalAlterConfigs: {owner.text}, {what_text(change)}",
-        undo=_undo(change, now),
-        facts=tuple(_differences(change, known)),
-        warnings=(*_warnings(change, now), *_of_protected(change, context.target.protected_topics)),
+        undo=_undo_text(change, current),
+        facts=tuple(_diff_lines(change, known)),
+        warnings=(
+            *_plan_warnings(change, current),
+            *_protected_topic_warnings(change, context.target.protected_topics),
+        ),
         receiver=owner.text if owner.subject.kind is SubjectKind.BROKER else None,
         impact=impact,
     )
-    return draft, _way_back(change, now)
+    return draft, _inverse_change(change, current)
 
 
 def config_words(owners: Sequence[str], change: AlterConfig) -> tuple[str, ...]:
@@ -209,7 +212,7 @@ def config_words(owners: Sequence[str], change: AlterConfig) -> tuple[str, ...]:
     if not change.sets:
         return ("config", "delete", *owners, *change.deletes)
     deletes = [word for key in change.deletes for word in ("--delete-config", key)]
-    return ("config", "set", *owners, *_pairs(change), *deletes)
+    return ("config", "set", *owners, *_key_value_pairs(change), *deletes)
 
 
 def steps_of(change: AlterConfig) -> list[tuple[str, ConfigStep, str | None]]:
@@ -218,16 +221,18 @@ def steps_of(change: AlterConfig) -> list[tuple[str, ConfigStep, str | None]]:
     return [*sets, *((key, ConfigStep.DELETE, None) for key in change.deletes)]
 
 
-def proof_of(admin: AdminClient, change: AlterConfig, *, is_taken: bool) -> Proof[dict[str, _Value]]:
+def proof_of(
+    admin: AdminClient, change: AlterConfig, *, is_taken: bool
+) -> Proof[dict[str, _NormalizedValue]]:
     """Return a `Proof` that reads the configs back and compares them with the requested values.
 
     `is_taken` says whether the cluster acknowledged the change.
     """
-    asked = {**{key: plain(value) for key, value in change.sets.items()}, **dict.fromkeys(change.deletes)}
-    return Proof(asked, partial(_values, admin, change, is_taken=is_taken))
+    expected = {**{key: plain(value) for key, value in change.sets.items()}, **dict.fromkeys(change.deletes)}
+    return Proof(expected, partial(_read_overrides, admin, change, is_accepted=is_taken))
 
 
-async def _ask(
+async def _send_request(
     admin: AdminClient, change: AlterConfig, timeout_s: float, *, validate_only: bool
 ) -> ChangeResult:
     """Send IncrementalAlterConfigs to the affected broker, or to the controller for topics and cluster-wide defaults."""
@@ -235,47 +240,49 @@ async def _ask(
 
     async def send(link: Link) -> ChangeResult:
         resource = (owner.kind, owner.name)
-        told = await alter_configs(link, {resource: steps_of(change)}, validate_only=validate_only)
-        return told[resource]
+        results = await alter_configs(link, {resource: steps_of(change)}, validate_only=validate_only)
+        return results[resource]
 
     if owner.kind is ResourceType.BROKER and owner.name != ALL_BROKERS:
         return await admin.client.on_broker(ApiKey.INCREMENTAL_ALTER_CONFIGS, int(owner.name), send)
     return await admin.client.on_controller(send, timeout_s)
 
 
-async def _values(admin: AdminClient, change: AlterConfig, *, is_taken: bool) -> dict[str, _Value]:
+async def _read_overrides(
+    admin: AdminClient, change: AlterConfig, *, is_accepted: bool
+) -> dict[str, _NormalizedValue]:
     """Return the current override for each key in the change, with None for inherited values.
 
     Brokers only report that a secret is set. It is assumed to have the requested value if the change was
     accepted or the key was not set before.
     """
-    now, found = await read_configs(admin, change.owner), dict[str, _Value]()
+    current, overrides = await read_configs(admin, change.owner), dict[str, _NormalizedValue]()
     for key in (*change.sets, *change.deletes):
-        value = now.get(key)
+        value = current.get(key)
         if value is None or value.source is not change.owner.own_source:
-            found[key] = None
-        elif value.is_sensitive and (is_taken or key in change.new_secrets):
-            found[key] = plain(change.sets.get(key, ""))
+            overrides[key] = None
+        elif value.is_sensitive and (is_accepted or key in change.new_secrets):
+            overrides[key] = plain(change.sets.get(key, ""))
         else:
-            found[key] = plain(value.value or "")
-    return found
+            overrides[key] = plain(value.value or "")
+    return overrides
 
 
-def _refuse_what_cannot_be(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> None:
+def _check_keys_are_writable(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> None:
     """Raise RequestError if a key is read-only or is not a valid topic config."""
-    if not now:
+    if not current:
         return
     for key in (*change.sets, *change.deletes):
-        value = now.get(key)
+        value = current.get(key)
         if value is None and change.owner.kind is ResourceType.TOPIC:
-            raise _refused(change, f"{key} is not a topic config")
-        if value is not None and value.is_read_only and not _is_set_while_running(value):
-            raise _refused(
+            raise _invalid_config_error(change, f"{key} is not a topic config")
+        if value is not None and value.is_read_only and not _is_dynamic(value):
+            raise _invalid_config_error(
                 change, f"{key} is read-only. Set it in the broker's properties file and restart the broker"
             )
 
 
-def _is_set_while_running(value: ConfigValue) -> bool:
+def _is_dynamic(value: ConfigValue) -> bool:
     """Return whether a broker config can be changed at runtime, even if it is reported as read-only.
 
     Brokers before 4.4 report the throttle rates as read-only, although they accept changes at any time.
@@ -283,36 +290,36 @@ def _is_set_while_running(value: ConfigValue) -> bool:
     return value.source in (ConfigSource.BROKER, ConfigSource.BROKER_DEFAULT) or value.name in RATES
 
 
-def _refused(change: AlterConfig, why: str) -> RequestError:
+def _invalid_config_error(change: AlterConfig, reason: str) -> RequestError:
     """Return an INVALID_CONFIG error with the given reason."""
     return RequestError(
-        ErrorCode.INVALID_CONFIG, "INVALID_CONFIG", f"{change.owner.subject_text} not changed: {why}."
+        ErrorCode.INVALID_CONFIG, "INVALID_CONFIG", f"{change.owner.subject_text} not changed: {reason}."
     )
 
 
 def refusal_of(change: AlterConfig, answer: ChangeResult) -> RequestError:
     """Convert a failed IncrementalAlterConfigs result into a RequestError."""
-    undone = f"{change.owner.subject_text} not changed"
-    own = (
-        f"{undone}: the value is invalid{words_of(answer)}"
+    prefix = f"{change.owner.subject_text} not changed"
+    message = (
+        f"{prefix}: the value is invalid{words_of(answer)}"
         if answer.code == ErrorCode.INVALID_CONFIG
         else None
     )
     is_topic = change.owner.subject.kind is SubjectKind.TOPIC
     needs = f"AlterConfigs on {f'topic {change.owner.name}' if is_topic else 'Cluster'}"
-    return refusal_error(answer, undone, own, needs=needs)
+    return refusal_error(answer, prefix, message, needs=needs)
 
 
-def _differences(change: AlterConfig, now: Mapping[str, ConfigValue]) -> Iterator[str]:
+def _diff_lines(change: AlterConfig, current: Mapping[str, ConfigValue]) -> Iterator[str]:
     """Yield an "old → new" plan line for each changed key."""
-    for key, value in _shown(change).items():
-        yield f"{key}   {_before(change, now.get(key))} → {for_people(key, value)}"
+    for key, value in _redacted_values(change).items():
+        yield f"{key}   {_format_old_value(change, current.get(key))} → {for_people(key, value)}"
     for key in change.deletes:
         inherited = "each broker's own value" if change.owner.name == ALL_BROKERS else "inherited value"
-        yield f"{key}   {_before(change, now.get(key))} → {inherited}"
+        yield f"{key}   {_format_old_value(change, current.get(key))} → {inherited}"
 
 
-def _before(change: AlterConfig, value: ConfigValue | None) -> str:
+def _format_old_value(change: AlterConfig, value: ConfigValue | None) -> str:
     """Format a config's current value for the plan.
 
     Without a cluster-wide default, each broker may have a different value, so none is shown.
@@ -321,78 +328,81 @@ def _before(change: AlterConfig, value: ConfigValue | None) -> str:
     return "no cluster-wide default" if change.owner.name == ALL_BROKERS and not is_set else shown(value)
 
 
-def _warnings(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> Iterator[str]:
+def _plan_warnings(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> Iterator[str]:
     """Yield warnings about unreadable configs, risky new values and deletions that have no effect."""
-    if now is None:
+    if current is None:
         yield "The current configs are unknown: DescribeConfigs was denied, returned no configs or got no response."
     for key in (*change.sets, *change.deletes):
-        name = _topics_name(key)
-        is_harmless = (name in _HARMLESS and change.sets.get(key) == _HARMLESS[name]) or (
-            name in _RETENTION and (_only_compacts(change, now) or _keeps_as_much(change, key, now))
+        name = _topic_config_name(key)
+        is_harmless = (name in _HARMLESS_VALUES and change.sets.get(key) == _HARMLESS_VALUES[name]) or (
+            name in _RETENTION_KEYS
+            and (_is_compact_only(change, current) or _retains_at_least_as_much(change, key, current))
         )
-        if name in _RISKY and not is_harmless:
-            yield f"{key}: {_limit_words(key, change.sets.get(key)) or _RISKY[name]}"
+        if name in _RISK_WARNINGS and not is_harmless:
+            yield f"{key}: {_retention_warning(key, change.sets.get(key)) or _RISK_WARNINGS[name]}"
     for key in change.deletes:
-        value = (now or {}).get(key)
+        value = (current or {}).get(key)
         if value is not None and value.source is not change.owner.own_source:
             yield f"{key} has no override to remove, so it will not change."
 
 
-def _of_protected(change: AlterConfig, patterns: Sequence[str]) -> Iterator[str]:
+def _protected_topic_warnings(change: AlterConfig, patterns: Sequence[str]) -> Iterator[str]:
     """Warn if a broker's retention or cleanup config would also affect protected topics.
 
     The protected-topic guard does not check broker-level defaults.
     """
-    names = {_topics_name(key) for key in (*change.sets, *change.deletes)}
-    is_of_all = change.owner.kind is ResourceType.BROKER
-    if patterns and is_of_all and names & {*_RETENTION, "cleanup.policy"}:
+    names = {_topic_config_name(key) for key in (*change.sets, *change.deletes)}
+    is_broker_config = change.owner.kind is ResourceType.BROKER
+    if patterns and is_broker_config and names & {*_RETENTION_KEYS, "cleanup.policy"}:
         topics = ", ".join(patterns)
         yield f"This also applies to protected topics ({topics}) that do not override this config."
 
 
-def _limit_words(key: str, value: str | None) -> str | None:
+def _retention_warning(key: str, value: str | None) -> str | None:
     """Return a warning that spells out a new retention limit, or None if the value is not one.
 
     This shows a user who types 7 for a week that it means 7 ms.
     """
     name, factor = BROKER_NAMES.get(key, (key, 1))
-    if value is None or not (value.isascii() and value.isdigit()) or name not in _RETENTION:
+    if value is None or not (value.isascii() and value.isdigit()) or name not in _RETENTION_KEYS:
         return None
     if name == "retention.ms":
         return f"Records older than {duration_text(int(value) * factor)} will be permanently deleted."
     return f"The oldest records beyond {int(value):,} bytes per partition will be permanently deleted."
 
 
-def _keeps_as_much(change: AlterConfig, key: str, now: Mapping[str, ConfigValue] | None) -> bool:
+def _retains_at_least_as_much(
+    change: AlterConfig, key: str, current: Mapping[str, ConfigValue] | None
+) -> bool:
     """Return whether the new retention limit is known to be no lower than the current one.
 
     Without a cluster-wide default, each broker has its own limit, so the result is False.
     """
-    value = (now or {}).get(key)
+    value = (current or {}).get(key)
     if value is None or (change.owner.name == ALL_BROKERS and value.source is not change.owner.own_source):
         return False
     old, new = value.value or "", change.sets.get(key, "")
     return old.isdecimal() and new.isdecimal() and Decimal(new) >= Decimal(old)
 
 
-def _only_compacts(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> bool:
+def _is_compact_only(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> bool:
     """Return whether the change targets a topic that is compacted only, so that retention limits delete nothing."""
-    policy = (now or {}).get("cleanup.policy")
+    policy = (current or {}).get("cleanup.policy")
     if change.owner.kind is not ResourceType.TOPIC or policy is None:
         return False
     is_changed = "cleanup.policy" in (*change.sets, *change.deletes)
     return not is_changed and "delete" not in (policy.value or "")
 
 
-def _undo(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> str:
+def _undo_text(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> str:
     """Describe how to restore the current values, as far as they are known. Secret values never are."""
-    if now is None:
+    if current is None:
         return "unknown, because the current configs cannot be read."
-    own = change.owner.own_source
+    own_source = change.owner.own_source
     steps = []
     for key in (*change.sets, *change.deletes):
-        value = now.get(key)
-        if value is None or value.source is not own:
+        value = current.get(key)
+        if value is None or value.source is not own_source:
             steps.append(f"delete {key}")
         elif value.value is not None:
             steps.append(f"set {key}={value.value}")
@@ -401,21 +411,25 @@ def _undo(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> str:
     return "; ".join(steps) + "."
 
 
-def _way_back(change: AlterConfig, now: Mapping[str, ConfigValue] | None) -> AlterConfig | None:
+def _inverse_change(change: AlterConfig, current: Mapping[str, ConfigValue] | None) -> AlterConfig | None:
     """Return the change that restores the current values, or None if any of them is unknown."""
-    if now is None:
+    if current is None:
         return None
     keys = (*change.sets, *change.deletes)
-    own = {key: now[key].value for key in keys if key in now and now[key].source is change.owner.own_source}
-    sets = {key: value for key, value in own.items() if value is not None}
-    if len(sets) < len(own):
+    overrides = {
+        key: current[key].value
+        for key in keys
+        if key in current and current[key].source is change.owner.own_source
+    }
+    sets = {key: value for key, value in overrides.items() if value is not None}
+    if len(sets) < len(overrides):
         return None
-    return AlterConfig(change.owner, sets, tuple(key for key in keys if key not in own))
+    return AlterConfig(change.owner, sets, tuple(key for key in keys if key not in overrides))
 
 
 def what_text(change: AlterConfig) -> str:
     """Summarize a change as `key=value, other deleted`, with secrets hidden."""
-    return ", ".join((*_pairs(change), *(f"{key} deleted" for key in change.deletes)))
+    return ", ".join((*_key_value_pairs(change), *(f"{key} deleted" for key in change.deletes)))
 
 
 def done_text(change: AlterConfig) -> str:
@@ -425,11 +439,11 @@ def done_text(change: AlterConfig) -> str:
     )
 
 
-def _pairs(change: AlterConfig) -> list[str]:
+def _key_value_pairs(change: AlterConfig) -> list[str]:
     """Return the new values as `key=value` strings, with secrets hidden."""
-    return [f"{key}={value}" for key, value in _shown(change).items()]
+    return [f"{key}={value}" for key, value in _redacted_values(change).items()]
 
 
-def _shown(change: AlterConfig) -> dict[str, str]:
+def _redacted_values(change: AlterConfig) -> dict[str, str]:
     """Return the new values by key, with secrets hidden."""
     return {key: hidden(key, value, change.secret_keys) for key, value in change.sets.items()}

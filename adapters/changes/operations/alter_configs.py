@@ -43,7 +43,7 @@ from ktui.adapters.common.errors import ConfigError, RequestError
 from ktui.adapters.typed.fields import Values
 from ktui.frozen import frozen
 
-_ONE = AlterConfigOperation()
+_SINGLE_OPERATION = AlterConfigOperation()
 
 
 @frozen
@@ -60,8 +60,8 @@ def alter_configs_of(
     owners: Sequence[ConfigOwner], sets: Mapping[str, str], deletes: tuple[str, ...] = ()
 ) -> AlterConfig | AlterConfigs:
     """Return an `AlterConfig` for a single topic or broker, or an `AlterConfigs` for several topics."""
-    each = tuple(AlterConfig(owner, sets, deletes) for owner in owners)
-    return each[0] if len(each) == 1 else AlterConfigs(each)
+    changes = tuple(AlterConfig(owner, sets, deletes) for owner in owners)
+    return changes[0] if len(changes) == 1 else AlterConfigs(changes)
 
 
 class AlterConfigsOperation(Operation[AlterConfigs]):
@@ -89,29 +89,29 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         if not 2 <= len(change.topics) <= MOST:
             raise ConfigError(f"A bulk change requires 2 to {MOST} topics, not {len(change.topics)}.")
         first = change.topics[0]
-        for one in change.topics:
-            _ONE.check(one)
-            if one.owner.kind is not ResourceType.TOPIC or steps_of(one) != steps_of(first):
+        for topic in change.topics:
+            _SINGLE_OPERATION.check(topic)
+            if topic.owner.kind is not ResourceType.TOPIC or steps_of(topic) != steps_of(first):
                 raise ConfigError("A bulk change can only apply the same configs to several topics.")
 
     def subject(self, change: AlterConfigs) -> Subject:
-        return Subject.topics(*_names(change.topics))
+        return Subject.topics(*_topic_names(change.topics))
 
     def confirmation(self, change: AlterConfigs) -> Confirmation:
         return YES
 
     def words(self, change: AlterConfigs) -> tuple[str, ...]:
-        return _words(change.topics, change.topics[0])
+        return _command_args(change.topics, change.topics[0])
 
     async def plan(self, context: PlanContext, change: AlterConfigs) -> Draft:
-        planned = await asyncio.gather(*(draft_and_way_back(context, one) for one in change.topics))
+        planned = await asyncio.gather(*(draft_and_way_back(context, topic) for topic in change.topics))
         drafts = [draft for draft, _ in planned]
         topics = tuple(draft.change for draft in drafts if isinstance(draft.change, AlterConfig))
-        names = _names(topics)
+        names = _topic_names(topics)
         return Draft(
             AlterConfigs(topics),
             request=f"IncrementalAlterConfigs: {len(topics)} topics, {what_text(topics[0])}",
-            undo="; ".join(_undo(topics, [back for _, back in planned], context.target)),
+            undo="; ".join(_undo_commands(topics, [inverse for _, inverse in planned], context.target)),
             facts=tuple(
                 f"{name}   {fact}" for name, draft in zip(names, drafts, strict=True) for fact in draft.facts
             ),
@@ -124,88 +124,92 @@ class AlterConfigsOperation(Operation[AlterConfigs]):
         )
 
     def parameters(self, plan: Plan, change: AlterConfigs) -> Mapping[str, object]:
-        return _ONE.parameters(plan, change.topics[0])
+        return _SINGLE_OPERATION.parameters(plan, change.topics[0])
 
     async def recheck(self, admin: AdminClient, change: AlterConfigs) -> None:
         """Raise RequestError if any topic has been deleted or recreated, so that none is changed."""
-        await asyncio.gather(*(_ONE.recheck(admin, one) for one in change.topics))
+        await asyncio.gather(*(_SINGLE_OPERATION.recheck(admin, topic) for topic in change.topics))
 
     async def validate(self, admin: AdminClient, change: AlterConfigs, timeout_s: float) -> ChangeResult:
-        answers = await _ask(admin, change, timeout_s, validate_only=True)
-        refused = _refused(change, answers)
-        if refused:
-            raise next(iter(refused.values()))
-        return answers[0]
+        results = await _send_request(admin, change, timeout_s, validate_only=True)
+        errors = _errors_by_topic(change, results)
+        if errors:
+            raise next(iter(errors.values()))
+        return results[0]
 
     async def apply(self, context: ApplyContext, plan: Plan, change: AlterConfigs) -> Evidence:
         context.sent(plan)
-        answers, lost = await context.told(
-            _ask(context.admin, change, context.timeout_s, validate_only=False)
+        results, lost = await context.told(
+            _send_request(context.admin, change, context.timeout_s, validate_only=False)
         )
-        refused = _refused(change, answers or ())
-        taken = [one for one in change.topics if one.owner.name not in refused]
-        if not taken:
-            first = next(iter(refused.values()))
+        errors = _errors_by_topic(change, results or ())
+        accepted = [topic for topic in change.topics if topic.owner.name not in errors]
+        if not accepted:
+            first = next(iter(errors.values()))
             raise with_sentence(first, f"{first} The other topics were not changed either.")
         if lost is None:
             context.waiting("Change accepted. Waiting for the brokers to report it.")
-        proofs = (proof_of(context.admin, one, is_taken=lost is None) for one in taken)
-        seen = await asyncio.gather(*map(context.sees, proofs))
-        unseen = ", ".join(one.owner.name for one, is_seen in zip(taken, seen, strict=True) if not is_seen)
-        done, count = sum(seen), len(change.topics)
+        proofs = (proof_of(context.admin, topic, is_taken=lost is None) for topic in accepted)
+        verified = await asyncio.gather(*map(context.sees, proofs))
+        unverified = ", ".join(
+            topic.owner.name for topic, is_verified in zip(accepted, verified, strict=True) if not is_verified
+        )
+        done, count = sum(verified), len(change.topics)
         text = f"Changed {count if done == count else f'{done} of {count}'} topics: {done_text(change.topics[0])}."
-        others = (text,) if done and unseen else ()  # "Changed 0" would say that none was.
+        others = (text,) if done and unverified else ()  # "Changed 0" would say that none was.
         return Evidence(
             lost,
-            not unseen,
+            not unverified,
             done=text,
-            unknown=f"The outcome for {unseen} is unknown: the new values could not be read back.",
-            unseen=f"The change to {unseen} was accepted, but the brokers do not report it yet.",
-            is_whole=not refused,
-            notes=(*others, *map(str, refused.values())),
+            unknown=f"The outcome for {unverified} is unknown: the new values could not be read back.",
+            unseen=f"The change to {unverified} was accepted, but the brokers do not report it yet.",
+            is_whole=not errors,
+            notes=(*others, *map(str, errors.values())),
         )
 
 
-async def _ask(
+async def _send_request(
     admin: AdminClient, change: AlterConfigs, timeout_s: float, *, validate_only: bool
 ) -> Sequence[ChangeResult]:
     """Send IncrementalAlterConfigs to the controller and return the results in topic order."""
-    resources = {(one.owner.kind, one.owner.name): steps_of(one) for one in change.topics}
+    resources = {(topic.owner.kind, topic.owner.name): steps_of(topic) for topic in change.topics}
 
     async def send(link: Link) -> Sequence[ChangeResult]:
-        told = await alter_configs(link, resources, validate_only=validate_only)
-        return [told[one] for one in resources]
+        response = await alter_configs(link, resources, validate_only=validate_only)
+        return [response[resource] for resource in resources]
 
     return await admin.client.on_controller(send, timeout_s)
 
 
-def _refused(change: AlterConfigs, answers: Sequence[ChangeResult]) -> dict[str, RequestError]:
+def _errors_by_topic(change: AlterConfigs, results: Sequence[ChangeResult]) -> dict[str, RequestError]:
     """Return a RequestError for each topic whose change was rejected."""
     return {
-        one.owner.name: refusal_of(one, answer)
-        for one, answer in zip(change.topics, answers, strict=False)
-        if answer.code
+        topic.owner.name: refusal_of(topic, result)
+        for topic, result in zip(change.topics, results, strict=False)
+        if result.code
     }
 
 
-def _undo(
-    topics: Sequence[AlterConfig], ways_back: Sequence[AlterConfig | None], target: ConnectionConfig
+def _undo_commands(
+    topics: Sequence[AlterConfig], inverses: Sequence[AlterConfig | None], target: ConnectionConfig
 ) -> Iterator[str]:
     """Yield one undo command for each set of topics that had the same previous values."""
-    alike: dict[str, list[AlterConfig]] = {}
-    for topic, back in zip(topics, ways_back, strict=True):
-        alike.setdefault("" if back is None else str(steps_of(back)), []).append(back or topic)
-    for steps, some in alike.items():
+    topics_by_steps: dict[str, list[AlterConfig]] = {}
+    for topic, inverse in zip(topics, inverses, strict=True):
+        topics_by_steps.setdefault("" if inverse is None else str(steps_of(inverse)), []).append(
+            inverse or topic
+        )
+    for steps, group in topics_by_steps.items():
         if steps:
-            yield ktui_line(_words(some, some[0]), target)
+            yield ktui_line(_command_args(group, group[0]), target)
         else:
-            yield f"unknown for {', '.join(_names(some))}, because the current configs cannot be read"
+            yield f"unknown for {', '.join(_topic_names(group))}, because the current configs cannot be read"
 
 
-def _words(topics: Sequence[AlterConfig], change: AlterConfig) -> tuple[str, ...]:
+def _command_args(topics: Sequence[AlterConfig], change: AlterConfig) -> tuple[str, ...]:
     """Return the `config set` or `config delete` command line that applies `change` to all the topics."""
     return config_words([word for topic in topics for word in topic.owner.words], change)
 
 
-def _names(topics: Sequence[AlterConfig]) -> tuple[str, ...]:
+def _topic_names(topics: Sequence[AlterConfig]) -> tuple[str, ...]:
     return tuple(topic.owner.name for topic in topics)

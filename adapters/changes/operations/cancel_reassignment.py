@@ -41,7 +41,7 @@ from ktui.adapters.common.errors import ConfigError, NothingToDo, RequestError
 from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen
 
-_UNKNOWN_END = (
+_UNKNOWN_OUTCOME_MESSAGE = (
     "The reassignments are no longer running, but it is unknown whether they completed or were cancelled."
 )
 
@@ -104,8 +104,8 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
 
     async def plan(self, context: PlanContext, change: CancelReassignment) -> Draft:
         running = await running_moves(context.admin, context.target.timeout_s)
-        there = await partitions_there(context.admin, change.partitions)
-        moves = {key: running[key] for key in there if key in running}
+        partitions = await partitions_there(context.admin, change.partitions)
+        moves = {key: running[key] for key in partitions if key in running}
         if not moves:
             raise NothingToDo("Nothing to do: none of these partitions is being reassigned.")
         throttled = await best_effort(look_at(context.admin, ()))
@@ -114,16 +114,18 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             topic: tuple(index for index in indexes if (topic, index) in moves)
             for topic, indexes in change.partitions.items()
         }
-        still = len(there) - len(moves)
-        left_out = (
-            (f"Skipping {counted(still, 'partition')} with no reassignment in progress.",) if still else ()
+        idle_count = len(partitions) - len(moves)
+        skipped = (
+            (f"Skipping {counted(idle_count, 'partition')} with no reassignment in progress.",)
+            if idle_count
+            else ()
         )
         return Draft(
             CancelReassignment({topic: indexes for topic, indexes in chosen.items() if indexes}, moves),
             request=f"AlterPartitionReassignments: cancel for {counted(len(moves), 'partition')}",
             undo="Start the reassignment again. Data that was already copied will be copied again.",
-            facts=tuple(_facts(moves)),
-            warnings=(*left_out, *_warnings(involved, throttled)),
+            facts=tuple(_plan_lines(moves)),
+            warnings=(*skipped, *_throttle_warnings(involved, throttled)),
         )
 
     def parameters(self, plan: Plan, change: CancelReassignment) -> Mapping[str, object]:
@@ -135,57 +137,63 @@ class CancelReassignmentOperation(Operation[CancelReassignment]):
             topic: dict.fromkeys(indexes) for topic, indexes in change.partitions.items()
         }
         timeout_s = context.timeout_s * SERVER_SHARE
-        told, lost = await context.told(
+        results, lost = await context.told(
             context.admin.client.on_controller(
                 lambda link: alter_reassignments(link, moves, timeout_s=timeout_s), context.timeout_s
             )
         )
-        told = {} if told is None else told
-        asked = {(topic, index) for topic, indexes in change.partitions.items() for index in indexes}
-        over = {key for key, one in told.items() if one.code == ErrorCode.NO_REASSIGNMENT_IN_PROGRESS}
-        refused = {key: one for key, one in told.items() if one.code and key not in over}
-        if len(refused) == len(asked):
-            key, one = next(iter(refused.items()))
-            raise RequestError(one.code, one.code_name, _why(key, one))
-        left = await context.patience.until(
-            lambda: _moving(context, asked - refused.keys()),
+        results = {} if results is None else results
+        requested = {(topic, index) for topic, indexes in change.partitions.items() for index in indexes}
+        not_running = {
+            key for key, result in results.items() if result.code == ErrorCode.NO_REASSIGNMENT_IN_PROGRESS
+        }
+        rejected = {key: result for key, result in results.items() if result.code and key not in not_running}
+        if len(rejected) == len(requested):
+            key, result = next(iter(rejected.items()))
+            raise RequestError(result.code, result.code_name, _failure_message(key, result))
+        remaining = await context.patience.until(
+            lambda: _still_reassigning(context, requested - rejected.keys()),
             lambda moving: moving is not UNKNOWN and not moving,
         )
-        notes = tuple(_why(*item) for item in refused.items())
-        if left is UNKNOWN or left:
-            why = (
+        notes = tuple(_failure_message(*item) for item in rejected.items())
+        if remaining is UNKNOWN or remaining:
+            reason = (
                 "the running reassignments cannot be listed"
-                if left is UNKNOWN
-                else f"the cluster is still reassigning {counted(len(left), 'partition')}"
+                if remaining is UNKNOWN
+                else f"the cluster is still reassigning {counted(len(remaining), 'partition')}"
             )
-            unknown = f"It is unknown whether the reassignments were cancelled: {why}."
+            unknown = f"It is unknown whether the reassignments were cancelled: {reason}."
             return Evidence(
-                lost, False, unknown=unknown, unseen=f"The cancellation was accepted, but {why}.", notes=notes
+                lost,
+                False,
+                unknown=unknown,
+                unseen=f"The cancellation was accepted, but {reason}.",
+                notes=notes,
             )
-        arrived = over if lost is None else await _ended_by_themselves(context, change)
-        if arrived is None:
-            return Evidence(lost, False, unknown=_UNKNOWN_END)
-        if arrived:
+        completed = not_running if lost is None else await _wait_for_completed_partitions(context, change)
+        if completed is None:
+            return Evidence(lost, False, unknown=_UNKNOWN_OUTCOME_MESSAGE)
+        if completed:
             notes = (
-                f"The reassignment of {counted(len(arrived), 'partition')} had already completed or been "
+                f"The reassignment of {counted(len(completed), 'partition')} had already completed or been "
                 "cancelled.",
                 *notes,
             )
-        count = len(asked) - len(arrived) - len(refused)
+        count = len(requested) - len(completed) - len(rejected)
         text = (
             f"Cancelled the reassignment of {counted(count, 'partition')}."
             if count
             else "Nothing was cancelled."
         )
-        return Evidence(lost, True, done=text, is_whole=not refused, notes=notes)
+        return Evidence(lost, True, done=text, is_whole=not rejected, notes=notes)
 
 
-def _why(key: TopicPartition, told: ChangeResult) -> str:
+def _failure_message(key: TopicPartition, result: ChangeResult) -> str:
     """Return a sentence that says why a partition's reassignment was not cancelled."""
-    return f"The reassignment of {key[0]}-{key[1]} was not cancelled: {told.sentence}."
+    return f"The reassignment of {key[0]}-{key[1]} was not cancelled: {result.sentence}."
 
 
-async def _ended_by_themselves(
+async def _wait_for_completed_partitions(
     context: ApplyContext, change: CancelReassignment
 ) -> set[TopicPartition] | None:
     """Poll for the partitions whose reassignment completed before the cancellation arrived.
@@ -193,52 +201,54 @@ async def _ended_by_themselves(
     Used after a lost response. Returns None if this cannot be determined in time.
     """
 
-    async def look() -> set[TopicPartition] | None:
-        return or_none(await best_effort(_arrived(context.admin, change)))
+    async def poll() -> set[TopicPartition] | None:
+        return or_none(await best_effort(_completed_partitions(context.admin, change)))
 
-    return await context.patience.until(look, lambda found: found is not None)
+    return await context.patience.until(poll, lambda found: found is not None)
 
 
-async def _arrived(admin: AdminClient, change: CancelReassignment) -> set[TopicPartition] | None:
+async def _completed_partitions(admin: AdminClient, change: CancelReassignment) -> set[TopicPartition] | None:
     """Return the partitions that are on their target brokers.
 
     Returns None if any partition is on neither its target brokers nor its original ones.
     """
     topics = await admin.topics_named(list(change.partitions))
-    now = {(name, p.index): set(p.replicas) for name, topic in topics.items() for p in topic.partitions}
-    arrived: set[TopicPartition] = set()
+    replicas = {(name, p.index): set(p.replicas) for name, topic in topics.items() for p in topic.partitions}
+    completed: set[TopicPartition] = set()
     for key, move in change.moves.items():
-        if now.get(key) == set(move.replicas) - set(move.removing):
-            arrived.add(key)
-        elif now.get(key) != set(move.replicas) - set(move.adding):
+        if replicas.get(key) == set(move.replicas) - set(move.removing):
+            completed.add(key)
+        elif replicas.get(key) != set(move.replicas) - set(move.adding):
             return None
-    return arrived
+    return completed
 
 
-async def _moving(context: ApplyContext, asked: set[TopicPartition]) -> set[TopicPartition] | Unknown:
+async def _still_reassigning(
+    context: ApplyContext, requested: set[TopicPartition]
+) -> set[TopicPartition] | Unknown:
     """Return the requested partitions that are still being reassigned, or UNKNOWN if they cannot be listed."""
     running = await best_effort(running_moves(context.admin, context.timeout_s))
-    return UNKNOWN if running is UNKNOWN else asked & running.keys()
+    return UNKNOWN if running is UNKNOWN else requested & running.keys()
 
 
-def _warnings(involved: Collection[int], now: Throttled | Unknown) -> Iterator[str]:
+def _throttle_warnings(involved: Collection[int], throttles: Throttled | Unknown) -> Iterator[str]:
     """Warn that a throttle on the involved brokers stays in place after the cancellation."""
-    if now is UNKNOWN:
+    if throttles is UNKNOWN:
         yield f"It is unknown whether the brokers are throttled. Any throttle stays in place until you run: {CLEAR}"
-    elif throttled := sorted(now.brokers.keys() & involved):
-        named = named_brokers(throttled).capitalize()
+    elif throttled := sorted(throttles.brokers.keys() & involved):
+        brokers = named_brokers(throttled).capitalize()
         yield (
-            f"{named} throttled. Unless a ktui process is waiting for this reassignment, the throttle stays in "
+            f"{brokers} throttled. Unless a ktui process is waiting for this reassignment, the throttle stays in "
             f"place until you run: {CLEAR}"
         )
 
 
-def _facts(moves: Mapping[TopicPartition, Reassignment]) -> Iterator[str]:
+def _plan_lines(moves: Mapping[TopicPartition, Reassignment]) -> Iterator[str]:
     """Yield a line per partition with the brokers that it stops copying to and those that it stays on."""
     for (topic, index), move in moves.items():
         staying = tuple(broker for broker in move.replicas if broker not in move.adding)
-        yield f"{topic}-{index}   stops copying to {_ids(move.adding)}   stays on {_ids(staying)}"
+        yield f"{topic}-{index}   stops copying to {_format_broker_ids(move.adding)}   stays on {_format_broker_ids(staying)}"
 
 
-def _ids(brokers: Replicas) -> str:
+def _format_broker_ids(brokers: Replicas) -> str:
     return ", ".join(map(str, brokers)) or "none"

@@ -75,32 +75,32 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
 
     async def plan(self, context: PlanContext, change: ClearThrottle) -> Draft:
         topics = change.topics or tuple(topic.name for topic in context.snapshot.topics)
-        seen = await look_at(context.admin, topics, [broker.id for broker in context.snapshot.brokers])
-        unseen = tuple(_unseen(seen))
-        if not seen.is_on:
-            if seen.missing_right is not None:
-                raise seen.missing_right
-            if unseen:
+        throttles = await look_at(context.admin, topics, [broker.id for broker in context.snapshot.brokers])
+        unchecked = tuple(_unchecked_broker_messages(throttles))
+        if not throttles.is_on:
+            if throttles.missing_right is not None:
+                raise throttles.missing_right
+            if unchecked:
                 raise NoResponseError(
                     " ".join(
-                        ("Nothing was changed: none of the brokers that responded is throttled.", *unseen)
+                        ("Nothing was changed: none of the brokers that responded is throttled.", *unchecked)
                     )
                 )
             raise NothingToDo("Nothing to do: no broker is throttled.")
         running = await best_effort(running_moves(context.admin, context.target.timeout_s))
-        still = (
+        warning = (
             "It is unknown whether any reassignments are running. If so, they will continue unthrottled."
             if running is UNKNOWN
             else f"The reassignment of {counted(len(running), 'partition')} is still running and will continue "
             "unthrottled."
         )
         return Draft(
-            ClearThrottle(seen.topics, tuple(sorted(seen.brokers)), unseen),
+            ClearThrottle(throttles.topics, tuple(sorted(throttles.brokers)), unchecked),
             request="IncrementalAlterConfigs: delete the throttle configs",
             undo="Set the same rates again.",
             receiver="each throttled broker, and the controller for topic configs",
-            facts=(*_facts(seen), *unseen),
-            warnings=(still,) if running is UNKNOWN or running else (),
+            facts=(*_plan_lines(throttles), *unchecked),
+            warnings=(warning,) if running is UNKNOWN or running else (),
         )
 
     def parameters(self, plan: Plan, change: ClearThrottle) -> Mapping[str, object]:
@@ -112,48 +112,50 @@ class ClearThrottleOperation(Operation[ClearThrottle]):
         lost = None
         if any(isinstance(error, (ConnectionBroke, ProtocolError)) for error in failed.values()):
             lost = "A response was lost."
-            if not await context.sees(Proof(True, partial(_is_off, context.admin, change, set(failed)))):
+            if not await context.sees(
+                Proof(True, partial(_is_throttle_removed, context.admin, change, set(failed)))
+            ):
                 names = ", ".join(owner.text for owner in failed)
                 return Evidence(
                     lost, False, unknown=f"It is unknown whether the throttle was removed from {names}."
                 )
             failed = {}
-        told = [f"{owner.text} ({error})" for owner, error in failed.items()]
+        failures = [f"{owner.text} ({error})" for owner, error in failed.items()]
         if failed and len(failed) == len(change.brokers) + len(change.topics):
-            raise RequestError(0, "NOT_CHANGED", f"The throttle was not removed from {told[0]}.")
+            raise RequestError(0, "NOT_CHANGED", f"The throttle was not removed from {failures[0]}.")
         text = "Removed the throttle."
         if failed:
-            text = f"Removed the throttle, except from {'; '.join(told)}."
+            text = f"Removed the throttle, except from {'; '.join(failures)}."
         elif change.unseen:
             text = "Removed the throttle from the brokers that responded."
         return Evidence(lost, True, done=text, is_whole=not (failed or change.unseen), notes=change.unseen)
 
 
-async def _is_off(admin: AdminClient, change: ClearThrottle, owners: set[ConfigOwner]) -> bool:
+async def _is_throttle_removed(admin: AdminClient, change: ClearThrottle, owners: set[ConfigOwner]) -> bool:
     """Return whether all brokers responded and none of the given brokers or topics is throttled."""
-    now = await look_at(admin, change.topics)
-    throttled = {*map(ConfigOwner.broker, now.brokers), *map(ConfigOwner.topic, now.topics)}
-    return not now.unread and owners.isdisjoint(throttled)
+    throttles = await look_at(admin, change.topics)
+    throttled = {*map(ConfigOwner.broker, throttles.brokers), *map(ConfigOwner.topic, throttles.topics)}
+    return not throttles.unread and owners.isdisjoint(throttled)
 
 
-def _facts(seen: Throttled) -> Iterator[str]:
+def _plan_lines(throttles: Throttled) -> Iterator[str]:
     """Yield a line for each broker and topic whose throttle will be removed."""
-    for broker, rate in sorted(seen.brokers.items()):
-        now = "unknown rate" if rate is None else f"{rate:,} bytes per second"
-        yield f"broker {broker}   {now} → none"
-    for topic in seen.topics:
-        damaged = seen.damaged.get(topic)
-        why = (
+    for broker, rate in sorted(throttles.brokers.items()):
+        rate_text = "unknown rate" if rate is None else f"{rate:,} bytes per second"
+        yield f"broker {broker}   {rate_text} → none"
+    for topic in throttles.topics:
+        damaged = throttles.damaged.get(topic)
+        note = (
             ""
             if damaged is None
             else f"   {damaged}: an empty entry prevents Kafka 2.6 to 3.2 brokers from starting"
         )
-        yield f"topic {topic}   throttled replicas → none{why}"
+        yield f"topic {topic}   throttled replicas → none{note}"
 
 
-def _unseen(seen: Throttled) -> Iterator[str]:
+def _unchecked_broker_messages(throttles: Throttled) -> Iterator[str]:
     """Yield a message for each broker whose throttle could not be read."""
-    for broker in seen.down:
+    for broker in throttles.down:
         yield f"Broker {broker} is down and may still be throttled."
-    for broker in seen.unread:
+    for broker in throttles.unread:
         yield f"Broker {broker} could not be queried and may still be throttled."

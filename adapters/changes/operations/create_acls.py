@@ -56,26 +56,26 @@ class CreateAclsOperation(RulesOperation[CreateAcls]):
         return ("acl", "create", *rule_words(change.asked or change.entries)[0])
 
     def kafka_words(self, change: CreateAcls) -> tuple[str, ...]:
-        words = kafka_rule_words(change.asked or change.entries)
-        return ("kafka-acls.sh", "--add", *words) if words else ()
+        args = kafka_rule_words(change.asked or change.entries)
+        return ("kafka-acls.sh", "--add", *args) if args else ()
 
     async def plan(self, context: PlanContext, change: CreateAcls) -> Draft:
-        there = await rules_now(context.admin)
-        new = tuple(entry for entry in dict.fromkeys(change.entries) if entry not in there)
+        existing = await rules_now(context.admin)
+        new = tuple(entry for entry in dict.fromkeys(change.entries) if entry not in existing)
         if not new:
             raise NothingToDo("Nothing was changed: these ACLs already exist.")
         names_hosts = any(entry.host != ANY_HOST for entry in new)
         has_cidr = await _supports_cidr(context.admin) if names_hosts else None
         undo = "; ".join(
-            ktui_line(("acl", "delete", *words, "--confirm", principal), context.target)
+            ktui_line(("acl", "delete", *args, "--confirm", principal), context.target)
             for principal in principals(new)
-            for words in rule_words(entry for entry in new if entry.principal == principal)
+            for args in rule_words(entry for entry in new if entry.principal == principal)
         )
         return Draft(
             CreateAcls(new, change.entries),
             request=f"CreateAcls: {counted(len(new), 'ACL')}",
             undo=undo,
-            warnings=tuple(_warnings(new, there, has_cidr)),
+            warnings=tuple(_plan_warnings(new, existing, has_cidr)),
             facts=texts(new, "+"),
         )
 
@@ -95,10 +95,12 @@ async def _supports_cidr(admin: AdminClient) -> bool | None:
     return supports_cidr(metadata_version_text(level) if level else None, [release_of(versions.ranges)])
 
 
-def _warnings(new: Sequence[AclEntry], there: Sequence[AclEntry], has_cidr: bool | None) -> Iterator[str]:
+def _plan_warnings(
+    new: Sequence[AclEntry], existing: Sequence[AclEntry], has_cidr: bool | None
+) -> Iterator[str]:
     """Yield warnings about ACLs that have no effect, are the first on their resource, or deny access."""
     yield from dict.fromkeys(warning for entry in new for warning in idle_warnings(entry, has_cidr=has_cidr))
-    if resources := [*first_of_resource(new, there)]:
+    if resources := [*first_of_resource(new, existing)]:
         first = "This is the first ACL" if len(resources) == 1 else "These are the first ACLs"
         yield (
             f"{first} on {', '.join(resources)}. Clients that rely on allow.everyone.if.no.acl.found will "

@@ -62,17 +62,22 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
     async def plan(self, context: PlanContext, change: CreateConnector) -> Draft:
         worker, undone = change.worker, f"{change.connector} was not created"
         await refuse_other_cluster(worker, context.identity.cluster_id)
-        await _refuse_twin(change)
-        own = await worker.declared(change.values)
-        values = own.meant(change.values)
+        await _check_name_is_free(change)
+        configuration = await worker.declared(change.values)
+        values = configuration.meant(change.values)
         await refuse_invalid(worker, change.connector, values, undone)
-        begins = () if change.initial_state is None else (f"initial state: {change.initial_state.lower()}",)
+        initial_state = (
+            () if change.initial_state is None else (f"initial state: {change.initial_state.lower()}",)
+        )
         return Draft(
             replace(change, values=values),
             request="POST /connectors",
             receiver=f"{worker.url}, which forwards the request to the leader worker",
             undo=self.undo(change, context.target),
-            facts=(*begins, *(f"{name}   {value}" for name, value in sorted(own.shown(values).items()))),
+            facts=(
+                *initial_state,
+                *(f"{name}   {value}" for name, value in sorted(configuration.shown(values).items())),
+            ),
         )
 
     async def send(self, context: ApplyContext, plan: Plan, change: CreateConnector) -> str | None:
@@ -86,12 +91,12 @@ class CreateConnectorOperation(RunningOperation[CreateConnector]):
         return has_values(change, change.values)
 
 
-async def _refuse_twin(change: CreateConnector) -> None:
+async def _check_name_is_free(change: CreateConnector) -> None:
     """Raise RequestError if a connector with this name already exists."""
     try:
         await change.worker.connector(change.connector)
-    except RequestError as refused:
-        if refused.code != NOT_FOUND:
+    except RequestError as error:
+        if error.code != NOT_FOUND:
             raise
         return
     text = (

@@ -79,13 +79,13 @@ class CreateTopicOperation(Operation[CreateTopic]):
         collision = collision_in(context.snapshot, change.name)
         if collision is not None:
             raise RequestError(ErrorCode.INVALID_TOPIC_EXCEPTION, "INVALID_TOPIC_EXCEPTION", collision)
-        _refuse_unknown_brokers(change, context.identity)
+        _check_assigned_brokers_are_up(change, context.identity)
         defaults = or_none(await best_effort(context.admin.defaults())) or Defaults()
         partitions = len(change.assignment) if change.assignment is not None else change.partitions
         delete = ktui_line(("topic", "delete", change.name, "--confirm", change.name), context.target)
         return Draft(
             change,
-            request=f"CreateTopics: {_shape(change, defaults)}",
+            request=f"CreateTopics: {_describe_request(change, defaults)}",
             undo=f"Delete the topic: {delete}",
             warnings=create_warnings(
                 change, defaults, context.identity.brokers, is_strict=is_strict(context.identity.release)
@@ -115,14 +115,14 @@ class CreateTopicOperation(Operation[CreateTopic]):
                 return
         except AuthorizationError:
             return
-        raise _refusal(change, ChangeResult(ErrorCode.TOPIC_ALREADY_EXISTS))
+        raise _request_error(change, ChangeResult(ErrorCode.TOPIC_ALREADY_EXISTS))
 
     async def validate(self, admin: AdminClient, change: CreateTopic, timeout_s: float) -> ChangeResult:
         """Run CreateTopics in validate-only mode. The result has the settings that the topic would get."""
-        answer = await admin.create(change, validate_only=True, timeout_s=timeout_s)
-        if answer.code:
-            raise _refusal(change, answer)
-        return answer
+        result = await admin.create(change, validate_only=True, timeout_s=timeout_s)
+        if result.code:
+            raise _request_error(change, result)
+        return result
 
     def tried(self, change: CreateTopic, answer: ChangeResult) -> str:
         """Return the message for a successful dry run, with the partition count and replication factor if known."""
@@ -134,21 +134,21 @@ class CreateTopicOperation(Operation[CreateTopic]):
 
     async def apply(self, context: ApplyContext, plan: Plan, change: CreateTopic) -> Evidence:
         context.sent(plan)
-        answer, lost = await context.answer(
+        result, lost = await context.answer(
             context.admin.create(change, validate_only=False, timeout_s=context.timeout_s)
         )
-        if answer is not None and answer.code:
-            raise _refusal(change, answer)
-        topic_id = answer.topic_id if answer is not None else None
-        partitions = answer.partitions if answer is not None else None
+        if result is not None and result.code:
+            raise _request_error(change, result)
+        topic_id = result.topic_id if result is not None else None
+        partitions = result.partitions if result is not None else None
         expected = partitions or (len(change.assignment) if change.assignment else change.partitions)
         if lost is None:
             context.waiting("Topic created. Waiting for every partition to have a leader.")
-        seen = await watch_created(context.admin, change.name, topic_id, expected, context.patience)
-        return _evidence(change, seen, lost, context.patience.wait_s)
+        observed = await watch_created(context.admin, change.name, topic_id, expected, context.patience)
+        return _build_evidence(change, observed, lost, context.patience.wait_s)
 
 
-def _refuse_unknown_brokers(change: CreateTopic, identity: Identity) -> None:
+def _check_assigned_brokers_are_up(change: CreateTopic, identity: Identity) -> None:
     """Raise RequestError if a manual assignment in ZooKeeper mode names a broker that is not up.
 
     In that mode the controller accepts any broker ID, and the resulting topic can never be deleted.
@@ -164,7 +164,7 @@ def _refuse_unknown_brokers(change: CreateTopic, identity: Identity) -> None:
         raise RequestError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, "INVALID_REPLICA_ASSIGNMENT", text)
 
 
-def _shape(change: CreateTopic, defaults: Defaults) -> str:
+def _describe_request(change: CreateTopic, defaults: Defaults) -> str:
     """Summarize the requested name, partition count, replication factor and configs for the plan."""
     if change.assignment is not None:
         return f"{change.name}, {counted(len(change.assignment), 'partition')} with a manual assignment"
@@ -173,32 +173,32 @@ def _shape(change: CreateTopic, defaults: Defaults) -> str:
         ("replication factor", change.replication_factor, defaults.replication_factor),
     )
     parts = [change.name]
-    for what, asked, default in numbers:
-        told = f"{what} {asked}" if asked is not None else f"{what} from the cluster default"
-        parts.append(told if asked is not None or default is None else f"{told} ({default})")
+    for label, requested, default in numbers:
+        text = f"{label} {requested}" if requested is not None else f"{label} from the cluster default"
+        parts.append(text if requested is not None or default is None else f"{text} ({default})")
     parts += [f"{name}={value}" for name, value in change.configs.items()]
     return ", ".join(parts)
 
 
-def _evidence(change: CreateTopic, seen: Created, lost: str | None, waited_s: float) -> Evidence:
+def _build_evidence(change: CreateTopic, observed: Created, lost: str | None, waited_s: float) -> Evidence:
     """Return the evidence of whether the topic was created as requested."""
-    topic, name = seen.topic, change.name
-    why = seen.reason if seen.is_hidden else f"the topic did not appear within {waited_s:.0f}s"
+    topic, name = observed.topic, change.name
+    reason = observed.reason if observed.is_hidden else f"the topic did not appear within {waited_s:.0f}s"
     shape = ""
     if topic is not None:
-        why = "the topic exists, but without the requested partitions and replicas"
+        reason = "the topic exists, but without the requested partitions and replicas"
         factor = len(topic.partitions[0].replicas) if topic.partitions else 0
         shape = f"{counted(len(topic.partitions), 'partition')}, replication factor {factor}"
-    return seen.evidence(
+    return observed.evidence(
         lost,
-        topic is not None and _is_as_asked(topic, change),
-        made=f"Created {name}" if seen.is_hidden else f"{name} was created",
+        topic is not None and _matches_request(topic, change),
+        made=f"Created {name}" if observed.is_hidden else f"{name} was created",
         done=f"Created {name}: {shape}.",
-        unknown=f"It is unknown whether {name} was created: {why}.",
+        unknown=f"It is unknown whether {name} was created: {reason}.",
     )
 
 
-def _is_as_asked(topic: TopicDescription, change: CreateTopic) -> bool:
+def _matches_request(topic: TopicDescription, change: CreateTopic) -> bool:
     """Return whether the topic has the requested partition count and replicas."""
     if change.assignment is not None:
         rows = sorted(topic.partitions, key=lambda partition: partition.index)
@@ -209,33 +209,33 @@ def _is_as_asked(topic: TopicDescription, change: CreateTopic) -> bool:
     return change.replication_factor is None or factors == {change.replication_factor}
 
 
-def _refusal(change: CreateTopic, answer: ChangeResult) -> RequestError:
+def _request_error(change: CreateTopic, result: ChangeResult) -> RequestError:
     """Convert a failed CreateTopics result into a RequestError."""
-    return refusal_error(answer, f"{change.name} was not created", _sentence(change, answer))
+    return refusal_error(result, f"{change.name} was not created", _error_message(change, result))
 
 
-def _sentence(change: CreateTopic, answer: ChangeResult) -> str | None:
+def _error_message(change: CreateTopic, result: ChangeResult) -> str | None:
     """Return a specific message for a CreateTopics error code, or None if there is none."""
-    name, words = change.name, words_of(answer)
-    match answer.code:
+    name, detail = change.name, words_of(result)
+    match result.code:
         case c if c in LACKS_RIGHT:
             return (
                 f"Not authorized: creating {name} requires Create on the topic or on the cluster. Nothing was "
                 "created."
             )
-        case c if c == ErrorCode.TOPIC_ALREADY_EXISTS and "marked for deletion" in (answer.message or ""):
+        case c if c == ErrorCode.TOPIC_ALREADY_EXISTS and "marked for deletion" in (result.message or ""):
             return f"{name} is still being deleted. Wait for the deletion to finish before reusing the name."
         case c if c == ErrorCode.TOPIC_ALREADY_EXISTS:
             return f"Topic {name} already exists. Nothing was created."
         case c if c == ErrorCode.INVALID_TOPIC_EXCEPTION:
-            return f"The cluster rejected the topic name {name}{words}"
+            return f"The cluster rejected the topic name {name}{detail}"
         case c if c == ErrorCode.INVALID_PARTITIONS:
-            return f"{name} was not created: the number of partitions is invalid{words}"
+            return f"{name} was not created: the number of partitions is invalid{detail}"
         case c if c == ErrorCode.INVALID_REPLICATION_FACTOR:
             factor = "" if change.replication_factor is None else f" {change.replication_factor}"
-            return f"{name} was not created: the replication factor{factor} is invalid{words}"
+            return f"{name} was not created: the replication factor{factor} is invalid{detail}"
         case c if c == ErrorCode.INVALID_REPLICA_ASSIGNMENT:
-            return f"{name} was not created: the replica assignment is invalid{words}"
+            return f"{name} was not created: the replica assignment is invalid{detail}"
         case c if c == ErrorCode.INVALID_CONFIG:
-            return f"{name} was not created: its configuration is invalid{words}"
+            return f"{name} was not created: its configuration is invalid{detail}"
     return None

@@ -54,26 +54,28 @@ class DeleteAclsOperation(RulesOperation[DeleteAcls]):
         return ("acl", "delete", *rule_words(change.asked or change.entries)[0], *confirmed)
 
     def kafka_words(self, change: DeleteAcls) -> tuple[str, ...]:
-        words = kafka_rule_words(change.asked or change.entries)
-        return ("kafka-acls.sh", "--remove", *words) if words else ()
+        args = kafka_rule_words(change.asked or change.entries)
+        return ("kafka-acls.sh", "--remove", *args) if args else ()
 
     async def plan(self, context: PlanContext, change: DeleteAcls) -> Draft:
-        there = await rules_now(context.admin)
-        found = tuple(entry for entry in dict.fromkeys(change.entries) if entry in there)
+        existing = await rules_now(context.admin)
+        found = tuple(entry for entry in dict.fromkeys(change.entries) if entry in existing)
         if not found:
-            _refuse_missing(change, there)
-        gone = (f"This ACL does not exist: {entry.text}." for entry in change.entries if entry not in there)
-        undo = "; ".join(ktui_line(("acl", "create", *words), context.target) for words in rule_words(found))
+            _check_acls_exist(change, existing)
+        missing = (
+            f"This ACL does not exist: {entry.text}." for entry in change.entries if entry not in existing
+        )
+        undo = "; ".join(ktui_line(("acl", "create", *args), context.target) for args in rule_words(found))
         return Draft(
             DeleteAcls(found, change.entries),
             request=f"DeleteAcls: {counted(len(found), 'ACL')}",
             undo=undo,
-            warnings=(*gone, *_warnings(found, there)),
+            warnings=(*missing, *_plan_warnings(found, existing)),
             facts=texts(found, "-"),
         )
 
     async def recheck(self, admin: AdminClient, change: DeleteAcls) -> None:
-        _refuse_missing(change, await rules_now(admin))
+        _check_acls_exist(change, await rules_now(admin))
 
     async def send(self, link: Link, entries: Sequence[AclEntry]) -> Sequence[object]:
         return await delete_acls(link, entries)
@@ -82,17 +84,17 @@ class DeleteAclsOperation(RulesOperation[DeleteAcls]):
         return set(there).isdisjoint(entries)
 
 
-def _refuse_missing(change: DeleteAcls, there: Sequence[AclEntry]) -> None:
+def _check_acls_exist(change: DeleteAcls, existing: Sequence[AclEntry]) -> None:
     """Raise RequestError if any of the ACLs to delete does not exist."""
-    missing = next((entry for entry in change.entries if entry not in there), None)
+    missing = next((entry for entry in change.entries if entry not in existing), None)
     if missing is not None:
         raise RequestError(0, "NOT_FOUND", f"Nothing was deleted. This ACL does not exist: {missing.text}.")
 
 
-def _warnings(entries: Sequence[AclEntry], there: Sequence[AclEntry]) -> Iterator[str]:
+def _plan_warnings(entries: Sequence[AclEntry], existing: Sequence[AclEntry]) -> Iterator[str]:
     """Warn about resources that will be left without ACLs, and about deleting Deny ACLs."""
-    rest = [entry for entry in there if entry not in entries]
-    if resources := ", ".join(first_of_resource(entries, rest)):
+    remaining = [entry for entry in existing if entry not in entries]
+    if resources := ", ".join(first_of_resource(entries, remaining)):
         yield (
             f"No ACLs will remain on {resources}. Depending on allow.everyone.if.no.acl.found, either "
             "everyone or only super users will have access."
