@@ -1,4 +1,4 @@
-"""A connector forgotten with its configuration."""
+"""Deletes a connector and its configuration."""
 
 from __future__ import annotations
 
@@ -12,12 +12,14 @@ from ktui.adapters.connectors.model import Connector
 
 
 class DeleteConnector(ConnectorChange):
-    """The connector with this name."""
+    """A request to delete a connector."""
 
     __slots__ = ()
 
 
 class DeleteConnectorOperation(ConnectorOperation[DeleteConnector]):
+    """The operation that deletes a connector and waits until the worker no longer reports it."""
+
     name = "delete-connector"
     change = DeleteConnector
     uses = (DocumentedChange("delete a connector", "connector delete"),)

@@ -1,4 +1,4 @@
-"""A group forgotten with all its offsets, while it has no members."""
+"""Deletes a group and all its committed offsets. The group must have no members."""
 
 from __future__ import annotations
 
@@ -35,14 +35,16 @@ from ktui.frozen import frozen
 
 @frozen
 class DeleteGroup(Change):
-    """The group with this name."""
+    """A request to delete a group and its committed offsets."""
 
     group: str
     topics: tuple[str, ...] = ()
-    """Those that it has offsets on, which go with it; known once it is planned."""
+    """The topics on which the group has committed offsets. Set during planning."""
 
 
 class DeleteGroupOperation(Operation[DeleteGroup]):
+    """The operation that deletes an empty group and waits until it is no longer listed."""
+
     name = "delete-group"
     change = DeleteGroup
     uses = (
@@ -90,7 +92,10 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
         return {"facts": list(plan.facts)}
 
     async def recheck(self, admin: AdminClient, change: DeleteGroup) -> None:
-        """It has no members, but others may set offsets for it."""
+        """Raise RequestError if the group has gained members, or offsets on new topics, since it was planned.
+
+        Other clients can commit offsets for a group even while it has no members.
+        """
         there, undone = await group_there(admin, change.group), f"{change.group} was not deleted"
         refuse_live(there, undone)
         if more := sorted(set(_topics(there)) - set(change.topics)):
@@ -117,10 +122,12 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
 
 
 def _topics(there: GroupThere) -> tuple[str, ...]:
+    """Return the sorted names of the topics on which the group has committed offsets."""
     return tuple(sorted({topic for topic, _ in there.offsets}))
 
 
 def _undo(there: GroupThere) -> str:
+    """Return the plan's explanation of whether the deletion can be undone."""
     if there.unseen is not None:
         return "Offsets that cannot be read cannot be restored."
     if not there.offsets:
@@ -130,7 +137,9 @@ def _undo(there: GroupThere) -> str:
 
 
 async def _is_gone(admin: AdminClient, group: str) -> bool:
-    """A broker that did not answer may still list it."""
+    """Return whether no broker lists the group. Returns False if a broker did not respond, since it may still
+    have the group.
+    """
     try:
         await find_group(admin, group)
     except RequestError as refused:
@@ -139,6 +148,7 @@ async def _is_gone(admin: AdminClient, group: str) -> bool:
 
 
 def _refusal(change: DeleteGroup, told: ChangeResult) -> RequestError:
+    """Convert a failed DeleteGroups result into a RequestError."""
     undone = f"{change.group} was not deleted"
     own = f"{undone}: it now has active members." if told.code in LIVE else None
     return refusal_error(told, undone, own, needs=f"Delete on group {change.group}")

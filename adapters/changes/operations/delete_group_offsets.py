@@ -1,4 +1,6 @@
-"""The offsets of a group on some topics forgotten; it may have members as long as none of them reads these."""
+"""Deletes a group's committed offsets for some topics. The group may have members, as long as none consumes
+those topics.
+"""
 
 from __future__ import annotations
 
@@ -26,12 +28,16 @@ from ktui.frozen import frozen
 
 @frozen
 class DeleteGroupOffsets(OffsetsChange):
+    """A request to delete a group's committed offsets for the given topics."""
+
     topics: tuple[str, ...]
     offsets: tuple[tuple[str, int, int], ...] = ()
-    """Topic, partition index and the offset that is forgotten; known once it is planned."""
+    """The (topic, partition, offset) entries to delete. Set during planning."""
 
 
 class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
+    """The operation that deletes a group's committed offsets with OffsetDelete."""
+
     name = "delete-group-offsets"
     change = DeleteGroupOffsets
     api = ApiKey.OFFSET_DELETE
@@ -99,6 +105,7 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         return change.topics
 
     def keys(self, change: DeleteGroupOffsets) -> Collection[TopicPartition]:
+        """Return the partitions whose offsets are deleted."""
         return [(topic, index) for topic, index, _ in change.offsets]
 
     async def send(self, link: Link, change: DeleteGroupOffsets) -> Mapping[TopicPartition, ChangeResult]:
@@ -109,14 +116,17 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         return there.offsets.keys().isdisjoint(self.keys(change))
 
     def sentence(self, change: DeleteGroupOffsets) -> str:
+        """Return the success message."""
         return f"Deleted {counted(len(change.offsets), 'offset')} from group {change.group}."
 
     def why(self, key: TopicPartition, told: ChangeResult) -> str | None:
+        """Return a failure reason if the group is still consuming the partition's topic, or None for other errors."""
         is_read = told.code in (ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, ErrorCode.NON_EMPTY_GROUP)
         return f"its members are consuming {key[0]}. Stop them first" if is_read else None
 
 
 def _refuse_read(there: GroupThere, change: DeleteGroupOffsets, undone: str) -> None:
+    """Raise RequestError if a member of the group is consuming any of the topics."""
     read = next((topic for topic in change.topics if there.seen.reads(topic)), None)
     if read is not None:
         code = ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC

@@ -1,4 +1,4 @@
-"""Limits of a user, a client id or an address deleted, all of them unless some are named."""
+"""Deletes all or some of the quotas of a user, client ID or IP address."""
 
 from __future__ import annotations
 
@@ -36,11 +36,15 @@ from ktui.frozen import frozen
 
 @frozen
 class DeleteQuota(QuotaChange):
+    """A request to delete the quotas of a user, client ID or IP address."""
+
     keys: tuple[str, ...] = ()
-    """Of the limits that are deleted; without any all of them."""
+    """The keys of the quotas to delete. If empty, all the entity's quotas are deleted."""
 
 
 class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
+    """The operation that deletes client quotas with AlterClientQuotas."""
+
     name = "delete-quota"
     change = DeleteQuota
     uses = (
@@ -82,13 +86,18 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
         return kafka_quota_words(change.entity, change.limits)
 
     def told(self, change: DeleteQuota) -> str:
+        """Return the names of the deleted quotas, separated by commas."""
         return ", ".join(map(name_of, change.limits))
 
     async def limits(self, admin: AdminClient, change: DeleteQuota) -> Limits:
+        """Read the entity's current quotas and return those to delete, each mapped to None."""
         return self._gone(change, limits_now(await quotas_now(admin), change.entity))
 
     def _gone(self, change: DeleteQuota, before: Mapping[str, float]) -> Limits:
-        """Raises RequestError if there is nothing to delete."""
+        """Return the quota keys to delete, each mapped to None.
+
+        Raises RequestError if the entity has no quotas or lacks one of the named ones.
+        """
         if not before:
             raise RequestError(0, "NOT_FOUND", f"{self.undone(change)}: it has no quotas.")
         missing = next((key for key in change.keys if key not in before), None)

@@ -1,4 +1,4 @@
-"""The oldest records of a topic deleted, up to an offset or to a time. Asked of the leader of each partition."""
+"""Deletes a topic's oldest records, up to an offset or a timestamp. Requests go to each partition's leader."""
 
 from __future__ import annotations
 
@@ -38,24 +38,30 @@ _MOST_FACTS: Final = 200
 
 @frozen
 class DeleteRecords(Change):
-    """Records before `offset`, or older than `time_ms` (since the epoch), in the partitions given (None: in all)."""
+    """A request to delete the records before `offset`, or older than `time_ms` (milliseconds since the epoch).
+
+    If `partitions` is None, all partitions are affected.
+    """
 
     topic: str
     offset: int | None = None
     time_ms: int | None = None
     partitions: tuple[int, ...] | None = None
     before: Mapping[int, int] = field(default_factory=dict)
-    """By partition: the first offset that stays; known once it is planned. Partitions with nothing to delete lack."""
+    """The first offset to keep in each partition that has records to delete. Set during planning."""
     topic_id: bytes | None = None
     zone: tzinfo | None = UTC
-    """In which the time is written for people. None: this machine's."""
+    """The time zone in which the cutoff time is displayed, or None for the local time zone."""
 
     @property
     def time_text(self) -> str:
+        """Return the cutoff time formatted for display, or "" if the cutoff is an offset."""
         return "" if self.time_ms is None else written(self.time_ms, self.zone)
 
 
 class DeleteRecordsOperation(Operation[DeleteRecords]):
+    """The operation that deletes a topic's oldest records by advancing each partition's log start offset."""
+
     name = "delete-records"
     change = DeleteRecords
     uses = (
@@ -161,17 +167,18 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
 
 @frozen
 class _Missing:
-    """Of a partition whose leader has not answered."""
+    """The result for a partition whose leader did not respond, with the reason and whether the request was sent."""
 
     why: str
     was_sent: bool = False
 
 
 _Told = dict[int, DeletedRecords | _Missing]
-"""What became of each partition."""
+"""The result for each partition, by partition index."""
 
 
 def _evidence(change: DeleteRecords, told: _Told, lost: str | None) -> Evidence:
+    """Combine the per-partition results into evidence. Raises an AdapterError if every partition definitely failed."""
     cuts = {index: one for index, one in told.items() if isinstance(one, DeletedRecords)}
     refused = {index: one.told for index, one in cuts.items() if one.told.code}
     unsent = {index: one.why for index, one in told.items() if isinstance(one, _Missing) and not one.was_sent}
@@ -196,7 +203,7 @@ def _evidence(change: DeleteRecords, told: _Told, lost: str | None) -> Evidence:
 
 
 _Bounds = dict[int, tuple[int, int, int]]
-"""By partition: the first offset now, the first that stays, the end."""
+"""The log start offset, the first offset to keep and the end offset of each partition."""
 
 
 def _partitions(topic: TopicDescription, change: DeleteRecords) -> list[TopicPartition]:
@@ -214,6 +221,7 @@ def _partitions(topic: TopicDescription, change: DeleteRecords) -> list[TopicPar
 
 
 async def _bounds(admin: AdminClient, change: DeleteRecords, topic: TopicDescription) -> _Bounds:
+    """Fetch each partition's offset range and compute the first offset to keep."""
     partitions, leaders = _partitions(topic, change), LeaderMap([topic])
     ranges = all_values(await admin.client.offset_ranges(partitions, leaders))
     at_time: Mapping[TopicPartition, int] = {}
@@ -223,14 +231,17 @@ async def _bounds(admin: AdminClient, change: DeleteRecords, topic: TopicDescrip
     for key in sorted(ranges):
         first, end = ranges[key].first, ranges[key].end
         cut = change.offset if change.offset is not None else at_time[key]
-        # No record is as new as the time: all of them are older.
+        # No record is at or after the timestamp, so all of them are deleted.
         cut = end if cut == _UNKNOWN_OFFSET else cut
         bounds[key[1]] = (first, min(max(cut, first), end), end)
     return bounds
 
 
 async def _cut_everywhere(context: ApplyContext, change: DeleteRecords) -> _Told:
-    """What each leader says, asked again where another broker leads by now, and where an answer was lost."""
+    """Send DeleteRecords to every leader and return the result for each partition.
+
+    Partitions whose leader has changed or whose response was lost are retried.
+    """
     told: _Told = dict.fromkeys(change.before, _Missing("its leader is unknown"))
 
     def left() -> list[int]:
@@ -242,7 +253,7 @@ async def _cut_everywhere(context: ApplyContext, change: DeleteRecords) -> _Told
         topic = or_none(await best_effort(context.admin.topic(change.topic)))
         if topic is not None and topic.id == change.topic_id:
             for index, one in (await _cut(context, change, topic, left())).items():
-                # What was sent once may have been done, whatever else is said later.
+                # A request that was sent may have been applied, so only a success replaces that state.
                 if _is_done(one) or not _was_sent(told[index]):
                     told[index] = one
         return left()
@@ -252,6 +263,7 @@ async def _cut_everywhere(context: ApplyContext, change: DeleteRecords) -> _Told
 
 
 def _was_sent(one: DeletedRecords | _Missing) -> bool:
+    """Return whether the request was sent but got no response."""
     return isinstance(one, _Missing) and one.was_sent
 
 
@@ -262,7 +274,7 @@ def _is_done(one: DeletedRecords | _Missing) -> bool:
 async def _found_cut(
     admin: AdminClient, change: DeleteRecords, wanted: Collection[int]
 ) -> dict[int, DeletedRecords]:
-    """Those of the partitions that begin where they should by now."""
+    """Return a success result for each partition whose log start offset has reached the cutoff."""
     topic = await topic_there(admin, change.topic, change.topic_id)
     partitions = [(topic.name, index) for index in wanted]
     first = known_values(await admin.client.list_offsets(partitions, OffsetSpec.EARLIEST, LeaderMap([topic])))
@@ -296,6 +308,7 @@ async def _cut(
 
 
 def _outcome(result: DeletedRecords | _Missing | AdapterError, leader: int) -> DeletedRecords | _Missing:
+    """Convert a leader's result or error into a response, or `_NoResponse` if it is missing or timed out."""
     if leader < 0:
         return _Missing("it has no leader")
     if isinstance(result, RequestError):
@@ -309,6 +322,7 @@ def _outcome(result: DeletedRecords | _Missing | AdapterError, leader: int) -> D
 
 
 def _facts(bounds: _Bounds) -> Iterator[str]:
+    """Yield a line per partition that shows how many offsets will be deleted."""
     for index, (first, cut, end) in list(bounds.items())[:_MOST_FACTS]:
         if cut > first:
             yield f"partition {index}   {first:,} → {cut:,}   deletes {cut - first:,} of {end - first:,} offsets"
@@ -319,6 +333,7 @@ def _facts(bounds: _Bounds) -> Iterator[str]:
 
 
 def _warnings(change: DeleteRecords, bounds: _Bounds) -> Iterator[str]:
+    """Yield warnings about the cutoff time, partitions that will be emptied and lagging consumer groups."""
     if change.time_ms is not None:
         yield f"Records written before {change.time_text} will be deleted.{remark_of_future(change.time_ms)}"
     emptied = [index for index, (first, cut, end) in bounds.items() if cut == end > first]
@@ -328,5 +343,6 @@ def _warnings(change: DeleteRecords, bounds: _Bounds) -> Iterator[str]:
 
 
 def _refusal(change: DeleteRecords, told: ChangeResult) -> RequestError:
+    """Convert a failed DeleteRecords result into a RequestError."""
     needs = f"Delete on topic {change.topic}"
     return refusal_error(told, f"{change.topic} was not changed", needs=needs)

@@ -1,6 +1,6 @@
-"""Schemas deleted: so that they can be registered again under their ids, or for good.
+"""Soft-deletes or permanently deletes schemas. A soft-deleted schema can be registered again under the same ID.
 
-Confluent's registry deletes for good only what was deleted before, so that takes two requests.
+Confluent's registry only permanently deletes schemas that are already soft-deleted, so that takes two requests.
 """
 
 from __future__ import annotations
@@ -35,20 +35,24 @@ _AT_ONCE: Final = 8
 
 @frozen
 class DeleteSchema(SchemaChange):
-    """All versions without a `version`."""
+    """A request to delete one version of a subject, or all versions if `version` is None.
+
+    `for_good` makes the deletion permanent.
+    """
 
     subject: str
     version: int | None = None
     for_good: bool = False
     numbers: tuple[int, ...] | None = None
-    """The versions that it was planned for."""
+    """The version numbers that the plan covers."""
 
     @property
     def text(self) -> str:
+        """Return the subject's name for messages, with the version if there is one."""
         return self.subject if self.version is None else str(SubjectVersion(self.subject, self.version))
 
     def left(self, *, with_deleted: bool) -> tuple[int, ...]:
-        """Those of the versions that the registry still has; for a thread."""
+        """Return the selected versions that the registry still has. This blocks, so run it in a thread."""
         try:
             numbers = self.registry.numbers(self.subject, with_deleted=with_deleted)
         except Absent:
@@ -56,14 +60,20 @@ class DeleteSchema(SchemaChange):
         return tuple(number for number in numbers if self.version in (None, number))
 
     async def kept(self) -> tuple[int, ...]:
-        """Those that it is about: also what was deleted before, where that can only be deleted for good."""
+        """Return the versions that the deletion applies to.
+
+        Soft-deleted versions are included if the deletion is permanent or no other version is left.
+        """
         there = await in_thread(partial(self.left, with_deleted=False))
         if there and not self.for_good:
             return there
         return await in_thread(partial(self.left, with_deleted=True)) or there
 
     async def user_of(self, numbers: Sequence[int]) -> SubjectVersion | None:
-        """One that refers to one of these and stays. Registries are slow: several are asked for at once."""
+        """Return a schema that references one of these versions and is not being deleted, or None.
+
+        Registries are slow, so several versions are queried concurrently.
+        """
         places = asyncio.Semaphore(_AT_ONCE)
 
         async def users(number: int) -> tuple[SubjectVersion, ...]:
@@ -77,6 +87,7 @@ class DeleteSchema(SchemaChange):
         return next(stays, None)
 
     def _referring(self, number: int) -> tuple[SubjectVersion, ...]:
+        """Return the schemas that reference one version of the subject."""
         try:
             return self.registry.referring(SubjectVersion(self.subject, number))
         except NoSuchPath:
@@ -84,6 +95,8 @@ class DeleteSchema(SchemaChange):
 
 
 class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
+    """The operation that soft-deletes or permanently deletes a subject or one of its versions."""
+
     name = "delete-schema"
     change = DeleteSchema
     uses = (DocumentedChange("delete schemas", "schema delete"),)
@@ -111,7 +124,10 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         return ("schema", "delete", change.subject, *version, *for_good, *confirmed)
 
     async def plan(self, context: PlanContext, change: DeleteSchema) -> Draft:
-        """RequestError while others refer to it: every registry would be left with schemas that cannot be read."""
+        """Plan the deletion. Raises RequestError if the schema does not exist or another schema references it.
+
+        In any registry, deleting a referenced schema would leave the schemas that use it unreadable.
+        """
         undone = f"{change.text} was not deleted"
         there = await in_thread(partial(change.left, with_deleted=False))
         kept = await change.kept()
@@ -151,7 +167,9 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         )
 
     async def recheck(self, admin: AdminClient, change: DeleteSchema) -> None:
-        """Producers may register versions at any time."""
+        """Raise RequestError if the versions have changed since planning. Producers can register versions at
+        any time.
+        """
         if await change.kept() != change.numbers:
             raise changed_meanwhile(change.text, "deleted")
 
@@ -194,12 +212,13 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
 async def _send(
     context: ApplyContext, change: DeleteSchema, *, for_good: bool
 ) -> tuple[tuple[int, ...], str | None]:
-    """The versions that are gone, and why there is no answer, although it was sent."""
+    """Send one delete request, and return the deleted versions and the reason if the response was lost."""
     send = partial(change.registry.delete, change.subject, change.version, for_good=for_good)
     try:
         gone, lost = await context.told(in_thread(send))
     except NotInRegistry:
-        # Somebody was faster, or the registry knows one kind of deletion only: what is left is looked at.
+        # Another client deleted it first, or the registry has only one kind of deletion. The caller checks what
+        # remains.
         return (), None
     except RegistryDeclined as error:
         raise RequestError(0, "REFUSED", f"{change.text} was not deleted: {error}") from None

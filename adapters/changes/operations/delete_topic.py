@@ -1,4 +1,7 @@
-"""The end of a topic: by its id where the cluster has ids, its definition saved before, watched until it is gone."""
+"""Deletes a topic and waits until it is gone.
+
+The topic's definition is saved first. The topic is deleted by ID if the cluster supports topic IDs.
+"""
 
 from __future__ import annotations
 
@@ -31,6 +34,8 @@ from ktui.adapters.typed.fields import Field
 
 
 class DeleteTopicOperation(Operation[DeleteTopic]):
+    """The operation that saves a topic's definition, deletes the topic and waits until it is gone."""
+
     name = "delete-topic"
     change = DeleteTopic
     uses = (
@@ -54,7 +59,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         return ("topic", "delete", change.name, "--confirm", change.name)
 
     def kafka_words(self, change: DeleteTopic) -> tuple[str, ...]:
-        """It deletes by name, never by id."""
+        """Return the equivalent `kafka-topics.sh` command, which deletes by name and never by ID."""
         return ("kafka-topics.sh", "--delete", "--topic", change.name)
 
     async def plan(self, context: PlanContext, change: DeleteTopic) -> Draft:
@@ -116,12 +121,16 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
 
 
 def definition_of(topic: TopicDescription, overrides: Mapping[str, str] | None) -> Definition:
+    """Return the replica assignment and config overrides needed to recreate a topic."""
     rows = sorted(topic.partitions, key=lambda partition: partition.index)
     return Definition(topic.name, topic.id, tuple(row.replicas for row in rows), overrides)
 
 
 async def send_deletion(context: ApplyContext, change: DeleteTopic, definition: Definition) -> Evidence:
-    """Raises RequestError if the cluster said no."""
+    """Send DeleteTopics for one topic, wait for it to disappear and return the evidence.
+
+    Raises RequestError if the cluster rejects the request.
+    """
     answer, lost = await context.answer(context.admin.delete(change, timeout_s=context.timeout_s))
     if answer is not None and answer.code:
         raise await _refusal(context.admin, change, answer)
@@ -133,8 +142,9 @@ async def send_deletion(context: ApplyContext, change: DeleteTopic, definition: 
 
 
 def _evidence(change: DeleteTopic, seen: Deleted, lost: str | None, waited_s: float) -> Evidence:
+    """Return the evidence of whether the topic was deleted, is queued for deletion or still exists."""
     name, after = change.name, f"after {waited_s:.0f}s, {seen.reason}"
-    if seen.is_queued:  # That shows that the controller has accepted it, with or without an answer.
+    if seen.is_queued:  # A queued deletion proves that the controller accepted it, even without a response.
         text = f"The deletion of {name} is queued: {seen.reason}. The cluster will complete it automatically."
         return Evidence(None, False, unseen=text, pending=OutcomeState.QUEUED, notes=(lost,) if lost else ())
     other = seen.successor
@@ -151,7 +161,7 @@ def _evidence(change: DeleteTopic, seen: Deleted, lost: str | None, waited_s: fl
 
 
 async def _refusal(admin: AdminClient, change: DeleteTopic, answer: ChangeResult) -> RequestError:
-    """Tells a topic that was deleted and made anew by somebody else from one that is only gone."""
+    """Convert a failed DeleteTopics result into a RequestError, distinguishing a recreated topic from a missing one."""
     if answer.code == ErrorCode.UNKNOWN_TOPIC_ID:
         other = or_none(await best_effort(admin.topic(change.name)))
         if other is not None and other.id != change.topic_id:
@@ -160,6 +170,7 @@ async def _refusal(admin: AdminClient, change: DeleteTopic, answer: ChangeResult
 
 
 def _sentence(change: DeleteTopic, answer: ChangeResult) -> str | None:
+    """Return a specific message for a DeleteTopics error code, or None if there is none."""
     match answer.code:
         case c if c in LACKS_RIGHT:
             return (

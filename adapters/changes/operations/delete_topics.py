@@ -1,4 +1,8 @@
-"""Several topics deleted at once: each listed, by id, with its definition saved; all or none are sent."""
+"""Deletes several topics at once.
+
+Each topic is listed in the plan, has its definition saved and is deleted by ID. Either all requests are sent or
+none is.
+"""
 
 from __future__ import annotations
 
@@ -25,10 +29,14 @@ _ONE = DeleteTopicOperation()
 
 @frozen
 class DeleteTopics(Change):
+    """A request to delete several topics."""
+
     topics: tuple[DeleteTopic, ...]
 
 
 class DeleteTopicsOperation(Operation[DeleteTopics]):
+    """The operation that deletes several topics concurrently, with one request per topic."""
+
     name = "delete-topics"
     change = DeleteTopics
     uses = (
@@ -90,7 +98,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         }
 
     async def recheck(self, admin: AdminClient, change: DeleteTopics) -> None:
-        """All or none: when one has gone or is another one by now, no other is sent before it."""
+        """Raise RequestError if any topic has been deleted or recreated, so that no request is sent."""
         for topic in change.topics:
             await topic_there(admin, topic.name, topic.topic_id)
 
@@ -110,6 +118,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
 
 
 def _evidence(change: DeleteTopics, ended: list[Evidence | BaseException]) -> Evidence:
+    """Combine the results of the individual deletions. Raises the first error if all of them failed."""
     sent = [end for end in ended if isinstance(end, Evidence)]
     failed = {
         topic.name: end
@@ -120,7 +129,7 @@ def _evidence(change: DeleteTopics, ended: list[Evidence | BaseException]) -> Ev
         raise next(iter(failed.values()))
     done, count = sum(one.is_seen for one in sent), len(change.topics)
     notes = [sentence for one in sent for sentence in (one.sentences[1:] if one.is_seen else one.sentences)]
-    # A refusal names its topic.
+    # A RequestError already names its topic.
     notes += [
         str(why) if isinstance(why, RequestError) else f"{name} was not deleted: {why}"
         for name, why in failed.items()
@@ -140,6 +149,7 @@ def _evidence(change: DeleteTopics, ended: list[Evidence | BaseException]) -> Ev
 
 
 def _fact(topic: DeleteTopic, impact: Impact) -> str:
+    """Return a line with the topic's partition count, size and number of offsets."""
     size = "size unknown" if impact.size_bytes is None else f"{impact.size_bytes:,} bytes"
     held = "offsets unknown" if impact.offsets is None else counted(impact.offsets, "offset")
     records = "no records" if impact.is_empty else held

@@ -1,4 +1,4 @@
-"""A SCRAM user deleted, or one of its mechanisms."""
+"""Deletes a SCRAM user, or its credentials for some mechanisms."""
 
 from __future__ import annotations
 
@@ -31,10 +31,12 @@ from ktui.frozen import frozen
 
 @frozen
 class DeleteUser(CredentialsChange):
-    """Its credentials: rules and quotas of the user stay."""
+    """A request to delete a user's SCRAM credentials. The user's ACLs and quotas are kept."""
 
 
 class DeleteUserOperation(CredentialsOperation[DeleteUser]):
+    """The operation that deletes SCRAM credentials with AlterUserScramCredentials."""
+
     name = "delete-user"
     change = DeleteUser
     uses = (
@@ -86,12 +88,14 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
         )
 
     def after(self, change: DeleteUser, mechanisms: Collection[str]) -> Iterations:
+        """Return an empty mapping, since no credentials remain for the deleted mechanisms."""
         return {}
 
     async def send(self, link: Link, change: DeleteUser, mechanism: str) -> ChangeResult:
         return await delete_credential(link, change.user, mechanism)
 
     def told(self, change: DeleteUser, mechanisms: Collection[str]) -> str:
+        """Return the success message, which names any mechanisms that the user still has."""
         kept = [name for name in change.before or {} if name not in mechanisms]
         return (
             f"{change.user} now has only {' and '.join(kept)} credentials."
@@ -101,6 +105,7 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
 
 
 def _warnings(change: DeleteUser, before: Iterations, principal: str | None) -> Iterator[str]:
+    """Yield warnings about clients that will fail to authenticate, and about the ACLs and quotas that remain."""
     kept = [name for name in before if name not in change.mechanisms]
     how = f" with {' and '.join(change.mechanisms)}" if kept else ""
     yield f"Clients will no longer be able to authenticate as {change.user}{how}. Existing connections stay open."

@@ -1,4 +1,4 @@
-"""Settings of a connector: set and taken away one by one, all others as they are."""
+"""Sets and removes individual configs of a connector, leaving the others unchanged."""
 
 from __future__ import annotations
 
@@ -33,21 +33,28 @@ _UNKNOWN: Final = Configuration(declared=None)
 
 @frozen
 class EditConnector(ConnectorChange):
-    """`sets`: values by name; one that is given as it is shown stays as it is."""
+    """A request to set and remove configs of a connector.
+
+    `sets` maps names to new values. A value that is passed exactly as it is displayed leaves the config
+    unchanged.
+    """
 
     sets: Values = field(default_factory=dict)
     deletes: tuple[str, ...] = ()
     before: Configuration = _UNKNOWN
-    """As it was when it was planned."""
+    """The connector's configuration when the plan was made."""
     after: Values = field(default_factory=dict)
+    """The complete configuration to send. Set during planning."""
 
     @property
     def shown(self) -> Mapping[str, str | Secret]:
-        """What may be seen of `sets`."""
+        """Return the values in `sets` for display, with secrets hidden."""
         return self.before.shown(self.sets)
 
 
 class EditConnectorOperation(RunningOperation[EditConnector]):
+    """The operation that updates a connector's configuration and waits for its state to settle."""
+
     name = "edit-connector"
     change = EditConnector
     uses = (DocumentedChange("change connector configs", "connector edit"),)
@@ -100,7 +107,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
         )
 
     def undo(self, change: EditConnector, target: ConnectionConfig) -> str:
-        """As far as the values of before may be written down."""
+        """Describe how to restore the previous values, without revealing secrets."""
         del target
         before, steps = change.before.shown(), []
         for name in (*change.sets, *change.deletes):
@@ -113,7 +120,10 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
         return "; ".join(steps) + "."
 
     async def recheck(self, admin: AdminClient, change: EditConnector) -> None:
-        """Its whole configuration is sent: what somebody else changed meanwhile would be lost."""
+        """Raise RequestError if the configuration has changed since planning.
+
+        The whole configuration is sent, so someone else's change would be overwritten.
+        """
         await super().recheck(admin, change)
         if (await change.worker.configuration(change.connector)).values != change.before.values:
             text = (
@@ -130,6 +140,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
 
 
 def _differences(change: EditConnector) -> Iterator[str]:
+    """Yield an "old → new" plan line for each changed config."""
     before = change.before.shown()
     for name, value in change.shown.items():
         yield f"{name}   {before.get(name, 'not set')} → {value}"

@@ -1,4 +1,4 @@
-"""Partitions given back to their preferred leaders: the first replica of each, where it is in sync."""
+"""Runs a preferred leader election, which makes each partition's first replica its leader if that replica is in sync."""
 
 from __future__ import annotations
 
@@ -32,18 +32,20 @@ from ktui.frozen import frozen
 MOST: Final = 10_000
 _MOST_FACTS: Final = 200
 PartitionsToElect = Mapping[str, tuple[int, ...]]
-"""Partition indexes by topic."""
+"""Partition indexes, grouped by topic name."""
 PARTITIONS: Final = Field("partitions", "Partitions", metavar="[TOPIC[:P,P]]...", is_many=True, is_here=True)
 
 
 @frozen
 class ElectLeaders(Change):
-    """Those whose preferred replica leads already are left out of what is sent."""
+    """A request to elect preferred leaders. Partitions that already have their preferred leader are skipped."""
 
     partitions: PartitionsToElect
 
 
 class ElectLeadersOperation(Operation[ElectLeaders]):
+    """The operation that runs a preferred leader election and waits until the new leaders are reported."""
+
     name = "elect-leaders"
     change = ElectLeaders
     uses = (
@@ -155,7 +157,7 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
 async def partitions_there(
     admin: AdminClient, partitions: PartitionsToElect
 ) -> dict[tuple[str, int], Partition]:
-    """Raises RequestError if one is not there."""
+    """Return the current metadata of the given partitions. Raises RequestError if any of them does not exist."""
     topics = await admin.topics_named(tuple(partitions))
     rows: dict[tuple[str, int], Partition] = {}
     for name, indexes in partitions.items():
@@ -169,7 +171,9 @@ async def partitions_there(
 
 
 async def _missing(context: ApplyContext, asked: set[tuple[str, int]]) -> list[tuple[str, int]] | Unknown:
-    """Those whose preferred replica does not lead."""
+    """Return the requested partitions that are not led by their preferred replica, or UNKNOWN if metadata
+    cannot be read.
+    """
     topics = await best_effort(context.admin.topics_named(tuple(sorted({topic for topic, _ in asked}))))
     if topics is UNKNOWN:
         return UNKNOWN
@@ -183,6 +187,7 @@ async def _missing(context: ApplyContext, asked: set[tuple[str, int]]) -> list[t
 
 
 def _why_none(wanted: Mapping[tuple[str, int], Partition]) -> str:
+    """Return an error message saying that the first partition's preferred leader is not in sync."""
     (topic, index), row = next(iter(wanted.items()))
     return (
         f"No leader was changed: the preferred leader of {topic}-{index}, broker {row.replicas[0]}, "
@@ -191,6 +196,7 @@ def _why_none(wanted: Mapping[tuple[str, int], Partition]) -> str:
 
 
 def _facts(off: Mapping[tuple[str, int], Partition]) -> Iterator[str]:
+    """Yield a line per partition with its current and new leader."""
     for (topic, index), row in list(off.items())[:_MOST_FACTS]:
         now = "none" if row.leader < 0 else str(row.leader)
         yield f"{topic}-{index}   leader {now} → {row.replicas[0]}"
@@ -201,6 +207,7 @@ def _facts(off: Mapping[tuple[str, int], Partition]) -> Iterator[str]:
 def _warnings(
     wanted: Mapping[tuple[str, int], Partition], off: Mapping[tuple[str, int], Partition]
 ) -> Iterator[str]:
+    """Warn about the pause for clients, and about partitions whose preferred leader is not in sync."""
     yield "Producers and consumers of these partitions will switch to another broker. Expect a short pause."
     left_out = len(wanted) - len(off)
     if left_out:
@@ -208,9 +215,10 @@ def _warnings(
 
 
 def _why(key: tuple[str, int], told: ChangeResult) -> str:
+    """Format a partition's error as `topic-0: reason`."""
     return f"{key[0]}-{key[1]}: {told.sentence}"
 
 
 def partition_words(partitions: PartitionsToElect) -> tuple[str, ...]:
-    """`orders:0,1 payments:2`"""
+    """Return the partitions as command-line arguments, such as `orders:0,1 payments:2`."""
     return tuple(f"{topic}:{','.join(map(str, indexes))}" for topic, indexes in partitions.items())
