@@ -72,20 +72,22 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
         return ("kafka-consumer-groups.sh", "--delete", "--group", change.group)
 
     async def plan(self, context: PlanContext, change: DeleteGroup) -> Draft:
-        there = await group_there(context.admin, change.group)
-        refuse_live(there, f"{change.group} was not deleted")
-        topics = _topics(there)
-        lost = f"{counted(len(there.offsets), 'offset')} on {counted(len(topics), 'topic')} will be deleted"
-        if there.unseen is not None:
-            lost = f"The offsets to be deleted cannot all be listed: {there.unseen}"
-        elif await may_have_more(context.admin, there):
-            lost += ", along with any offsets on topics that you are not authorized to describe"
+        state = await group_there(context.admin, change.group)
+        refuse_live(state, f"{change.group} was not deleted")
+        topics = _committed_topics(state)
+        summary = (
+            f"{counted(len(state.offsets), 'offset')} on {counted(len(topics), 'topic')} will be deleted"
+        )
+        if state.unseen is not None:
+            summary = f"The offsets to be deleted cannot all be listed: {state.unseen}"
+        elif await may_have_more(context.admin, state):
+            summary += ", along with any offsets on topics that you are not authorized to describe"
         return Draft(
             replace(change, topics=topics),
             request=f"DeleteGroups: {change.group}",
-            undo=_undo(there),
-            facts=(lost, *topics[:20]),
-            receiver=there.coordinator_text,
+            undo=_undo_text(state),
+            facts=(summary, *topics[:20]),
+            receiver=state.coordinator_text,
         )
 
     def parameters(self, plan: Plan, change: DeleteGroup) -> Mapping[str, object]:
@@ -96,11 +98,11 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
 
         Other clients can commit offsets for a group even while it has no members.
         """
-        there, undone = await group_there(admin, change.group), f"{change.group} was not deleted"
-        refuse_live(there, undone)
-        if more := sorted(set(_topics(there)) - set(change.topics)):
+        state, undone = await group_there(admin, change.group), f"{change.group} was not deleted"
+        refuse_live(state, undone)
+        if new_topics := sorted(set(_committed_topics(state)) - set(change.topics)):
             text = (
-                f"{undone}: it has gained offsets on {more[0]} since the plan was made. Review the group and try "
+                f"{undone}: it has gained offsets on {new_topics[0]} since the plan was made. Review the group and try "
                 "again."
             )
             raise RequestError(0, "CHANGED_MEANWHILE", text)
@@ -109,46 +111,46 @@ class DeleteGroupOperation(Operation[DeleteGroup]):
         context.sent(plan)
         send = partial(delete_group, group=change.group)
         sending = change_group(context.admin, ApiKey.DELETE_GROUPS, change.group, send, context.timeout_s)
-        told, lost = await context.told(sending)
-        if told is not None and told.code and told.code != ErrorCode.GROUP_ID_NOT_FOUND:
-            raise _refusal(change, told)
+        result, lost = await context.told(sending)
+        if result is not None and result.code and result.code != ErrorCode.GROUP_ID_NOT_FOUND:
+            raise _request_error(change, result)
         return Evidence(
             lost,
-            await context.sees(Proof(True, partial(_is_gone, context.admin, change.group))),
+            await context.sees(Proof(True, partial(_is_deleted, context.admin, change.group))),
             done=f"Deleted group {change.group}.",
             unknown=f"It is unknown whether {change.group} was deleted.",
             unseen=f"The coordinator accepted the deletion of {change.group}, but the group is still listed.",
         )
 
 
-def _topics(there: GroupThere) -> tuple[str, ...]:
+def _committed_topics(state: GroupThere) -> tuple[str, ...]:
     """Return the sorted names of the topics on which the group has committed offsets."""
-    return tuple(sorted({topic for topic, _ in there.offsets}))
+    return tuple(sorted({topic for topic, _ in state.offsets}))
 
 
-def _undo(there: GroupThere) -> str:
+def _undo_text(state: GroupThere) -> str:
     """Return the plan's explanation of whether the deletion can be undone."""
-    if there.unseen is not None:
+    if state.unseen is not None:
         return "Offsets that cannot be read cannot be restored."
-    if not there.offsets:
+    if not state.offsets:
         return "The group has no offsets. It is recreated as soon as a consumer joins it."
-    reset = "share.auto.offset.reset" if there.listed.type is GroupType.SHARE else "auto.offset.reset"
+    reset = "share.auto.offset.reset" if state.listed.type is GroupType.SHARE else "auto.offset.reset"
     return f"not possible. New consumers in this group will start from the position set by {reset}."
 
 
-async def _is_gone(admin: AdminClient, group: str) -> bool:
+async def _is_deleted(admin: AdminClient, group: str) -> bool:
     """Return whether no broker lists the group. Returns False if a broker did not respond, since it may still
     have the group.
     """
     try:
         await find_group(admin, group)
-    except RequestError as refused:
-        return refused.code == ErrorCode.GROUP_ID_NOT_FOUND and "did not respond" not in str(refused)
+    except RequestError as error:
+        return error.code == ErrorCode.GROUP_ID_NOT_FOUND and "did not respond" not in str(error)
     return False
 
 
-def _refusal(change: DeleteGroup, told: ChangeResult) -> RequestError:
+def _request_error(change: DeleteGroup, result: ChangeResult) -> RequestError:
     """Convert a failed DeleteGroups result into a RequestError."""
     undone = f"{change.group} was not deleted"
-    own = f"{undone}: it now has active members." if told.code in LIVE else None
-    return refusal_error(told, undone, own, needs=f"Delete on group {change.group}")
+    message = f"{undone}: it now has active members." if result.code in LIVE else None
+    return refusal_error(result, undone, message, needs=f"Delete on group {change.group}")

@@ -75,13 +75,13 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         return ("kafka-consumer-groups.sh", "--delete-offsets", "--group", change.group, *topics)
 
     async def plan(self, context: PlanContext, change: DeleteGroupOffsets) -> Draft:
-        there = await group_there(context.admin, change.group)
+        state = await group_there(context.admin, change.group)
         undone = f"{change.group} was not changed"
-        refuse_share(there, undone)
-        _refuse_read(there, change, undone)
-        await refuse_hidden(context.admin, there, change.topics, undone)
+        refuse_share(state, undone)
+        _check_topics_not_consumed(state, change, undone)
+        await refuse_hidden(context.admin, state, change.topics, undone)
         chosen = tuple(
-            (*key, offset) for key, offset in sorted(there.offsets.items()) if key[0] in change.topics
+            (*key, offset) for key, offset in sorted(state.offsets.items()) if key[0] in change.topics
         )
         if not chosen:
             text = f"{undone}: it has no offsets for {', '.join(change.topics)}."
@@ -92,14 +92,16 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
             undo="Restore the previous offsets with `ktui group reset`. They are listed in the plan and in the "
             "audit log.",
             facts=tuple(f"{topic} {index}   {offset:,} → none" for topic, index, offset in chosen[:200]),
-            receiver=there.coordinator_text,
+            receiver=state.coordinator_text,
         )
 
     def parameters(self, plan: Plan, change: DeleteGroupOffsets) -> Mapping[str, object]:
-        return {"topics": list(change.topics), "offsets": [list(one) for one in change.offsets]}
+        return {"topics": list(change.topics), "offsets": [list(entry) for entry in change.offsets]}
 
     async def recheck(self, admin: AdminClient, change: DeleteGroupOffsets) -> None:
-        _refuse_read(await group_there(admin, change.group), change, f"{change.group} was not changed")
+        _check_topics_not_consumed(
+            await group_there(admin, change.group), change, f"{change.group} was not changed"
+        )
 
     def topics(self, change: DeleteGroupOffsets) -> Collection[str]:
         return change.topics
@@ -112,8 +114,8 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
         return await delete_offsets(link, change.group, self.keys(change))
 
     async def has_taken_effect(self, admin: AdminClient, change: DeleteGroupOffsets) -> bool:
-        there = await group_there(admin, change.group)
-        return there.offsets.keys().isdisjoint(self.keys(change))
+        state = await group_there(admin, change.group)
+        return state.offsets.keys().isdisjoint(self.keys(change))
 
     def sentence(self, change: DeleteGroupOffsets) -> str:
         """Return the success message."""
@@ -121,15 +123,15 @@ class DeleteGroupOffsetsOperation(OffsetsOperation[DeleteGroupOffsets]):
 
     def why(self, key: TopicPartition, told: ChangeResult) -> str | None:
         """Return a failure reason if the group is still consuming the partition's topic, or None for other errors."""
-        is_read = told.code in (ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, ErrorCode.NON_EMPTY_GROUP)
-        return f"its members are consuming {key[0]}. Stop them first" if is_read else None
+        is_consumed = told.code in (ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, ErrorCode.NON_EMPTY_GROUP)
+        return f"its members are consuming {key[0]}. Stop them first" if is_consumed else None
 
 
-def _refuse_read(there: GroupThere, change: DeleteGroupOffsets, undone: str) -> None:
+def _check_topics_not_consumed(state: GroupThere, change: DeleteGroupOffsets, prefix: str) -> None:
     """Raise RequestError if a member of the group is consuming any of the topics."""
-    read = next((topic for topic in change.topics if there.seen.reads(topic)), None)
-    if read is not None:
+    consumed = next((topic for topic in change.topics if state.seen.reads(topic)), None)
+    if consumed is not None:
         code = ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC
         raise RequestError(
-            code, name_of(code), f"{undone}: its members are consuming {read}. Stop them first."
+            code, name_of(code), f"{prefix}: its members are consuming {consumed}. Stop them first."
         )

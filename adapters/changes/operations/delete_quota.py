@@ -91,9 +91,9 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
 
     async def limits(self, admin: AdminClient, change: DeleteQuota) -> Limits:
         """Read the entity's current quotas and return those to delete, each mapped to None."""
-        return self._gone(change, limits_now(await quotas_now(admin), change.entity))
+        return self._quotas_to_delete(change, limits_now(await quotas_now(admin), change.entity))
 
-    def _gone(self, change: DeleteQuota, before: Mapping[str, float]) -> Limits:
+    def _quotas_to_delete(self, change: DeleteQuota, before: Mapping[str, float]) -> Limits:
         """Return the quota keys to delete, each mapped to None.
 
         Raises RequestError if the entity has no quotas or lacks one of the named ones.
@@ -108,12 +108,12 @@ class DeleteQuotaOperation(QuotaOperation[DeleteQuota]):
     async def plan(self, context: PlanContext, change: DeleteQuota) -> Draft:
         quotas = await quotas_now(context.admin)
         before = limits_now(quotas, change.entity)
-        gone = self._gone(change, before)
-        back = limit_words({key: before[key] for key in gone})
+        deleted = self._quotas_to_delete(change, before)
+        undo_args = limit_words({key: before[key] for key in deleted})
         return Draft(
-            replace(change, limits=gone, before=before),
+            replace(change, limits=deleted, before=before),
             request=f"AlterClientQuotas: {self.subject(change).text}",
-            undo=ktui_line(("quota", "set", *entity_words(change.entity), *back), context.target),
-            facts=difference(before, gone),
-            warnings=tuple(what_holds_then(change.entity, gone, quotas)),
+            undo=ktui_line(("quota", "set", *entity_words(change.entity), *undo_args), context.target),
+            facts=difference(before, deleted),
+            warnings=tuple(what_holds_then(change.entity, deleted, quotas)),
         )

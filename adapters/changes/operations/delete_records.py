@@ -33,7 +33,7 @@ from ktui.adapters.typed.moments import iso_utc, remark_of_future, written
 from ktui.frozen import frozen
 
 _UNKNOWN_OFFSET: Final = -1
-_MOST_FACTS: Final = 200
+_MAX_PLAN_LINES: Final = 200
 
 
 @frozen
@@ -88,8 +88,8 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
     done = "changed"
 
     def asked(self, values: Values) -> DeleteRecords:
-        (way, until), partitions = values["until"], values["partitions"] or None
-        if way == "offset":
+        (kind, until), partitions = values["until"], values["partitions"] or None
+        if kind == "offset":
             return DeleteRecords(values["topic"], until, partitions=partitions)
         return DeleteRecords(values["topic"], time_ms=until.ms, partitions=partitions, zone=until.zone)
 
@@ -114,34 +114,34 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
 
     async def plan(self, context: PlanContext, change: DeleteRecords) -> Draft:
         topic = await topic_there(context.admin, change.topic, change.topic_id)
-        bounds = await _bounds(context.admin, change, topic)
+        bounds = await _read_bounds(context.admin, change, topic)
         if change.offset is not None:
             last = (end for _, _, end in bounds.values())
             refuse_moment(change.offset, last, f"{change.topic} was not changed", "--before")
         if change.time_ms is not None:
             emptied = {(topic.name, i): bound for i, bound in bounds.items() if bound[1] == bound[2]}
-            firsts, lasts = ({key: bound[at] for key, bound in emptied.items()} for at in (0, 2))
+            firsts, lasts = ({key: bound[position] for key, bound in emptied.items()} for position in (0, 2))
             undone = f"{change.topic} was not changed"
             await refuse_without_times(context.admin, {topic.name: topic}, firsts, lasts, undone)
-        before = {i: cut for i, (first, cut, end) in bounds.items() if cut > first}
+        before = {i: cutoff for i, (first, cutoff, end) in bounds.items() if cutoff > first}
         overrides = or_none(await best_effort(context.admin.overrides(change.topic))) or {}
         policy = overrides.get("cleanup.policy", "")
         if "compact" in policy and "delete" not in policy:
             text = f"Cannot delete records from {change.topic}: its cleanup.policy is compact."
             raise RequestError(ErrorCode.POLICY_VIOLATION, "POLICY_VIOLATION", text)
-        going = sum(before[index] - bounds[index][0] for index in before)
-        if not going:
+        deleted_count = sum(before[index] - bounds[index][0] for index in before)
+        if not deleted_count:
             limit = change.time_text or f"offset {change.offset}"
             text = f"{change.topic} was not changed: it has no records before {limit}."
             raise NothingToDo(text)
         return Draft(
             replace(change, before=before, topic_id=topic.id),
-            request=f"DeleteRecords: {change.topic}, {counted(going, 'offset')} in "
+            request=f"DeleteRecords: {change.topic}, {counted(deleted_count, 'offset')} in "
             f"{counted(len(before), 'partition')}",
             undo="not possible. Deleted records cannot be recovered.",
             receiver="the leader of each partition",
-            facts=tuple(_facts(bounds)),
-            warnings=tuple(_warnings(change, bounds)),
+            facts=tuple(_plan_lines(bounds)),
+            warnings=tuple(_plan_warnings(change, bounds)),
             impact=Impact(len(topic.partitions), None, topic_id=topic.id, is_internal=topic.is_internal),
         )
 
@@ -157,48 +157,58 @@ class DeleteRecordsOperation(Operation[DeleteRecords]):
 
     async def apply(self, context: ApplyContext, plan: Plan, change: DeleteRecords) -> Evidence:
         context.sent(plan)
-        told = await _cut_everywhere(context, change)
-        lost = {index: one for index, one in told.items() if isinstance(one, _Missing) and one.was_sent}
+        results = await _delete_with_retries(context, change)
+        lost = {
+            index: result
+            for index, result in results.items()
+            if isinstance(result, _NoResponse) and result.was_sent
+        }
         if lost:
-            seen = await best_effort(_found_cut(context.admin, change, lost))
-            told |= {} if seen is UNKNOWN else seen
-        return _evidence(change, told, " ".join(dict.fromkeys(one.why for one in lost.values())) or None)
+            confirmed = await best_effort(_confirm_deletions(context.admin, change, lost))
+            results |= {} if confirmed is UNKNOWN else confirmed
+        return _build_evidence(
+            change, results, " ".join(dict.fromkeys(result.why for result in lost.values())) or None
+        )
 
 
 @frozen
-class _Missing:
+class _NoResponse:
     """The result for a partition whose leader did not respond, with the reason and whether the request was sent."""
 
     why: str
     was_sent: bool = False
 
 
-_Told = dict[int, DeletedRecords | _Missing]
+_PartitionResults = dict[int, DeletedRecords | _NoResponse]
 """The result for each partition, by partition index."""
 
 
-def _evidence(change: DeleteRecords, told: _Told, lost: str | None) -> Evidence:
+def _build_evidence(change: DeleteRecords, results: _PartitionResults, lost: str | None) -> Evidence:
     """Combine the per-partition results into evidence. Raises an AdapterError if every partition definitely failed."""
-    cuts = {index: one for index, one in told.items() if isinstance(one, DeletedRecords)}
-    refused = {index: one.told for index, one in cuts.items() if one.told.code}
-    unsent = {index: one.why for index, one in told.items() if isinstance(one, _Missing) and not one.was_sent}
-    unknown = [str(index) for index in told if index not in cuts and index not in unsent]
-    done = len(cuts) - len(refused)
-    some = f"Deleted records in {done} of {counted(len(told), 'partition')}"
+    responses = {index: result for index, result in results.items() if isinstance(result, DeletedRecords)}
+    rejected = {index: result.told for index, result in responses.items() if result.told.code}
+    unsent = {
+        index: result.why
+        for index, result in results.items()
+        if isinstance(result, _NoResponse) and not result.was_sent
+    }
+    unknown = [str(index) for index in results if index not in responses and index not in unsent]
+    done = len(responses) - len(rejected)
+    summary = f"Deleted records in {done} of {counted(len(results), 'partition')}"
     if unknown:
         named = f"partition{'s' if len(unknown) > 1 else ''} {', '.join(unknown[:10])}"
-        rest = f" {some}." if len(told) > len(unknown) else ""
+        rest = f" {summary}." if len(results) > len(unknown) else ""
         return Evidence(lost, False, unknown=f"It is unknown whether records were deleted in {named}.{rest}")
-    why_not = {index: f"{one.sentence}" for index, one in refused.items()} | unsent
-    if why_not:
-        index, why = next(iter(why_not.items()))
-        if not done and refused:
-            raise _refusal(change, next(iter(refused.values())))
+    failures = {index: f"{result.sentence}" for index, result in rejected.items()} | unsent
+    if failures:
+        index, reason = next(iter(failures.items()))
+        if not done and rejected:
+            raise _request_error(change, next(iter(rejected.values())))
         if not done:
-            raise NoResponseError(f"{change.topic} was not changed. Partition {index} failed: {why}.")
-        return Evidence(lost, True, done=f"{some}. Partition {index} failed: {why}.", is_whole=False)
+            raise NoResponseError(f"{change.topic} was not changed. Partition {index} failed: {reason}.")
+        return Evidence(lost, True, done=f"{summary}. Partition {index} failed: {reason}.", is_whole=False)
     until = f", up to {change.time_text}" if change.time_text else ""
-    text = f"Deleted the oldest records from {counted(len(cuts), 'partition')} of {change.topic}{until}."
+    text = f"Deleted the oldest records from {counted(len(responses), 'partition')} of {change.topic}{until}."
     return Evidence(lost, True, done=text)
 
 
@@ -206,7 +216,7 @@ _Bounds = dict[int, tuple[int, int, int]]
 """The log start offset, the first offset to keep and the end offset of each partition."""
 
 
-def _partitions(topic: TopicDescription, change: DeleteRecords) -> list[TopicPartition]:
+def _selected_partitions(topic: TopicDescription, change: DeleteRecords) -> list[TopicPartition]:
     """Return the partitions of the change. Raises RequestError if one has no leader or does not exist."""
     by_index = {partition.index: partition for partition in topic.partitions}
     wanted = by_index if change.partitions is None else change.partitions
@@ -220,9 +230,9 @@ def _partitions(topic: TopicDescription, change: DeleteRecords) -> list[TopicPar
     return [(topic.name, index) for index in wanted]
 
 
-async def _bounds(admin: AdminClient, change: DeleteRecords, topic: TopicDescription) -> _Bounds:
+async def _read_bounds(admin: AdminClient, change: DeleteRecords, topic: TopicDescription) -> _Bounds:
     """Fetch each partition's offset range and compute the first offset to keep."""
-    partitions, leaders = _partitions(topic, change), LeaderMap([topic])
+    partitions, leaders = _selected_partitions(topic, change), LeaderMap([topic])
     ranges = all_values(await admin.client.offset_ranges(partitions, leaders))
     at_time: Mapping[TopicPartition, int] = {}
     if change.time_ms is not None:
@@ -230,119 +240,123 @@ async def _bounds(admin: AdminClient, change: DeleteRecords, topic: TopicDescrip
     bounds: _Bounds = {}
     for key in sorted(ranges):
         first, end = ranges[key].first, ranges[key].end
-        cut = change.offset if change.offset is not None else at_time[key]
+        cutoff = change.offset if change.offset is not None else at_time[key]
         # No record is at or after the timestamp, so all of them are deleted.
-        cut = end if cut == _UNKNOWN_OFFSET else cut
-        bounds[key[1]] = (first, min(max(cut, first), end), end)
+        cutoff = end if cutoff == _UNKNOWN_OFFSET else cutoff
+        bounds[key[1]] = (first, min(max(cutoff, first), end), end)
     return bounds
 
 
-async def _cut_everywhere(context: ApplyContext, change: DeleteRecords) -> _Told:
+async def _delete_with_retries(context: ApplyContext, change: DeleteRecords) -> _PartitionResults:
     """Send DeleteRecords to every leader and return the result for each partition.
 
     Partitions whose leader has changed or whose response was lost are retried.
     """
-    told: _Told = dict.fromkeys(change.before, _Missing("its leader is unknown"))
+    results: _PartitionResults = dict.fromkeys(change.before, _NoResponse("its leader is unknown"))
 
-    def left() -> list[int]:
+    def pending() -> list[int]:
         return [
-            index for index, one in told.items() if isinstance(one, _Missing) or is_retriable(one.told.code)
+            index
+            for index, result in results.items()
+            if isinstance(result, _NoResponse) or is_retriable(result.told.code)
         ]
 
-    async def ask() -> list[int]:
+    async def attempt() -> list[int]:
         topic = or_none(await best_effort(context.admin.topic(change.topic)))
         if topic is not None and topic.id == change.topic_id:
-            for index, one in (await _cut(context, change, topic, left())).items():
+            for index, result in (await _send_to_leaders(context, change, topic, pending())).items():
                 # A request that was sent may have been applied, so only a success replaces that state.
-                if _is_done(one) or not _was_sent(told[index]):
-                    told[index] = one
-        return left()
+                if _is_success(result) or not _is_response_lost(results[index]):
+                    results[index] = result
+        return pending()
 
-    await context.patience.until(ask, lambda open_ones: not open_ones)
-    return told
+    await context.patience.until(attempt, lambda remaining: not remaining)
+    return results
 
 
-def _was_sent(one: DeletedRecords | _Missing) -> bool:
+def _is_response_lost(result: DeletedRecords | _NoResponse) -> bool:
     """Return whether the request was sent but got no response."""
-    return isinstance(one, _Missing) and one.was_sent
+    return isinstance(result, _NoResponse) and result.was_sent
 
 
-def _is_done(one: DeletedRecords | _Missing) -> bool:
-    return isinstance(one, DeletedRecords) and not one.told.code
+def _is_success(result: DeletedRecords | _NoResponse) -> bool:
+    return isinstance(result, DeletedRecords) and not result.told.code
 
 
-async def _found_cut(
-    admin: AdminClient, change: DeleteRecords, wanted: Collection[int]
+async def _confirm_deletions(
+    admin: AdminClient, change: DeleteRecords, indexes: Collection[int]
 ) -> dict[int, DeletedRecords]:
     """Return a success result for each partition whose log start offset has reached the cutoff."""
     topic = await topic_there(admin, change.topic, change.topic_id)
-    partitions = [(topic.name, index) for index in wanted]
+    partitions = [(topic.name, index) for index in indexes]
     first = known_values(await admin.client.list_offsets(partitions, OffsetSpec.EARLIEST, LeaderMap([topic])))
     return {
-        index: DeletedRecords(ChangeResult(0), at)
-        for (_, index), at in first.items()
-        if at >= change.before[index]
+        index: DeletedRecords(ChangeResult(0), offset)
+        for (_, index), offset in first.items()
+        if offset >= change.before[index]
     }
 
 
-async def _cut(
+async def _send_to_leaders(
     context: ApplyContext, change: DeleteRecords, topic: TopicDescription, indexes: Collection[int]
-) -> _Told:
+) -> _PartitionResults:
     """Send DeleteRecords to the leaders once. It is idempotent, so the caller repeats it after a lost response."""
 
     async def send(
-        link: Link, led: Mapping[str, Sequence[int]]
-    ) -> dict[TopicPartition, DeletedRecords | _Missing]:
-        before = {index: change.before[index] for index in led[topic.name]}
+        link: Link, led_partitions: Mapping[str, Sequence[int]]
+    ) -> dict[TopicPartition, DeletedRecords | _NoResponse]:
+        before = {index: change.before[index] for index in led_partitions[topic.name]}
         sending = delete_records(link, topic.name, before, timeout_s=context.timeout_s * SERVER_SHARE)
         response, lost = await context.told(sending)
-        missing = _Missing(lost or "The leader omitted the partition from its response.", was_sent=True)
+        missing = _NoResponse(lost or "The leader omitted the partition from its response.", was_sent=True)
         return {(topic.name, index): (response or {}).get(index, missing) for index in before}
 
     partitions, leaders = [(topic.name, index) for index in indexes], LeaderMap([topic])
-    results: Mapping[TopicPartition, DeletedRecords | _Missing | AdapterError]
+    results: Mapping[TopicPartition, DeletedRecords | _NoResponse | AdapterError]
     results = await context.admin.client.on_leaders(
         ApiKey.DELETE_RECORDS, partitions, send, leaders, retry=NO_RETRY
     )
-    return {key[1]: _outcome(result, leaders.leader(key)) for key, result in results.items()}
+    return {key[1]: _normalize_result(result, leaders.leader(key)) for key, result in results.items()}
 
 
-def _outcome(result: DeletedRecords | _Missing | AdapterError, leader: int) -> DeletedRecords | _Missing:
+def _normalize_result(
+    result: DeletedRecords | _NoResponse | AdapterError, leader: int
+) -> DeletedRecords | _NoResponse:
     """Convert a leader's result or error into a response, or `_NoResponse` if it is missing or timed out."""
     if leader < 0:
-        return _Missing("it has no leader")
+        return _NoResponse("it has no leader")
     if isinstance(result, RequestError):
         return DeletedRecords(ChangeResult(result.code, str(result)), None)
     if isinstance(result, AdapterError):
-        return _Missing(f"cannot reach broker {leader} ({result})")
+        return _NoResponse(f"cannot reach broker {leader} ({result})")
     if isinstance(result, DeletedRecords) and result.told.code == ErrorCode.REQUEST_TIMED_OUT:
         # The leader has deleted the records, and is waiting for the other replicas.
-        return _Missing(f"The request timed out on broker {leader}.", was_sent=True)
+        return _NoResponse(f"The request timed out on broker {leader}.", was_sent=True)
     return result
 
 
-def _facts(bounds: _Bounds) -> Iterator[str]:
+def _plan_lines(bounds: _Bounds) -> Iterator[str]:
     """Yield a line per partition that shows how many offsets will be deleted."""
-    for index, (first, cut, end) in list(bounds.items())[:_MOST_FACTS]:
-        if cut > first:
-            yield f"partition {index}   {first:,} → {cut:,}   deletes {cut - first:,} of {end - first:,} offsets"
+    for index, (first, cutoff, end) in list(bounds.items())[:_MAX_PLAN_LINES]:
+        if cutoff > first:
+            yield f"partition {index}   {first:,} → {cutoff:,}   deletes {cutoff - first:,} of {end - first:,} offsets"
         else:
             yield f"partition {index}   unchanged, starts at {first:,}"
-    if len(bounds) > _MOST_FACTS:
-        yield f"and {len(bounds) - _MOST_FACTS:,} more"
+    if len(bounds) > _MAX_PLAN_LINES:
+        yield f"and {len(bounds) - _MAX_PLAN_LINES:,} more"
 
 
-def _warnings(change: DeleteRecords, bounds: _Bounds) -> Iterator[str]:
+def _plan_warnings(change: DeleteRecords, bounds: _Bounds) -> Iterator[str]:
     """Yield warnings about the cutoff time, partitions that will be emptied and lagging consumer groups."""
     if change.time_ms is not None:
         yield f"Records written before {change.time_text} will be deleted.{remark_of_future(change.time_ms)}"
-    emptied = [index for index, (first, cut, end) in bounds.items() if cut == end > first]
+    emptied = [index for index, (first, cutoff, end) in bounds.items() if cutoff == end > first]
     if emptied:
         yield f"{counted(len(emptied), 'partition')} will be left empty."
     yield "Consumer groups that have not read these records will miss them and fall back to auto.offset.reset."
 
 
-def _refusal(change: DeleteRecords, told: ChangeResult) -> RequestError:
+def _request_error(change: DeleteRecords, result: ChangeResult) -> RequestError:
     """Convert a failed DeleteRecords result into a RequestError."""
     needs = f"Delete on topic {change.topic}"
-    return refusal_error(told, f"{change.topic} was not changed", needs=needs)
+    return refusal_error(result, f"{change.topic} was not changed", needs=needs)

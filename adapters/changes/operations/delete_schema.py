@@ -30,7 +30,7 @@ from ktui.adapters.schemas.subjects import (
 from ktui.adapters.typed.fields import Field, whole_number
 from ktui.frozen import frozen
 
-_AT_ONCE: Final = 8
+_MAX_CONCURRENT_REQUESTS: Final = 8
 
 
 @frozen
@@ -64,29 +64,32 @@ class DeleteSchema(SchemaChange):
 
         Soft-deleted versions are included if the deletion is permanent or no other version is left.
         """
-        there = await in_thread(partial(self.left, with_deleted=False))
-        if there and not self.for_good:
-            return there
-        return await in_thread(partial(self.left, with_deleted=True)) or there
+        active = await in_thread(partial(self.left, with_deleted=False))
+        if active and not self.for_good:
+            return active
+        return await in_thread(partial(self.left, with_deleted=True)) or active
 
     async def user_of(self, numbers: Sequence[int]) -> SubjectVersion | None:
         """Return a schema that references one of these versions and is not being deleted, or None.
 
         Registries are slow, so several versions are queried concurrently.
         """
-        places = asyncio.Semaphore(_AT_ONCE)
+        semaphore = asyncio.Semaphore(_MAX_CONCURRENT_REQUESTS)
 
-        async def users(number: int) -> tuple[SubjectVersion, ...]:
-            async with places:
-                return await in_thread(partial(self._referring, number))
+        async def fetch_referrers(number: int) -> tuple[SubjectVersion, ...]:
+            async with semaphore:
+                return await in_thread(partial(self._referrers, number))
 
-        told = await asyncio.gather(*map(users, numbers))
-        stays = (
-            user for each in told for user in each if self.version is not None or user.subject != self.subject
+        results = await asyncio.gather(*map(fetch_referrers, numbers))
+        surviving = (
+            referrer
+            for referrers in results
+            for referrer in referrers
+            if self.version is not None or referrer.subject != self.subject
         )
-        return next(stays, None)
+        return next(surviving, None)
 
-    def _referring(self, number: int) -> tuple[SubjectVersion, ...]:
+    def _referrers(self, number: int) -> tuple[SubjectVersion, ...]:
         """Return the schemas that reference one version of the subject."""
         try:
             return self.registry.referring(SubjectVersion(self.subject, number))
@@ -129,22 +132,22 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
         In any registry, deleting a referenced schema would leave the schemas that use it unreadable.
         """
         undone = f"{change.text} was not deleted"
-        there = await in_thread(partial(change.left, with_deleted=False))
-        kept = await change.kept()
-        if not kept:
+        active = await in_thread(partial(change.left, with_deleted=False))
+        versions = await change.kept()
+        if not versions:
             raise RequestError(404, "NOT_IN_REGISTRY", f"{undone}: it is not in the registry.")
-        if not there and not change.for_good:
+        if not active and not change.for_good:
             raise NothingToDo(f"{undone}: it is already soft-deleted and can only be deleted permanently.")
-        user = await best_effort(change.user_of(kept), within_s=context.target.timeout_s)
-        if user is not UNKNOWN and user is not None:
-            raise RequestError(422, "REFERENCE_EXISTS", f"{undone}: it is referenced by {user}.")
+        referrer = await best_effort(change.user_of(versions), within_s=context.target.timeout_s)
+        if referrer is not UNKNOWN and referrer is not None:
+            raise RequestError(422, "REFERENCE_EXISTS", f"{undone}: it is referenced by {referrer}.")
         if change.registry.deletes_for_good_only and not change.for_good:
             text = (
                 f"{undone}: this registry only supports permanent deletion (--permanent), after which records "
                 "written with the schema can no longer be decoded."
             )
             raise RequestError(0, "ONLY_FOR_GOOD", text)
-        if user is UNKNOWN and change.for_good:
+        if referrer is UNKNOWN and change.for_good:
             text = f"{undone}: the registry did not report whether other schemas reference it."
             raise RequestError(0, "REFERENCES_UNKNOWN", text)
         warnings = (
@@ -152,17 +155,17 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
             if change.for_good
             else []
         )
-        if user is UNKNOWN:
+        if referrer is UNKNOWN:
             warnings.append("The registry did not report whether other schemas reference this schema.")
-        plural = "s" if len(kept) > 1 else ""
+        plural = "s" if len(versions) > 1 else ""
         return Draft(
-            replace(change, numbers=kept),
+            replace(change, numbers=versions),
             request=f"DELETE /subjects/{change.subject}{'?permanent=true' if change.for_good else ''}",
             receiver=change.registry.url,
             undo="not possible."
             if change.for_good
             else "Register the same schema again. It will get the same ID.",
-            facts=(f"{change.subject}   version{plural} {ranges_text(kept)}",),
+            facts=(f"{change.subject}   version{plural} {ranges_text(versions)}",),
             warnings=tuple(warnings),
         )
 
@@ -174,52 +177,52 @@ class DeleteSchemaOperation(SchemaOperation[DeleteSchema]):
             raise changed_meanwhile(change.text, "deleted")
 
     async def apply(self, context: ApplyContext, plan: Plan, change: DeleteSchema) -> Evidence:
-        there = await in_thread(partial(change.left, with_deleted=False))
+        active = await in_thread(partial(change.left, with_deleted=False))
         context.sent(plan)
-        gone, lost = await _send(context, change, for_good=False) if there else ((), None)
-        none: tuple[int, ...] = ()
+        deleted, lost = await _send_delete(context, change, for_good=False) if active else ((), None)
+        no_versions: tuple[int, ...] = ()
         if change.for_good and lost is not None:
-            is_gone = await context.sees(
-                Proof(none, lambda: in_thread(partial(change.left, with_deleted=False)))
+            is_deleted = await context.sees(
+                Proof(no_versions, lambda: in_thread(partial(change.left, with_deleted=False)))
             )
-            lost = None if is_gone else lost
+            lost = None if is_deleted else lost
         if change.for_good and lost is None:
             try:
-                _, lost = await _send(context, change, for_good=True)
+                _, lost = await _send_delete(context, change, for_good=True)
             except AdapterError as error:
-                if not there:
+                if not active:
                     raise
                 return acknowledged(
                     f"{change.text} was soft-deleted, but permanent deletion failed: {error}", is_whole=False
                 )
 
         for_good = " permanently" if change.for_good else ""
-        more = sorted({*gone} - {*(change.numbers or gone)})
+        unplanned = sorted({*deleted} - {*(change.numbers or deleted)})
         return Evidence(
             lost,
             await context.sees(
-                Proof(none, lambda: in_thread(partial(change.left, with_deleted=change.for_good)))
+                Proof(no_versions, lambda: in_thread(partial(change.left, with_deleted=change.for_good)))
             ),
             done=f"Deleted {change.text}{for_good}.",
             unknown=f"It is unknown whether {change.text} was deleted{for_good}.",
             unseen=f"The registry accepted the request, but has not yet deleted {change.text}{for_good}.",
-            notes=(f"Versions registered during the deletion were also deleted: {ranges_text(more)}.",)
-            if more
+            notes=(f"Versions registered during the deletion were also deleted: {ranges_text(unplanned)}.",)
+            if unplanned
             else (),
         )
 
 
-async def _send(
+async def _send_delete(
     context: ApplyContext, change: DeleteSchema, *, for_good: bool
 ) -> tuple[tuple[int, ...], str | None]:
     """Send one delete request, and return the deleted versions and the reason if the response was lost."""
     send = partial(change.registry.delete, change.subject, change.version, for_good=for_good)
     try:
-        gone, lost = await context.told(in_thread(send))
+        deleted, lost = await context.told(in_thread(send))
     except NotInRegistry:
         # Another client deleted it first, or the registry has only one kind of deletion. The caller checks what
         # remains.
         return (), None
     except RegistryDeclined as error:
         raise RequestError(0, "REFUSED", f"{change.text} was not deleted: {error}") from None
-    return gone or (), lost
+    return deleted or (), lost

@@ -64,7 +64,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
 
     async def plan(self, context: PlanContext, change: DeleteTopic) -> Draft:
         topic = await topic_there(context.admin, change.name, change.topic_id)
-        overrides, defaults, size, written, extents, readers = await asyncio.gather(
+        overrides, defaults, size, last_write_ms, ranges, readers = await asyncio.gather(
             best_effort(context.admin.overrides(topic.name)),
             best_effort(context.admin.defaults()),
             best_effort(context.admin.bytes_on_disk(topic)),
@@ -74,13 +74,13 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
         )
         overrides = or_none(overrides)
         definition = definition_of(topic, overrides)
-        offsets = None if extents is UNKNOWN else offsets_in(topic, extents)
+        offsets = None if ranges is UNKNOWN else offsets_in(topic, ranges)
         is_tiered = (overrides or {}).get("remote.storage.enable") == "true"
         known_id = topic_id_text(topic.id)
-        how = f"by ID {known_id}" if known_id else "by name (the cluster has no topic IDs)"
+        method = f"by ID {known_id}" if known_id else "by name (the cluster has no topic IDs)"
         return Draft(
             DeleteTopic(topic.name, topic.id),
-            request=f"DeleteTopics: {topic.name}, {how}",
+            request=f"DeleteTopics: {topic.name}, {method}",
             undo="Deleted records cannot be recovered. To recreate the topic empty, run: "
             f"{create_line(definition.as_spec(), context.target)}",
             warnings=(
@@ -99,7 +99,7 @@ class DeleteTopicOperation(Operation[DeleteTopic]):
                 topic_id=topic.id,
                 size_bytes=or_none(size),
                 is_internal=topic.is_internal,
-                last_write_ms=or_none(written),
+                last_write_ms=or_none(last_write_ms),
                 is_empty=offsets == 0,
                 offsets=offsets,
             ),
@@ -131,47 +131,51 @@ async def send_deletion(context: ApplyContext, change: DeleteTopic, definition: 
 
     Raises RequestError if the cluster rejects the request.
     """
-    answer, lost = await context.answer(context.admin.delete(change, timeout_s=context.timeout_s))
-    if answer is not None and answer.code:
-        raise await _refusal(context.admin, change, answer)
+    result, lost = await context.answer(context.admin.delete(change, timeout_s=context.timeout_s))
+    if result is not None and result.code:
+        raise await _request_error(context.admin, change, result)
     if lost is None:
         context.waiting("Deletion accepted. Waiting for the topic to be removed.")
     holders = replica_brokers(definition.replicas)
-    seen = await watch_deleted(context.admin, change.name, change.topic_id, holders, context.patience)
-    return _evidence(change, seen, lost, context.patience.wait_s)
+    observed = await watch_deleted(context.admin, change.name, change.topic_id, holders, context.patience)
+    return _build_evidence(change, observed, lost, context.patience.wait_s)
 
 
-def _evidence(change: DeleteTopic, seen: Deleted, lost: str | None, waited_s: float) -> Evidence:
+def _build_evidence(change: DeleteTopic, observed: Deleted, lost: str | None, waited_s: float) -> Evidence:
     """Return the evidence of whether the topic was deleted, is queued for deletion or still exists."""
-    name, after = change.name, f"after {waited_s:.0f}s, {seen.reason}"
-    if seen.is_queued:  # A queued deletion proves that the controller accepted it, even without a response.
-        text = f"The deletion of {name} is queued: {seen.reason}. The cluster will complete it automatically."
+    name, after = change.name, f"after {waited_s:.0f}s, {observed.reason}"
+    if (
+        observed.is_queued
+    ):  # A queued deletion proves that the controller accepted it, even without a response.
+        text = f"The deletion of {name} is queued: {observed.reason}. The cluster will complete it automatically."
         return Evidence(None, False, unseen=text, pending=OutcomeState.QUEUED, notes=(lost,) if lost else ())
-    other = seen.successor
+    successor = observed.successor
     return Evidence(
         lost,
-        seen.is_gone,
+        observed.is_gone,
         done=f"Deleted {name}.",
         unknown=f"It is unknown whether {name} will be deleted: {after}.",
         unseen=f"The cluster accepted the deletion of {name}, but {after}.",
         pending=OutcomeState.QUEUED,
-        notes=(f"A new topic named {name} has since been created (ID {id_text(other)}).",) if other else (),
-        topic=other,
+        notes=(f"A new topic named {name} has since been created (ID {id_text(successor)}).",)
+        if successor
+        else (),
+        topic=successor,
     )
 
 
-async def _refusal(admin: AdminClient, change: DeleteTopic, answer: ChangeResult) -> RequestError:
+async def _request_error(admin: AdminClient, change: DeleteTopic, result: ChangeResult) -> RequestError:
     """Convert a failed DeleteTopics result into a RequestError, distinguishing a recreated topic from a missing one."""
-    if answer.code == ErrorCode.UNKNOWN_TOPIC_ID:
+    if result.code == ErrorCode.UNKNOWN_TOPIC_ID:
         other = or_none(await best_effort(admin.topic(change.name)))
         if other is not None and other.id != change.topic_id:
             return made_anew(change.name, change.topic_id, other)
-    return refusal_error(answer, f"{change.name} was not deleted", _sentence(change, answer))
+    return refusal_error(result, f"{change.name} was not deleted", _error_message(change, result))
 
 
-def _sentence(change: DeleteTopic, answer: ChangeResult) -> str | None:
+def _error_message(change: DeleteTopic, result: ChangeResult) -> str | None:
     """Return a specific message for a DeleteTopics error code, or None if there is none."""
-    match answer.code:
+    match result.code:
         case c if c in LACKS_RIGHT:
             return (
                 f"Not authorized: deleting {change.name} requires Delete and Describe on the topic. Nothing "
@@ -185,6 +189,6 @@ def _sentence(change: DeleteTopic, answer: ChangeResult) -> str | None:
         case c if c in (ErrorCode.TOPIC_DELETION_DISABLED, ErrorCode.INVALID_REQUEST):
             return (
                 f"{change.name} was not deleted: topic deletion is disabled on this cluster "
-                f"(delete.topic.enable=false){words_of(answer) if answer.code == ErrorCode.INVALID_REQUEST else '.'}"
+                f"(delete.topic.enable=false){words_of(result) if result.code == ErrorCode.INVALID_REQUEST else '.'}"
             )
     return None

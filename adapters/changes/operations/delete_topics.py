@@ -24,7 +24,7 @@ from ktui.adapters.common.errors import AdapterError, ConfigError, RequestError
 from ktui.adapters.typed.fields import Field, Values
 from ktui.frozen import frozen
 
-_ONE = DeleteTopicOperation()
+_SINGLE_OPERATION = DeleteTopicOperation()
 
 
 @frozen
@@ -68,7 +68,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
         return ("topic", "delete", *names, *(word for name in names for word in ("--confirm", name)))
 
     async def plan(self, context: PlanContext, change: DeleteTopics) -> Draft:
-        drafts = [await _ONE.plan(context, topic) for topic in change.topics]
+        drafts = [await _SINGLE_OPERATION.plan(context, topic) for topic in change.topics]
         topics = tuple(draft.change for draft in drafts if isinstance(draft.change, DeleteTopic))
         impacts = [draft.impact or Impact(None, None) for draft in drafts]
         sizes = [impact.size_bytes for impact in impacts]
@@ -77,7 +77,7 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
             DeleteTopics(topics),
             request=f"DeleteTopics: {len(topics)} topics, one request each",
             undo="Each topic's definition is saved, so you can recreate it empty. The records cannot be recovered.",
-            facts=tuple(map(_fact, topics, impacts)),
+            facts=tuple(map(_plan_line, topics, impacts)),
             warnings=tuple(
                 merged_warnings([topic.name for topic in topics], [draft.warnings for draft in drafts])
             ),
@@ -104,38 +104,42 @@ class DeleteTopicsOperation(Operation[DeleteTopics]):
 
     async def apply(self, context: ApplyContext, plan: Plan, change: DeleteTopics) -> Evidence:
         context.sent(plan)
-        ended = await asyncio.gather(
+        results = await asyncio.gather(
             *(
                 send_deletion(context, topic, definition)
                 for topic, definition in zip(change.topics, plan.definitions, strict=True)
             ),
             return_exceptions=True,
         )
-        for end in ended:
-            if isinstance(end, BaseException) and not isinstance(end, AdapterError):
-                raise end
-        return _evidence(change, ended)
+        for result in results:
+            if isinstance(result, BaseException) and not isinstance(result, AdapterError):
+                raise result
+        return _combine_evidence(change, results)
 
 
-def _evidence(change: DeleteTopics, ended: list[Evidence | BaseException]) -> Evidence:
+def _combine_evidence(change: DeleteTopics, results: list[Evidence | BaseException]) -> Evidence:
     """Combine the results of the individual deletions. Raises the first error if all of them failed."""
-    sent = [end for end in ended if isinstance(end, Evidence)]
+    sent = [result for result in results if isinstance(result, Evidence)]
     failed = {
-        topic.name: end
-        for topic, end in zip(change.topics, ended, strict=True)
-        if isinstance(end, AdapterError)
+        topic.name: result
+        for topic, result in zip(change.topics, results, strict=True)
+        if isinstance(result, AdapterError)
     }
     if not sent:
         raise next(iter(failed.values()))
-    done, count = sum(one.is_seen for one in sent), len(change.topics)
-    notes = [sentence for one in sent for sentence in (one.sentences[1:] if one.is_seen else one.sentences)]
+    done, count = sum(evidence.is_seen for evidence in sent), len(change.topics)
+    notes = [
+        message
+        for evidence in sent
+        for message in (evidence.sentences[1:] if evidence.is_seen else evidence.sentences)
+    ]
     # A RequestError already names its topic.
     notes += [
-        str(why) if isinstance(why, RequestError) else f"{name} was not deleted: {why}"
-        for name, why in failed.items()
+        str(error) if isinstance(error, RequestError) else f"{name} was not deleted: {error}"
+        for name, error in failed.items()
     ]
     text = f"Deleted {done} topics." if done == count else f"Deleted {done} of {count} topics."
-    if any(one.is_unknown for one in sent):
+    if any(evidence.is_unknown for evidence in sent):
         return Evidence(text, False, notes=tuple(notes))
     return Evidence(
         None,
@@ -148,9 +152,9 @@ def _evidence(change: DeleteTopics, ended: list[Evidence | BaseException]) -> Ev
     )
 
 
-def _fact(topic: DeleteTopic, impact: Impact) -> str:
+def _plan_line(topic: DeleteTopic, impact: Impact) -> str:
     """Return a line with the topic's partition count, size and number of offsets."""
     size = "size unknown" if impact.size_bytes is None else f"{impact.size_bytes:,} bytes"
-    held = "offsets unknown" if impact.offsets is None else counted(impact.offsets, "offset")
-    records = "no records" if impact.is_empty else held
+    offsets = "offsets unknown" if impact.offsets is None else counted(impact.offsets, "offset")
+    records = "no records" if impact.is_empty else offsets
     return f"{topic.name}   {counted(impact.partitions or 0, 'partition')}   {size}   {records}"

@@ -61,8 +61,8 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
         return ("user", "delete", change.user, *mechanism_words(change.mechanisms), "--confirm", change.user)
 
     def kafka_words(self, change: DeleteUser) -> tuple[str, ...]:
-        whose = ("--entity-type", "users", "--entity-name", change.user)
-        return ("kafka-configs.sh", "--alter", *whose, "--delete-config", ",".join(change.mechanisms))
+        entity_args = ("--entity-type", "users", "--entity-name", change.user)
+        return ("kafka-configs.sh", "--alter", *entity_args, "--delete-config", ",".join(change.mechanisms))
 
     async def plan(self, context: PlanContext, change: DeleteUser) -> Draft:
         before = await credentials_now(context.admin, change.user)
@@ -78,13 +78,15 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
                 ErrorCode.RESOURCE_NOT_FOUND, "RESOURCE_NOT_FOUND", f"{change.user} was not deleted: {text}."
             )
         change = replace(change, mechanisms=tuple(dict.fromkeys(names)), before=before)
-        again = ktui_line(("user", "set", change.user, *mechanism_words(change.mechanisms)), context.target)
+        undo_command = ktui_line(
+            ("user", "set", change.user, *mechanism_words(change.mechanisms)), context.target
+        )
         return Draft(
             change,
             request=f"AlterUserScramCredentials: delete {change.user}",
-            undo=f"The password cannot be read from the cluster. To set a new password, run: {again}",
+            undo=f"The password cannot be read from the cluster. To set a new password, run: {undo_command}",
             facts=tuple(f"{name}   {before[name]:,} iterations   → deleted" for name in change.mechanisms),
-            warnings=tuple(_warnings(change, before, context.principal)),
+            warnings=tuple(_plan_warnings(change, before, context.principal)),
         )
 
     def after(self, change: DeleteUser, mechanisms: Collection[str]) -> Iterations:
@@ -96,20 +98,20 @@ class DeleteUserOperation(CredentialsOperation[DeleteUser]):
 
     def told(self, change: DeleteUser, mechanisms: Collection[str]) -> str:
         """Return the success message, which names any mechanisms that the user still has."""
-        kept = [name for name in change.before or {} if name not in mechanisms]
+        remaining = [name for name in change.before or {} if name not in mechanisms]
         return (
-            f"{change.user} now has only {' and '.join(kept)} credentials."
-            if kept
+            f"{change.user} now has only {' and '.join(remaining)} credentials."
+            if remaining
             else f"Deleted user {change.user}."
         )
 
 
-def _warnings(change: DeleteUser, before: Iterations, principal: str | None) -> Iterator[str]:
+def _plan_warnings(change: DeleteUser, before: Iterations, principal: str | None) -> Iterator[str]:
     """Yield warnings about clients that will fail to authenticate, and about the ACLs and quotas that remain."""
-    kept = [name for name in before if name not in change.mechanisms]
-    how = f" with {' and '.join(change.mechanisms)}" if kept else ""
-    yield f"Clients will no longer be able to authenticate as {change.user}{how}. Existing connections stay open."
+    remaining = [name for name in before if name not in change.mechanisms]
+    suffix = f" with {' and '.join(change.mechanisms)}" if remaining else ""
+    yield f"Clients will no longer be able to authenticate as {change.user}{suffix}. Existing connections stay open."
     if principal == f"User:{change.user}":
         yield "ktui itself is authenticated as this user."
-    if not kept:
+    if not remaining:
         yield "The user's ACLs and quotas are kept, and will apply to any new user with the same name."

@@ -28,7 +28,7 @@ from ktui.adapters.connectors.worker import configured
 from ktui.adapters.typed.fields import Field
 from ktui.frozen import frozen
 
-_UNKNOWN: Final = Configuration(declared=None)
+_UNKNOWN_CONFIGURATION: Final = Configuration(declared=None)
 
 
 @frozen
@@ -41,7 +41,7 @@ class EditConnector(ConnectorChange):
 
     sets: Values = field(default_factory=dict)
     deletes: tuple[str, ...] = ()
-    before: Configuration = _UNKNOWN
+    before: Configuration = _UNKNOWN_CONFIGURATION
     """The connector's configuration when the plan was made."""
     after: Values = field(default_factory=dict)
     """The complete configuration to send. Set during planning."""
@@ -90,20 +90,20 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
     async def plan(self, context: PlanContext, change: EditConnector) -> Draft:
         worker, undone = change.worker, f"{change.connector} was not changed"
         await refuse_other_cluster(worker, context.identity.cluster_id)
-        now = await worker.configuration(change.connector)
-        after = now.changed(change.sets, change.deletes)
-        if after == now.values:
+        current = await worker.configuration(change.connector)
+        after = current.changed(change.sets, change.deletes)
+        if after == current.values:
             raise NothingToDo(f"{undone}: it already has these values.")
         await refuse_invalid(worker, change.connector, after, undone)
-        sets = {name: value for name, value in after.items() if now.values.get(name) != value}
-        deletes = tuple(name for name in now.values if name not in after)
-        change = replace(change, sets=sets, deletes=deletes, before=now, after=after)
+        sets = {name: value for name, value in after.items() if current.values.get(name) != value}
+        deletes = tuple(name for name in current.values if name not in after)
+        change = replace(change, sets=sets, deletes=deletes, before=current, after=after)
         return Draft(
             change,
             request=f"PUT /connectors/{change.connector}/config",
             receiver=f"{worker.url}, which forwards the request to the leader worker",
             undo=self.undo(change, context.target),
-            facts=tuple(_differences(change)),
+            facts=tuple(_diff_lines(change)),
         )
 
     def undo(self, change: EditConnector, target: ConnectionConfig) -> str:
@@ -139,7 +139,7 @@ class EditConnectorOperation(RunningOperation[EditConnector]):
         return has_values(change, change.after)
 
 
-def _differences(change: EditConnector) -> Iterator[str]:
+def _diff_lines(change: EditConnector) -> Iterator[str]:
     """Yield an "old → new" plan line for each changed config."""
     before = change.before.shown()
     for name, value in change.shown.items():

@@ -30,7 +30,7 @@ from ktui.adapters.typed.fields import Field
 from ktui.frozen import frozen
 
 MOST: Final = 10_000
-_MOST_FACTS: Final = 200
+_MAX_PLAN_LINES: Final = 200
 PartitionsToElect = Mapping[str, tuple[int, ...]]
 """Partition indexes, grouped by topic name."""
 PARTITIONS: Final = Field("partitions", "Partitions", metavar="[TOPIC[:P,P]]...", is_many=True, is_here=True)
@@ -88,30 +88,32 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
         if sum(map(len, change.partitions.values())) != 1:
             return ("kafka-leader-election.sh", "--election-type", "preferred", "--path-to-json-file", "FILE")
         ((topic, (index,)),) = change.partitions.items()
-        words = ("kafka-leader-election.sh", "--election-type", "preferred", "--topic", topic)
-        return (*words, "--partition", str(index))
+        args = ("kafka-leader-election.sh", "--election-type", "preferred", "--topic", topic)
+        return (*args, "--partition", str(index))
 
     async def plan(self, context: PlanContext, change: ElectLeaders) -> Draft:
         rows = await partitions_there(context.admin, change.partitions)
-        wanted = {key: row for key, row in rows.items() if row.leader != row.replicas[0]}
-        off = {key: row for key, row in wanted.items() if row.replicas[0] in row.isr}
-        if not wanted:
+        candidates = {key: row for key, row in rows.items() if row.leader != row.replicas[0]}
+        electable = {key: row for key, row in candidates.items() if row.replicas[0] in row.isr}
+        if not candidates:
             raise NothingToDo(
                 "Nothing to do: all of these partitions are already led by their preferred leader."
             )
-        if not off:
+        if not electable:
             raise RequestError(
-                ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE, "PREFERRED_LEADER_NOT_AVAILABLE", _why_none(wanted)
+                ErrorCode.PREFERRED_LEADER_NOT_AVAILABLE,
+                "PREFERRED_LEADER_NOT_AVAILABLE",
+                _out_of_sync_message(candidates),
             )
         chosen: dict[str, list[int]] = {}
-        for topic, index in off:
+        for topic, index in electable:
             chosen.setdefault(topic, []).append(index)
         return Draft(
             ElectLeaders({topic: tuple(indexes) for topic, indexes in chosen.items()}),
-            request=f"ElectLeaders (preferred): {counted(len(off), 'partition')}",
+            request=f"ElectLeaders (preferred): {counted(len(electable), 'partition')}",
             undo="not possible. Leadership moves again automatically when a broker goes down.",
-            facts=tuple(_facts(off)),
-            warnings=tuple(_warnings(wanted, off)),
+            facts=tuple(_plan_lines(electable)),
+            warnings=tuple(_plan_warnings(candidates, electable)),
         )
 
     def parameters(self, plan: Plan, change: ElectLeaders) -> Mapping[str, object]:
@@ -120,37 +122,39 @@ class ElectLeadersOperation(Operation[ElectLeaders]):
     async def apply(self, context: ApplyContext, plan: Plan, change: ElectLeaders) -> Evidence:
         context.sent(plan)
         timeout_s = context.timeout_s * SERVER_SHARE
-        told, lost = await context.told(
+        results, lost = await context.told(
             context.admin.client.on_controller(
                 lambda link: elect_preferred(link, change.partitions, timeout_s=timeout_s), context.timeout_s
             )
         )
-        refused = {} if told is None else {key: one for key, one in told.items() if one.code}
-        asked = {(topic, index) for topic, indexes in change.partitions.items() for index in indexes}
-        if len(refused) == len(asked):
-            key, one = next(iter(refused.items()))
-            raise RequestError(one.code, one.code_name, f"No leader was changed: {_why(key, one)}.")
+        rejected = {} if results is None else {key: result for key, result in results.items() if result.code}
+        requested = {(topic, index) for topic, indexes in change.partitions.items() for index in indexes}
+        if len(rejected) == len(requested):
+            key, result = next(iter(rejected.items()))
+            raise RequestError(
+                result.code, result.code_name, f"No leader was changed: {_format_failure(key, result)}."
+            )
         if lost is None:
             context.waiting("Election accepted. Waiting for the brokers to report the new leaders.")
-        missing = await context.patience.until(
-            lambda: _missing(context, asked - refused.keys()),
+        pending = await context.patience.until(
+            lambda: _unelected_partitions(context, requested - rejected.keys()),
             lambda found: found is not UNKNOWN and not found,
         )
-        done = 0 if missing is UNKNOWN else len(asked) - len(missing) - len(refused)
-        some = (
+        done = 0 if pending is UNKNOWN else len(requested) - len(pending) - len(rejected)
+        summary = (
             counted(done, "partition")
-            if done == len(asked)
-            else f"{done:,} of {counted(len(asked), 'partition')}"
+            if done == len(requested)
+            else f"{done:,} of {counted(len(requested), 'partition')}"
         )
-        why = "the current leaders cannot be read" if missing is UNKNOWN else "no leader has changed yet"
+        reason = "the current leaders cannot be read" if pending is UNKNOWN else "no leader has changed yet"
         return Evidence(
             lost,
             done > 0,
-            done=f"Elected the preferred leader for {some}.",
-            unknown=f"It is unknown whether the leaders will change: {why}.",
-            unseen=f"The election was accepted, but {why}.",
-            is_whole=done == len(asked),
-            notes=tuple(f"{_why(key, one)}." for key, one in list(refused.items())[:10]),
+            done=f"Elected the preferred leader for {summary}.",
+            unknown=f"It is unknown whether the leaders will change: {reason}.",
+            unseen=f"The election was accepted, but {reason}.",
+            is_whole=done == len(requested),
+            notes=tuple(f"{_format_failure(key, result)}." for key, result in list(rejected.items())[:10]),
         )
 
 
@@ -170,53 +174,55 @@ async def partitions_there(
     return rows
 
 
-async def _missing(context: ApplyContext, asked: set[tuple[str, int]]) -> list[tuple[str, int]] | Unknown:
+async def _unelected_partitions(
+    context: ApplyContext, requested: set[tuple[str, int]]
+) -> list[tuple[str, int]] | Unknown:
     """Return the requested partitions that are not led by their preferred replica, or UNKNOWN if metadata
     cannot be read.
     """
-    topics = await best_effort(context.admin.topics_named(tuple(sorted({topic for topic, _ in asked}))))
+    topics = await best_effort(context.admin.topics_named(tuple(sorted({topic for topic, _ in requested}))))
     if topics is UNKNOWN:
         return UNKNOWN
-    led = {
+    elected = {
         (name, p.index)
         for name, topic in topics.items()
         for p in topic.partitions
         if p.leader == p.replicas[0]
     }
-    return sorted(asked - led)
+    return sorted(requested - elected)
 
 
-def _why_none(wanted: Mapping[tuple[str, int], Partition]) -> str:
+def _out_of_sync_message(candidates: Mapping[tuple[str, int], Partition]) -> str:
     """Return an error message saying that the first partition's preferred leader is not in sync."""
-    (topic, index), row = next(iter(wanted.items()))
+    (topic, index), row = next(iter(candidates.items()))
     return (
         f"No leader was changed: the preferred leader of {topic}-{index}, broker {row.replicas[0]}, "
         "is not in sync."
     )
 
 
-def _facts(off: Mapping[tuple[str, int], Partition]) -> Iterator[str]:
+def _plan_lines(electable: Mapping[tuple[str, int], Partition]) -> Iterator[str]:
     """Yield a line per partition with its current and new leader."""
-    for (topic, index), row in list(off.items())[:_MOST_FACTS]:
-        now = "none" if row.leader < 0 else str(row.leader)
-        yield f"{topic}-{index}   leader {now} → {row.replicas[0]}"
-    if len(off) > _MOST_FACTS:
-        yield f"and {len(off) - _MOST_FACTS:,} more"
+    for (topic, index), row in list(electable.items())[:_MAX_PLAN_LINES]:
+        leader = "none" if row.leader < 0 else str(row.leader)
+        yield f"{topic}-{index}   leader {leader} → {row.replicas[0]}"
+    if len(electable) > _MAX_PLAN_LINES:
+        yield f"and {len(electable) - _MAX_PLAN_LINES:,} more"
 
 
-def _warnings(
-    wanted: Mapping[tuple[str, int], Partition], off: Mapping[tuple[str, int], Partition]
+def _plan_warnings(
+    candidates: Mapping[tuple[str, int], Partition], electable: Mapping[tuple[str, int], Partition]
 ) -> Iterator[str]:
     """Warn about the pause for clients, and about partitions whose preferred leader is not in sync."""
     yield "Producers and consumers of these partitions will switch to another broker. Expect a short pause."
-    left_out = len(wanted) - len(off)
-    if left_out:
-        yield f"Skipping {counted(left_out, 'partition')} whose preferred leader is not in sync."
+    skipped = len(candidates) - len(electable)
+    if skipped:
+        yield f"Skipping {counted(skipped, 'partition')} whose preferred leader is not in sync."
 
 
-def _why(key: tuple[str, int], told: ChangeResult) -> str:
+def _format_failure(key: tuple[str, int], result: ChangeResult) -> str:
     """Format a partition's error as `topic-0: reason`."""
-    return f"{key[0]}-{key[1]}: {told.sentence}"
+    return f"{key[0]}-{key[1]}: {result.sentence}"
 
 
 def partition_words(partitions: PartitionsToElect) -> tuple[str, ...]:
